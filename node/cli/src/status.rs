@@ -38,12 +38,12 @@ impl StatusArgs {
 #[derive(Debug, Serialize)]
 struct Status {
     cluster: ClusterStatus,
-    /// Empty if the stock cannot be read now; `alarms` then says why.
+    /// The audit of each SKU. Empty if the stock cannot be read now; `alarms` then says why.
     audits: Vec<AuditInfo>,
     alarms: Vec<String>,
-    /// The capacities that are filling up, or are full without stopping a sale.
+    /// Warnings about the cluster's capacities: each is either nearly full, or is full but does not keep buyers from ordering.
     warnings: Vec<String>,
-    /// The changes of members that are not complete.
+    /// The membership changes that are still in progress.
     changes: Vec<MemberChange>,
     /// The access policy; absent if authentication is off.
     #[serde(skip_serializing_if = "Option::is_none")]

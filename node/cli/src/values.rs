@@ -48,7 +48,7 @@ pub(crate) enum UnitsError {
     Stock,
 }
 
-/// An argument is not one of the allowed words, which the field lists.
+/// An argument is not one of the allowed words. The error holds those words.
 #[derive(Debug, Error)]
 #[error("must be one of {}", .0.join(", "))]
 pub(crate) struct NotOneOf(pub(crate) Vec<&'static str>);

@@ -66,8 +66,8 @@ pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<Availabil
     read_locally(app, |complete_until| ready(read(app, sku, Ends::default(), complete_until)), has_sold_out).await
 }
 
-/// Runs `read` on the SKU called `name` with the requested consistency. Also returns whether the read was local. The second argument of
-/// `read` is a cluster time up to which the state is known to be complete.
+/// Runs `read` on the SKU called `name`. Returns the result and a flag, which is false if `consistency` asked for a linearizable read and
+/// true otherwise. `read` also gets a cluster time: the state includes everything that was acknowledged up to then.
 pub(crate) async fn read_as_asked<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     app: &App<P>,
     name: &str,
@@ -93,7 +93,7 @@ async fn read_locally<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     has_sold_out: fn(&T) -> bool,
 ) -> Result<T, Reply> {
     app.port.await_notice().await;
-    // Check freshness before reading the state: a read index that arrives later would not cover what was read.
+    // Check freshness before reading. Checked afterwards, a read index that arrived in between would make a stale result seem fresh.
     let is_fresh = app.port.is_fresh();
     let now = read(app.port.fresh_as_of().unwrap_or_default()).await?;
     if !has_sold_out(&now) || is_fresh {
@@ -115,12 +115,13 @@ async fn built<P: Port>(caller: &Caller<P>, sku: SkuId, query: &JourneyQuery, co
         return build(complete_until);
     }
     caller.admit_costly_read()?;
-    // Boxed, because this future is many times larger than those of the other reads.
+    // Boxed, because this large future would otherwise also enlarge the future of each cheap read, which returns above.
     Box::pin(caller.builds.next((sku, BuildKind::Availability { from: query.from.clone(), to: query.to.clone() }), complete_until, build))
         .await
 }
 
-/// Reads the availability. The state is complete up to the cluster time `complete_until`, or up to its last entry if that is later.
+/// Reads the availability of `sku`. The caller vouches that the state includes everything acknowledged up to `complete_until`. The result's
+/// `as_of_ms` is that time, or the time of the last applied entry if that is later.
 fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, complete_until: Stamp) -> Result<AvailabilityInfo, Reply> {
     let now = app.port.time().now;
     let inventory = app.port.inventory();
@@ -204,8 +205,8 @@ fn offered(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stam
     shown
 }
 
-/// Adjusts a sale's availability for its closed goods. Their units can go on sale again, so "sold out" is not final. If all goods are
-/// closed, the sale is shown as closed.
+/// Adjusts a sale's availability for the goods under it that an operator has closed. If they have units, "sold out" is not final, because
+/// they may be opened again. If all goods are closed, the sale is shown as closed.
 fn show_stops(sale: &mut AvailabilityInfo, goods: StoppedGoods) {
     sale.is_final &= !goods.has_units;
     sale.stopped |= goods.is_whole;
@@ -214,8 +215,8 @@ fn show_stops(sale: &mut AvailabilityInfo, goods: StoppedGoods) {
     }
 }
 
-/// How much of `offer` is available in one presale of the sale `top`. `others_open` is the latest opening time of the other SKUs on the
-/// path.
+/// Computes a SKU's availability in one presale of its top sale `top`. `offer` is the SKU's general availability. `others_open` is the
+/// latest opening time on the SKU's path, not counting `top`: the presale cannot sell the SKU before then.
 fn presale(presale: &Presale, top: &Sku, others_open: Option<Stamp>, offer: &AvailabilityInfo, now: Stamp) -> PresaleAvailability {
     let opens_at = Time(presale.opens_at.max(others_open.unwrap_or_default()).0);
     let ends_at = Time(presale.ends_at(top.settings.opens_at).0);
@@ -236,7 +237,7 @@ fn has_sold_out(now: &AvailabilityInfo) -> bool {
     now.sold_out || now.skus.iter().any(|sku| sku.sold_out) || now.presales.iter().any(is_full)
 }
 
-/// The `Cache-Control` of an answer from the node's own state.
+/// Chooses the `Cache-Control` for the availability `now`, if the request did not ask for a linearizable read.
 pub(crate) fn cached_for(now: &AvailabilityInfo) -> &'static str {
     let in_presale = now.presales.iter().any(|presale| presale.state == SaleState::Open && presale.available > 0);
     let sells = |state, sold_out: bool| !sold_out && (state == SaleState::Open || (in_presale && state == SaleState::NotOpen));

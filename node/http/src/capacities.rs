@@ -12,7 +12,7 @@ use holdfast_node_access::limits::{MAX_KEYS, MAX_REFUSED_BUYERS, MAX_REFUSED_BYT
 
 use crate::port::Port;
 
-/// One row of the table.
+/// A limited resource of the cluster that fills up over time, such as the number of remembered orders.
 pub(crate) struct Capacity {
     /// The capacity's name. Scripts and alerts depend on it.
     pub(crate) name: &'static str,
@@ -39,7 +39,7 @@ macro_rules! capacities {
     ($($constant:ident = $row:expr;)*) => {
         $(pub(crate) const $constant: Capacity = $row;)*
 
-        /// All capacities, in the order of the reference.
+        /// All capacities, in the order in which `docs/reference/capacities.md` lists them.
         pub(crate) const ALL: &[Capacity] = &[$($constant),*];
     };
 }
@@ -160,8 +160,8 @@ impl Capacity {
 }
 
 impl Reading {
-    /// Copies the data from the state, and parses the policy outside the lock. An unreadable policy counts as empty, because the gate
-    /// already reports it.
+    /// Copies the data from the state, and parses the access policy after releasing the lock. A policy that cannot be parsed is treated as
+    /// empty without an error, because the gate already raises an alarm about it.
     fn at(port: &impl Port) -> Self {
         let (state, policy) = {
             let inventory = port.inventory();

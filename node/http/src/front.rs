@@ -1,8 +1,7 @@
-//! The entry point of requests that the fast path does not serve. Single orders go directly to their handler, and all others through the
-//! router.
+//! The entry point of requests that the fast path does not serve.
 //!
-//! The router's own work (matching, boxed futures of its layers, storing the path) is a measurable part of an order's cost.
-//! Reads [give way](crate::readers) here.
+//! A request for a single order goes directly to its handler, because routing would be a measurable part of its cost. All other requests go
+//! through the router. Reads are [queued](crate::readers) here, so that orders have priority.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -114,8 +113,8 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
     }
 }
 
-/// Whether the general public can read this path. Only such reads share the bandwidth limit, so that a crowd cannot delay metrics or
-/// exports.
+/// Whether the general public can read this path. Only such reads are subject to the bandwidth limit on large responses. So a crowd that
+/// exhausts the limit does not delay operators' metrics or exports.
 fn is_for_the_public(listener: Listener, path: &str) -> bool {
     listener == Listener::Both || router::find(listener, &Method::GET, path).is_none_or(|call| call.may == Permission::Anyone)
 }

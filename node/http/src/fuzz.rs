@@ -25,7 +25,7 @@ pub fn order_body(body: &[u8]) {
         crate::orders::fuzz::same_order(body, order);
         let written = serde_json::to_vec(order).expect("an order is JSON");
         let mut again = json::parse::<NewOrder<'_>>(&written).expect("an order just written");
-        // The parser may change the last digit of a fraction in metadata.
+        // Leave metadata out of the comparison, because a round trip may change the last digit of a floating-point number in it.
         again.metadata.clone_from(&order.metadata);
         assert_eq!(&again, order);
         let unchecked = Unchecked { at: "", buyer: &order.buyer, lines: &order.lines };

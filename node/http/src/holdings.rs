@@ -1,8 +1,9 @@
-//! `GET /v1/me/skus/{sku}`: the authenticated buyer's orders and place in line for a SKU or a sale. It lets a page show the same on every
-//! device.
+//! `GET /v1/me/skus/{sku}`: the authenticated buyer's orders and place in line for a SKU or a sale. With it, a shop page can show them on
+//! any of the buyer's devices.
 //!
-//! No parameter names the buyer, so a public proxy may pass this call on in every mode. Its path is not under `/v1/skus`, which proxies
-//! cache. It costs what one page of the buyer's orders costs, and is shed like a list.
+//! The buyer comes only from the token, so nobody can ask about another buyer, and a public proxy may allow this call in
+//! every access mode. Its path is not under `/v1/skus`, which proxies cache. It costs as much as listing a page of orders,
+//! and is likewise refused under overload.
 
 use axum::response::Response;
 use holdfast_api::{Holdings, ProblemType as P};
@@ -38,7 +39,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<Holdings, 
     let sku = known_sku(caller, name.text()?, "path").await?;
     holdings.has_standing = caller.has_standing(sku);
     holdings.presale = caller.presale_of_token([sku].into_iter()).map(ToString::to_string);
-    // Read the place before the orders. If the place has been served, the orders then include its offer.
+    // Read the place before the orders. Otherwise the response could show the place as served, but lack the order that it was just offered.
     let place = {
         let inventory = caller.port.inventory();
         holdings.sku = name_of(&inventory, sku);

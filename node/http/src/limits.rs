@@ -7,7 +7,7 @@ use holdfast_inventory::Millis;
 
 const _: () = assert!(r#"{"orders":[]}"#.len() + MAX_BATCH_ORDERS * MAX_BATCH_ORDER_BYTES <= MAX_BATCH_BODY_BYTES);
 
-/// Most metadata fields that the fast order parser sorts itself.
+/// Most metadata fields that the fast parser of orders handles itself. Metadata with more fields is left to serde.
 pub(crate) const FLAT_METADATA_FIELDS: usize = 8;
 
 /// If a node's last read index is older than this, the node counts as cut off from the quorum: it is not ready, and reports no leader.
@@ -20,7 +20,7 @@ pub const MAX_BATCH_BODY_BYTES: usize = 16 << 20;
 pub const PARSE_INLINE_BYTES: usize = 64 << 10;
 /// Longest JSON string in a body outside of metadata, in bytes before unescaping. Any valid string fits, even if fully escaped.
 pub const MAX_BODY_TEXT_BYTES: usize = 8 << 10;
-/// Most entries of all lists and objects in a body outside of metadata, or in one order of a batch.
+/// Most JSON array elements and object fields in a body, in total and not counting metadata. In a batch, the limit applies to each order.
 pub const MAX_BODY_ENTRIES: usize = 16_384;
 /// Most entries of all JSON lists and objects in a seating plan. Enough for a name and two coordinates per seat, even with one seat per
 /// row.
@@ -37,10 +37,11 @@ pub const MAX_POINTED_BYTES: usize = 128;
 pub const REASON_END_BYTES: usize = 200;
 /// Most orders for which memory is reserved before a batch is validated. Clients join at most this many calls into one batch.
 pub const USUAL_BATCH_ORDERS: usize = 256;
-/// Most problems that a batch keeps in memory. Further ones are generated while the response is sent.
+/// Most problems about invalid orders of a batch that are kept in memory. For further invalid orders, the problem is generated again from
+/// the order's JSON while the response is sent.
 pub const MAX_KEPT_REFUSALS: usize = 64;
-/// Longest refused order of a batch, in bytes, that is kept so that its problem can be generated while the response is sent. For a longer
-/// order, keeping the problem takes less memory.
+/// Beyond `MAX_KEPT_REFUSALS`, a batch keeps an invalid order's JSON instead of its problem, but only if the JSON has at most this many
+/// bytes. For a longer order, the problem takes less memory.
 pub const MAX_POSTPONED_BYTES: usize = 4 << 10;
 /// Chunk size of a streamed batch response, in bytes.
 pub const BATCH_CHUNK_BYTES: usize = 16 << 10;
@@ -65,7 +66,8 @@ pub const STARTING_RETRY_MS: std::ops::Range<u64> = 100..200;
 pub const MAX_PATCH_TRIES: u32 = 5;
 /// Attempts to read an order while the order log lags behind a change that the state has applied.
 pub const MAX_LOG_READS: u32 = 4;
-/// Most replaced orders that one request for refunds reads to find their payments.
+/// Most replaced orders that one request for a list of refunds reads. They are read because a payment may be on an earlier
+/// order of a chain.
 pub const MAX_REFUND_LINKS: usize = 1_000;
 /// Most orders in a page of refunds. Each needs its history, and a busy node must still respond within a client's timeout of 2 s.
 pub const MAX_REFUND_ORDERS: u32 = 200;
@@ -85,16 +87,17 @@ pub const LISTS_AT_ONCE: u32 = 2;
 pub const MAX_INLINE_ORDERS: usize = 32;
 /// A sale with more SKUs than this is expensive to read, so requests for its availability and board are coalesced and throttled.
 pub const MAX_INLINE_SKUS: usize = 16;
-/// Most new read requests that are polled before other tasks get to run, per worker thread.
+/// Most new read requests whose futures are polled before other tasks, such as orders, get to run. The limit is per worker thread.
 pub const READ_STEPS_AT_ONCE: usize = 4;
 /// Like `READ_STEPS_AT_ONCE`, for read requests that resume after waiting. It is lower, because a read that waits, such as a linearizable
 /// read, costs several times as much.
 pub const LATER_READ_STEPS_AT_ONCE: usize = 2;
-/// Number of queues in a lane (`app/lane.rs`). A hash of what is read chooses the queue.
+/// Number of queues in a `Lane`, which throttles expensive reads. A hash of a read's subject, such as its SKU or buyer, chooses the queue.
 pub const LANE_QUEUES: usize = 64;
-/// A lane of expensive reads (`app/lane.rs`) may use 1/`LANE_PART` of the time of its cores.
+/// The expensive reads of one `Lane` may use 1/`LANE_PART` of the processor time of the cores that the lane was given.
 pub const LANE_PART: u32 = 4;
-/// Most time that one read takes from its lane's budget. Otherwise a stall of the process or the disk would block reads long afterwards.
+/// Most time that one expensive read is charged to the time budget of its `Lane`. Without this cap, a read during a stall of the process or
+/// the disk would use up so much budget that later reads would be blocked for long.
 pub const MAX_LANE_CHARGE: Duration = Duration::from_millis(250);
 /// Responses to reads above this length count towards [`LARGE_ANSWER_BYTES_PER_SECOND`].
 pub const LARGE_ANSWER_BYTES: u64 = 16 << 10;
@@ -106,7 +109,7 @@ pub const READ_BURST: Duration = Duration::from_millis(50);
 pub const READ_WAIT: Duration = Duration::from_secs(2);
 /// Bytes of events that a buyer's stream buffers for a slow client. Beyond that, it reads them from history when the client is ready.
 pub const MAX_WAITING_BYTES: usize = 4 << 10;
-/// Most orders of a buyer that an event stream looks up to skip history without the buyer's events. With more orders it skips nothing.
+/// A buyer's event stream looks up the buyer's orders to find out which history it can skip. With more orders than this, it skips nothing.
 pub const MAX_LEAP_ORDERS: usize = 64;
 /// Range of the delay before a browser reconnects to an ended event stream, in milliseconds. Each stream gets a random value.
 pub const EVENT_RETRY_MS: std::ops::Range<u64> = 1_000..4_000;
@@ -123,14 +126,14 @@ pub const EVENT_HOLE_LOOK: Duration = Duration::from_millis(200);
 pub const STREAM_CHECK: Duration = Duration::from_mins(1);
 /// Maximum number of events that `GET /v1/overview` returns.
 pub const LATEST_EVENTS: usize = 8;
-/// The overview searches backwards for recent events in steps of this many log entries.
+/// The overview searches backwards for recent events. These are the numbers of log entries that its successive searches cover.
 pub const LATEST_SPANS: [u64; 4] = [2, 8, 32, 256];
 /// Most chunks of history that the overview reads in each step of [`LATEST_SPANS`].
 pub const LATEST_CHUNKS: usize = 4;
 /// An overview leaves out the changes of members if the leader does not list them within this time.
 pub const OVERVIEW_CHANGES_WITHIN: Duration = Duration::from_millis(500);
-/// Timeout for asking a member whether it is ready, when members are listed. It allows two slow round trips, and is well below the request
-/// timeout of `holdfast status`, also in release 0.2.0.
+/// Timeout for asking a member whether it is ready, when members are listed. It allows two slow round trips. It must stay well below the
+/// time that `holdfast status` waits for the list, including the command of release 0.2.0.
 pub const MEMBERS_HEALTH_WITHIN: Duration = Duration::from_millis(400);
 /// Attempts to change the access policy while others change it too.
 pub const MAX_POLICY_TRIES: u32 = 5;
@@ -139,7 +142,7 @@ pub const MAX_POLICY_TRIES: u32 = 5;
 pub const POLICY_HOLDS_AFTER: Duration = Duration::from_millis(READY_READ_INDEX_AGE.0 + 50);
 /// Most failed requests that a node logs in a second. Internal errors are always logged.
 pub const FAILURES_LOGGED_A_SECOND: u64 = 10;
-/// A node that has been unready for this long sends its callers elsewhere. An election is shorter.
+/// A node that has been unready for this long sends its clients to other nodes. It is long enough that an election does not trigger it.
 pub const DISMISS_UNREADY_AFTER: Duration = Duration::from_secs(3);
 /// Interval at which a node checks whether it must send its callers elsewhere.
 pub const READINESS_CHECK_EVERY: Duration = Duration::from_millis(100);
@@ -147,7 +150,8 @@ pub const READINESS_CHECK_EVERY: Duration = Duration::from_millis(100);
 pub const READ_INDEX_CHECK_EVERY: Duration = Duration::from_secs(1);
 /// SKUs that a scrape or an overview reads under one lock of the state.
 pub const SKUS_PER_LOCK: u32 = 1_000;
-/// How long a browser may cache a preflight response. An origin that is removed meanwhile still cannot read responses.
+/// How long a browser may cache a CORS preflight response. A long time is safe: an origin that is no longer allowed cannot read responses,
+/// even with a cached preflight.
 pub const PREFLIGHT_KEPT: Duration = Duration::from_hours(2);
 /// Most orders in a response of `GET /v1/me/skus/{sku}`.
 pub const MAX_HELD_SHOWN: usize = 20;
@@ -165,7 +169,8 @@ pub const TICKETS_PER_LOCK: usize = 65_536;
 pub const MAX_DRAW_ALARMS: usize = 10;
 /// Most paused SKUs that get their own alarm. One further alarm counts the rest.
 pub const MAX_PAUSE_ALARMS: usize = 10;
-/// Longest body of a bulk removal from a waiting line or of an import look-up, in bytes. A full list of the longest unescaped names fits.
+/// Longest body of a bulk removal from a waiting line or of an import look-up, in bytes. It fits the maximum number of buyers or ids at
+/// their maximum length, unless they contain JSON escapes.
 pub const MAX_NAMES_BODY_BYTES: usize = 1 << 20;
 /// Most reports whose sums a node keeps, so that the next request reads only newer history.
 pub const MAX_REPORTS: usize = 16;
@@ -173,7 +178,8 @@ pub const MAX_REPORTS: usize = 16;
 pub const REPORT_WORK: Duration = Duration::from_millis(400);
 /// Longest time that a request for a report waits for earlier report requests to finish.
 pub const REPORT_WAIT: Duration = Duration::from_secs(2);
-/// An unfinished report counts as abandoned after this time without a request. The next request extends it to the newest entry.
+/// An unfinished report of a sale counts history up to a fixed log entry. After this time without a request, the report is considered
+/// abandoned, and the next request moves that end to the newest entry.
 pub const REPORT_ABANDONED: Duration = Duration::from_secs(10);
 /// Bytes of history that a report reads at once.
 pub const REPORT_READ_BYTES: usize = 256 << 10;
@@ -189,7 +195,8 @@ pub const SEARCHED_LISTS: usize = 20;
 pub const MAX_SEARCH_CHARS: usize = 255;
 /// Shortest suffix of an order id that a search matches. A shorter one would match orders by chance.
 pub const MIN_SEARCHED_ID_CHARS: usize = 4;
-/// Most replaced orders that one search request reads to match their payments.
+/// Most replaced orders that one search request reads. They are read because the payment searched for may be on an earlier
+/// order of a chain.
 pub const SEARCHED_REPLACED_ORDERS: usize = 5_000;
 
 /// Most SKUs that are reported as blocking a drop of history.

@@ -1,6 +1,7 @@
 //! Writes an export: CSV, a workbook or lines of JSON, to a file or to standard output. It keeps no rows in memory.
 //!
-//! `holdfast-node-export` makes the rows and their CSV. `workbook` writes `.xlsx`, in which text stays text.
+//! The crate `holdfast-node-export` makes the rows and their CSV. The module `workbook` writes `.xlsx` files, whose cells have types, so
+//! that a spreadsheet program does not mistake text for a number or a formula.
 
 #[cfg(test)]
 mod tests;
@@ -42,7 +43,7 @@ pub(crate) struct Target {
 /// An export that is being written. Dropping it leaves no file.
 pub(crate) struct Export<'a> {
     format: Format,
-    /// `None` for standard output.
+    /// The path and the unfinished file that the export is written to. `None` if it goes to standard output.
     file: Option<(&'a Path, WholeFile<'a>)>,
     /// Text that is not written yet. The header waits here, so that an export whose first request fails prints nothing.
     pending: String,
@@ -73,7 +74,7 @@ impl Target {
         self.out.is_some() || self.separator.is_some()
     }
 
-    /// Fails if the export could not begin. Writes nothing.
+    /// Checks in advance that `begin` would succeed, by beginning an export and discarding it. Leaves no file and prints nothing.
     pub(crate) fn check_writable(&self, headings: &[impl AsRef<str>], json: bool) -> Result<(), Failure> {
         self.begin(headings, json).map(drop)
     }
@@ -165,7 +166,7 @@ impl Export<'_> {
         let pending = std::mem::take(&mut self.pending);
         let written = match &mut self.file {
             Some((_, whole)) => return whole.file().write_all(pending.as_bytes()),
-            // Escape only for a terminal: a program or a spreadsheet must get the text unchanged.
+            // Escape control characters only for a terminal: a program or a spreadsheet must get the text unchanged.
             None if io::stdout().is_terminal() => io::stdout().write_all(terminal::lines(&pending).as_bytes()),
             None => io::stdout().write_all(pending.as_bytes()),
         };
@@ -187,7 +188,7 @@ fn refuse_other_file(path: &Path, first_heading: &str) -> io::Result<()> {
     if path.try_exists()? {
         File::open(path)?.take(EXPORT_START_BYTES).read_to_end(&mut start)?;
     }
-    // In a JSON export, an order begins with the field `id`. Any other record begins with the field `first_heading`.
+    // Recognize an earlier JSON export by its first field: `id` in an export of orders, and `first_heading` in any other export.
     let is_json = ["id", first_heading].iter().any(|field| start.starts_with(format!("{{\"{field}\":").as_bytes()));
     if start.is_empty() || start.starts_with(sheet.as_bytes()) || is_json || workbook::is_export(path, first_heading) {
         return Ok(());

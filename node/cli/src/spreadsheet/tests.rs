@@ -1,4 +1,4 @@
-//! No cell of an export is a formula, text stays text, and no other file is replaced.
+//! Tests that an export has no formulas, does not turn text into numbers, and overwrites no file but an earlier export.
 
 use std::fs;
 use std::io::Cursor;

@@ -1,4 +1,5 @@
-//! Writes rows into an `.xlsx` file. Each cell has a type there, so `00123` keeps its zeros and `=1+1` needs no apostrophe.
+//! Writes rows into an `.xlsx` file. Unlike in CSV, a cell can be marked as text, so Excel keeps the zeros of `00123` and does not run
+//! `=1+1` as a formula.
 
 use std::fs::File;
 use std::io::{self, Read as _, Write};
@@ -17,7 +18,7 @@ const EPOCH_DAYS: f64 = 25_569.0;
 /// The width of each column in characters. An order id or a time fits.
 const COLUMN_WIDTH: u8 = 29;
 
-/// A workbook whose rows wait in temporary files. When a worksheet is full, the rows continue on another one.
+/// A workbook that is being written. Its rows are buffered in temporary files. When a worksheet is full, a new one is begun.
 pub(super) struct Workbook {
     book: rust_xlsxwriter::Workbook,
     headings: Vec<String>,
@@ -99,7 +100,8 @@ fn author(first_heading: &str) -> String {
     format!("Holdfast {first_heading} export")
 }
 
-/// Whether `path` is a workbook that Holdfast exported with `first_heading` as its first column, and that nobody has saved since.
+/// Whether `path` is an unedited workbook that Holdfast exported with `first_heading` as its first column. This checks the property "last
+/// modified by", which a spreadsheet program overwrites when it saves the file.
 pub(super) fn is_export(path: &Path, first_heading: &str) -> bool {
     let properties = || -> io::Result<String> {
         let mut text = String::new();

@@ -8,9 +8,9 @@ use crate::limits::MAX_DIGESTS_COMPARED;
 /// The values that the nodes have reported for one subject, such as the digest, at the latest log indices.
 #[derive(Debug)]
 pub(super) struct Comparison<T> {
-    /// Number of nodes. They agree only once all have reported.
+    /// The number of nodes that are compared. A value counts as agreed only when all of them have reported it.
     nodes: usize,
-    /// Node and value by log index. A node that reports two different values has two entries.
+    /// For each log index, the reported pairs of node id and value. A node that reports two different values appears twice.
     reports: BTreeMap<u64, Vec<(u64, T)>>,
 }
 
@@ -49,7 +49,7 @@ impl<T: PartialEq + Display> Comparison<T> {
                 None => groups.push((vec![*node], one)),
             }
         }
-        // Blame the minority. Without a majority it is unknown who is wrong, so name all nodes.
+        // The message blames the nodes that disagree with the majority. Without a majority any node may be wrong, so it names all.
         for (nodes, _) in &mut groups {
             nodes.sort_unstable();
         }

@@ -77,7 +77,7 @@ pub(super) struct Orders {
     /// A running hash of each order's id, status, replacement links and lines. It depends on the sequence of the orders.
     pub(super) hash: u64,
     pub(super) replaced: u64,
-    /// The accepted gaps in the listed history. Orders whose status is unknown because of a gap are not counted.
+    /// The gaps in history whose loss an operator has accepted. Orders whose status is unknown because of a gap are not counted.
     pub(super) gaps: Vec<HistoryGap>,
     pub(super) begin: Option<HistoryBegin>,
 }

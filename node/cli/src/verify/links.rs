@@ -7,7 +7,7 @@ use holdfast_client::api::{OrderInfo, OrderStatus};
 /// Checks `replaces` and `replaced_by` in a list of orders. The list is newest first, so a replacement precedes the order it replaced.
 #[derive(Default)]
 pub(super) struct Links {
-    /// For each replaced order that has not been listed yet, the order that replaced it.
+    /// Maps the id of each replaced order that is still to come in the list to the id of its replacement.
     successors: HashMap<String, String>,
     /// The first wrong link, in words.
     fault: Option<String>,

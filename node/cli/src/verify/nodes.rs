@@ -1,7 +1,7 @@
 //! Compares running nodes.
 //!
-//! Nodes reach the same log index at different times, so their reports are kept until all have reported one index. Everything compared here
-//! depends only on the log up to that index: any difference is a defect.
+//! Nodes reach the same log index at different times, so their reports are kept until there is an index for which every node has reported.
+//! Everything compared here depends only on the log up to that index, so any difference is a defect.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -274,11 +274,11 @@ async fn ask(node: &Node, skus: &[String]) -> Result<Vec<Observed>, Failure> {
 
 /// The answer of a node about its orders.
 enum Listed {
-    /// Its orders at this index.
+    /// A log index, and a summary of the node's orders at that index.
     At(u64, Orders),
-    /// The node applied entries meanwhile, so the orders belong to no single index.
+    /// The node applied entries while it listed its orders, so the list does not show the state at any single log index.
     Moved,
-    /// The node cannot list its orders yet: after a snapshot it fetches older ones from its peers.
+    /// The node cannot list its orders yet. After installing a snapshot, it must first fetch the earlier history from its peers.
     Unavailable,
 }
 

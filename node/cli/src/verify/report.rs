@@ -23,15 +23,15 @@ pub struct Report {
     pub nodes: Vec<u64>,
     /// What was checked, in words.
     pub checked: String,
-    /// First replayed log index; absent for running nodes.
+    /// The first log index that was replayed from a data directory. Absent if running nodes were compared.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first: Option<u64>,
-    /// Log index of the digest: the last one replayed, or one at which the nodes were compared.
+    /// The log index of `digest`. For a data directory it is the last replayed entry; for running nodes, where they were compared.
     pub index: u64,
     /// Number of replayed log entries.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub entries: Option<u64>,
-    /// Log index of the newest snapshot in the directory.
+    /// Log index of the newest snapshot in the checked data directory.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot: Option<u64>,
     /// The rolling digest: 32 hexadecimal digits.
@@ -49,7 +49,7 @@ pub struct Report {
 pub struct SkuReport {
     /// Name of the SKU.
     pub sku: String,
-    /// Whether the SKU is a sale; absent for goods. Leave sales out of a total, because their units repeat the units of their goods.
+    /// The kind of SKU: a sale or goods. The JSON omits it for goods. Do not add sales to a total: they repeat the units of their goods.
     #[serde(skip_serializing_if = "SkuKind::is_goods")]
     pub kind: SkuKind,
     /// The sale that this SKU directly belongs to, if any.
@@ -60,7 +60,7 @@ pub struct SkuReport {
     pub is_unlimited: bool,
     /// The log index at which the units were counted.
     pub index: u64,
-    /// Units added less units removed.
+    /// The total stock: all units that were added to the SKU, minus all that were removed.
     pub stock: u64,
     /// Units sold.
     pub confirmed: u64,
@@ -85,7 +85,7 @@ pub struct SkuReport {
 pub struct Adjusted {
     /// Number of adjustments.
     pub times: u64,
-    /// Units added less units removed.
+    /// The net change of stock: the units that the adjustments added, minus the units that they removed.
     pub units: i64,
 }
 

@@ -1,4 +1,5 @@
-//! Checks that no two orders of a running node have the same seat on the same leg. The seat maps are compared through the digest.
+//! Checks that no two orders of a running node have the same seat on the same leg. The nodes' seat maps are not compared here, because the
+//! comparison of digests covers them.
 
 use std::collections::HashMap;
 use std::iter::successors;
@@ -15,7 +16,7 @@ pub(super) struct Owners<'a> {
     seatings: &'a Seatings,
     /// The owners of each seat, keyed by the seat map's SKU and the seat's name.
     tickets: HashMap<(&'a str, String), Vec<Ticket>>,
-    /// The first seat with two owners, in words.
+    /// An error message about the first seat that was found to have two owners.
     pub(super) twice: Option<String>,
 }
 

@@ -14,7 +14,7 @@ use crate::whole_file::{folder_of, sync_folder};
 pub(super) struct Aside(PathBuf);
 
 impl Aside {
-    /// Creates the file if it is missing, so that a wrong path shows at the start.
+    /// Creates the file if it is missing, so that a wrong path fails when the sender starts, and not at the first refused event.
     pub(super) fn open(path: &Path) -> io::Result<Self> {
         let aside = Self(path.to_owned());
         aside.file().map(|_| aside)

@@ -54,7 +54,8 @@ impl Turn<'_> {
     /// Starts or extends the pause, because the receiver is overloaded. `asked` is the receiver's `Retry-After`, or zero.
     pub(super) fn overloaded(self, asked: Duration) {
         self.brake.pause.send_modify(|pause| {
-            // Only a failed probe doubles the backoff, so that concurrent failures count once.
+            // Double the pause only if this request was the probe, which tests the receiver after a pause. Otherwise many requests that
+            // fail at the same time would each double it.
             let usual = pause.map_or(FIRST_BRAKE, |last| if self.probe.is_some() { LONGEST_BRAKE.min(last.usual * 2) } else { last.usual });
             let length = usual.max(asked);
             if pause.is_none() || self.probe.is_some() {
@@ -65,7 +66,8 @@ impl Turn<'_> {
         });
     }
 
-    /// Records that this request found no overload. Only a probe ends the pause, because any other request was sent before the pause.
+    /// Records that the receiver did not report overload for this request. That ends a pause only if the request was the probe, which tests
+    /// for recovery. Any other request was sent before the pause began, and so proves nothing.
     pub(super) fn passed(self) {
         if self.probe.is_some() {
             self.brake.release();

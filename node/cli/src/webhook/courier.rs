@@ -1,4 +1,4 @@
-//! Repeats one event until the receiver accepts it, or has refused it too often.
+//! Sends one event, and retries until the receiver accepts it or has refused it too often.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub(super) struct Courier {
     pub(super) brake: Brake,
     /// Wakes all events that wait for a retry.
     pub(super) hurry: Notify,
-    /// Prevents further attempts. Requests in flight are finished, so that their events need not be sent again after a clean stop.
+    /// Cancelled when the sender stops. No new attempt then starts, but requests in flight finish, so that a restart need not repeat them.
     pub(super) stop: CancellationToken,
 }
 
@@ -64,7 +64,7 @@ impl Courier {
             };
             let pause = pause_after(&self.pauses, step).max(asked_pause);
             failures += 1;
-            // A 429 from the receiver does not advance the backoff. Otherwise a rate limit could delay events by hours.
+            // `step` selects the next, longer pause. It stays the same after a 429, or a rate limit could delay events by hours.
             step += usize::from(fault != Fault::RateLimited);
             refusals += u32::from(fault == Fault::Refused);
             if self.most_refusals.is_some_and(|most| refusals >= most) {

@@ -24,7 +24,7 @@ pub(super) struct Cursor {
 /// The content of the file.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Saved {
-    /// The cluster's id. In another cluster, the same position would silently skip events.
+    /// The id of the cluster that the position refers to. Resuming at that position in another cluster would silently skip events.
     cluster: String,
     index: u64,
     position: u16,
@@ -72,7 +72,8 @@ impl Cursor {
             Err(error) => return Err(error),
         };
         saved.check(cluster)?;
-        // Save the position now. Otherwise a crash before the first event would make the next start skip events.
+        // Write a new cursor at once. Otherwise, after a crash before the first save, the next start would again find no file, begin at the
+        // then newest event, and skip the events in between.
         write(path, &saved)?;
         let next = watch::Sender::new(EventId { index: saved.index, position: saved.position });
         Ok(Self { path: path.to_owned(), saved, next, _lock: lock })
@@ -83,7 +84,7 @@ impl Cursor {
         self.saved.check(cluster)
     }
 
-    /// The first event that the receiver may lack.
+    /// The saved position: the first event that the receiver may not have accepted yet.
     pub(super) fn next(&self) -> EventId {
         *self.next.borrow()
     }

@@ -1,4 +1,4 @@
-//! The file of headers that a receiver asks for, such as its password.
+//! Parses the file of `--header-file`: extra HTTP headers, such as a password, that are sent to the receiver with each event.
 
 use http::{HeaderMap, HeaderName, HeaderValue};
 use thiserror::Error;

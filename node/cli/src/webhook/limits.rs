@@ -23,7 +23,7 @@ pub(super) const JITTER: f64 = 0.1;
 pub(super) const SAVE_EVERY: Duration = Duration::from_secs(1);
 /// Pause before the nodes are asked again after none of them served the feed.
 pub(super) const FEED_PAUSE: Duration = Duration::from_secs(1);
-/// How often the sender checks that the nodes still belong to the same cluster.
+/// How often the sender checks that the nodes at its addresses still belong to the cluster that its cursor was saved for.
 pub(super) const CLUSTER_LOOK: Duration = Duration::from_secs(5);
 /// Allowed length of a signing secret in bytes, by the Standard Webhooks specification.
 pub(super) const SECRET_BYTES: RangeInclusive<usize> = 24..=64;
@@ -33,7 +33,7 @@ pub(super) const FIRST_BRAKE: Duration = Duration::from_secs(1);
 pub(super) const LONGEST_BRAKE: Duration = Duration::from_mins(1);
 /// Most headers of `--header-file`.
 pub(super) const MAX_HEADERS: usize = 64;
-/// Longest pause between two reports to the cluster.
+/// Longest time between two reports of the sender's progress to the cluster.
 pub(super) const REPORT_EVERY: Duration = Duration::from_secs(30);
-/// The sender reports to the cluster at least this many times per `--within`.
+/// The sender reports its progress at least this many times during `--within`, the time after which it counts as overdue.
 pub(super) const REPORTS_WITHIN: u32 = 4;

@@ -1,7 +1,8 @@
-//! `holdfast webhook`: posts the change feed to a URL, by the Standard Webhooks specification.
+//! `holdfast webhook`: posts the change feed to a URL, following the Standard Webhooks specification.
 //!
-//! It is a process of its own, so that a slow receiver cannot slow a sale and nodes call no foreign hosts. The cluster's history is its
-//! queue, and a cursor its only state. Every event arrives at least once or is set aside, and those of one order or one SKU arrive in sequence.
+//! The sender is a separate process, so that a slow receiver cannot slow a sale and nodes call no outside hosts. It reads events from the
+//! cluster's history, and stores only its position there, the *cursor*. Every event is delivered at least once, or is written to the file
+//! of `--set-aside`. The events of one order or one SKU arrive in sequence.
 
 mod aside;
 mod brake;
@@ -155,8 +156,9 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     };
     ended.map_err(|failure| match &failure {
         Failure::Client(error) if error.problem().is_some_and(|problem| problem.kind() == Some(ProblemType::Malformed)) => {
-            // The cursor is ahead of the cluster's log. Exit with a usage error, so that systemd does not restart the sender: a restart
-            // would succeed once the log has reached the cursor, and would skip all events before the cursor.
+            // The node has refused the cursor because it is ahead of the cluster's log. Exit with a usage error, so that
+            // systemd does not restart the sender. Restarts would fail until the log has grown to the cursor, and the events
+            // up to there would never be sent.
             Failure::Usage(format!("{} Remove {}, and name that index with --from", failure.detail(), args.cursor.display()))
         }
         _ => failure,
@@ -168,8 +170,8 @@ fn read_file<T, E: Display>(file: &Path, read: impl FnOnce(&str) -> Result<T, E>
     read(&String::from_utf8_lossy(&bytes)).map_err(about(file))
 }
 
-/// Opens the file of `--set-aside`. It must not be one of the sender's other files, or events would be overwritten, or appended to a
-/// secret.
+/// Opens the file of `--set-aside`. Refuses a path that the sender uses for something else: saving the cursor would overwrite the events,
+/// and appending events would corrupt a file of secrets, headers or certificates.
 fn open_aside(file: &Path, args: &WebhookArgs) -> Result<Aside, Failure> {
     let mut others = [&args.cursor, &args.secret_file].into_iter().chain(&args.header_file).chain(&args.receiver_ca);
     if file.canonicalize().is_ok_and(|file| others.any(|other| other.canonicalize().is_ok_and(|other| other == file))) {

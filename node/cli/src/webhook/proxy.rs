@@ -1,4 +1,4 @@
-//! The proxy through which a receiver with https is reached, by the variables `HTTPS_PROXY` and `NO_PROXY`.
+//! Chooses the proxy for an https receiver from the environment variables `HTTPS_PROXY` and `NO_PROXY`.
 
 use std::net::IpAddr;
 
@@ -25,7 +25,8 @@ fn choose(url: &Uri, proxy: &str, exceptions: &str) -> Result<Option<Intercept>,
     // Never proxy a loopback address: the proxy would connect to itself.
     let is_local = host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(|address: IpAddr| address.is_loopback());
     let through = |proxy: &str| Matcher::builder().https(proxy).no(exceptions).build().intercept(url);
-    // The matcher silently ignores an invalid proxy. So first ask with a valid dummy whether `url` needs one.
+    // `through` returns `None` both if `url` needs no proxy and if the proxy's address is invalid. To tell these cases apart, first call it
+    // with a dummy address that is valid.
     if is_local || through("http://proxy").is_none() {
         return Ok(None);
     }

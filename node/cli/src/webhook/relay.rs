@@ -61,7 +61,8 @@ impl Relay {
 
     async fn follow(&mut self, client: &Client) -> Result<(), Failure> {
         let feed = client.events(&EventQuery { from: Some(self.cursor.next().index), buyer: None }).with_cluster_id();
-        // Wrap the feed in a stream, so that `select!` does not cancel its read. That would reset the timeouts that detect a silent node.
+        // A stream keeps its unfinished read when another branch of `select!` wins. A plain future would be dropped and started again, so
+        // the timeouts that detect a silent node would never expire.
         let mut feed = pin!(stream::unfold(feed, |mut feed| async move { Some((next_event(&mut feed).await, feed)) }));
         // Poll the cluster's id, because another cluster may take over the addresses. Events carry the id too, but may be rare.
         let mut clusters = pin!(stream::repeat(client).then(next_cluster_id));
@@ -78,7 +79,7 @@ impl Relay {
                     None
                 }
                 Some(event) = feed.next(), if self.window.has_room() => {
-                    // After an error, first check whether this is another cluster, because that needs a different error message.
+                    // The feed may have failed because another cluster now has these addresses. If so, report that cause instead.
                     if event.is_err() && let Ok(cluster) = client.cluster().await {
                         self.cursor.check(&cluster.cluster_id)?;
                     }
@@ -99,7 +100,7 @@ impl Relay {
         }
     }
 
-    /// Writes an event to the file of `--set-aside`. Returns the next event of the same order or SKU.
+    /// Writes an event to the file of `--set-aside`. Returns the next waiting event of the same order or SKU, which may now be sent.
     fn set_aside(&mut self, event: &FeedEvent, cause: &str) -> Result<Option<FeedEvent>, Failure> {
         self.aside.as_ref().ok_or_else(|| Failure::Failed("there is no file to set an event aside".into()))?.add(event, cause)?;
         tracing::error!(event = %event.id(), "set aside, and not sent again: {cause}");
@@ -124,7 +125,7 @@ impl Relay {
     }
 }
 
-/// Polls until an initialized node returns its cluster id. Errors are ignored, because the feed reports them.
+/// Polls until a node that has applied an entry returns its cluster id. Ignores errors, because reading the feed already reports them.
 async fn next_cluster_id(client: &Client) -> String {
     loop {
         tokio::time::sleep(CLUSTER_LOOK).await;

@@ -49,7 +49,7 @@ fn key(line: &str) -> Option<Hmac<Sha256>> {
 mod tests {
     use super::*;
 
-    /// The expected signatures are those of the specification's Python library.
+    /// The expected signatures were computed with the Python library of Standard Webhooks.
     #[test]
     fn each_secret_signs_id_time_and_body() {
         let signer = Signer::new(&format!("whsec_{}\r\n\n{}\n", STANDARD.encode([1; 32]), STANDARD.encode([2; 24]))).unwrap();

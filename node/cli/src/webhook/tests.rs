@@ -1,4 +1,4 @@
-//! The sender between a scripted node and a scripted receiver.
+//! Tests the webhook sender with a fake node and a fake receiver.
 
 use std::sync::Mutex;
 
@@ -36,7 +36,7 @@ fn receiver(url: &str, route: Route<'_>) -> Receiver {
     Receiver::new(url.parse().unwrap(), Signer::new(&"QUJD".repeat(8)).unwrap(), route).unwrap()
 }
 
-/// A running sender whose cursor is of the cluster `ours`.
+/// A running sender. Its cursor file names the cluster id `ours`.
 struct Sender {
     courier: Arc<Courier>,
     running: tokio::task::JoinHandle<Result<(), Failure>>,
@@ -135,7 +135,7 @@ async fn an_event_that_is_always_refused_is_set_aside_and_frees_the_cursor() {
 #[tokio::test]
 async fn a_proxy_is_asked_for_a_tunnel_with_its_password() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    // Without TLS, so that the test needs no certificate. The proxy refuses, so nothing connects to this name.
+    // The URL is plain http, so that the test needs no certificate. The fake proxy refuses the tunnel, so the host need not exist.
     let url = "http://receiver.invalid:8443/secret-path";
     let proxy = Matcher::builder().all(format!("http://a:b@{}", listener.local_addr().unwrap())).build().intercept(&url.parse().unwrap());
     let event = holdfast_api::FeedEvent::from_json(feed(1, &["a"]).trim_start_matches("data:").as_bytes()).unwrap();

@@ -1,4 +1,5 @@
-//! The events between the feed and the receiver: which may be sent, and where a restart must begin. Has no side effects.
+//! Tracks the events that were read from the feed but that the receiver has not accepted yet. It decides which may be sent now, and where a
+//! restarted sender must resume. It does no I/O.
 
 use std::collections::{BTreeSet, HashMap, VecDeque};
 
@@ -6,15 +7,17 @@ use holdfast_api::{EventId, FeedChange, FeedEvent};
 
 use super::limits::MAX_WAITING_EVENTS;
 
-/// Keeps one event in flight for each order and each SKU, so that a failing event delays only those that must follow it. A replacement also
-/// waits for the old order's events. Otherwise a shop might ship the new order, and then the old one.
+/// The events that still have to be delivered. Each order and each SKU has at most one event in flight, so its events arrive in sequence,
+/// and a failing event does not delay other orders or SKUs. The events of a replacement also wait for the events of the replaced order.
+/// Otherwise a shop might ship the new order, and then the old one.
 pub(super) struct Window {
     /// The id of the first event that has not been read from the feed.
     unread: EventId,
     unaccepted: BTreeSet<EventId>,
     /// For each order or SKU with an event in flight, the events that wait for it.
     queues: HashMap<Subject, VecDeque<FeedEvent>>,
-    /// Maps a replacement order to the earlier order of its chain whose queue it shares. The entry is removed together with that queue.
+    /// The events of a replacement wait in the queue of an earlier order of its chain. This maps the replacement to that earlier order, for
+    /// as long as the queue exists.
     successors: HashMap<Subject, Subject>,
 }
 

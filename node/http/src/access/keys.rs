@@ -1,7 +1,7 @@
 //! `/v1/access`: reads and changes the access policy and its API keys.
 //!
-//! A call that revokes access responds only when no node accepts the key any more, not even a partitioned one. That takes two seconds. The
-//! policy changes even if the caller disconnects earlier.
+//! A call that revokes a key responds only after two seconds. By then even a node that is cut off from the cluster has stopped accepting
+//! the key. The policy changes even if the caller disconnects earlier.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -75,7 +75,7 @@ pub(crate) async fn rotate_key<P: Port>(caller: Caller<P>, name: PathParam, requ
     caller.respond(rotated)
 }
 
-/// Revokes all API keys with this name, or only one if the name includes the key's number.
+/// Revokes all API keys with a name such as `shop`, or a single key if the name includes its number, as in `shop.2`.
 pub(crate) async fn revoke_key<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
     let revoked = revoke(&caller, &name).await;
     caller.respond(revoked.map(|access| json_answer(StatusCode::OK, &access)))
@@ -85,7 +85,7 @@ async fn revoke<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<AccessI
     let name = name.text()?;
     let action = AuditAction::new("key revoke", name, "");
     let Changed { access, .. } = caller.change_policy(action, |policy, _| Ok((policy.revoke_key(name)?, ()))).await?;
-    // Wait even if the key was already revoked: this may be the retry of a request from a moment ago.
+    // Wait until every node refuses the key. Do so even if it was already revoked, because that may have happened only a moment ago.
     sleep(POLICY_HOLDS_AFTER).await;
     Ok(access)
 }

@@ -1,4 +1,4 @@
-//! Request coalescing: builds an expensive response once for all requests that wait for it.
+//! Request coalescing: a *build* computes an expensive response once, for all requests that wait for it.
 //!
 //! A request joins only a build that has not started. So its response is at least as new as the request, and there is no cache to
 //! invalidate. The more requests arrive, the more of them share a build.
@@ -30,14 +30,14 @@ pub(crate) enum BuildKind {
 }
 
 impl BuildKind {
-    /// The value whose hash chooses this build's queue in the lane. All builds of one kind for one SKU share a queue, so that requests for
-    /// many different journeys or roll pages do not delay the board.
+    /// The value by which `Lane` chooses a queue for this build. It leaves out the query's parameters, so requests for many different
+    /// journeys or roll pages fill only one queue, and do not delay other responses, such as the board.
     fn subject(&self, sku: SkuId) -> impl Hash + use<> {
         (sku, std::mem::discriminant(self))
     }
 }
 
-/// An answer that readers can share.
+/// A serialized response that is built once and sent to all requests that waited for it.
 #[derive(Clone)]
 pub(crate) struct SharedResponse {
     pub(crate) body: Bytes,
@@ -57,7 +57,7 @@ pub(crate) struct Builds {
 
 #[derive(Default)]
 struct Build {
-    /// The latest cluster time up to which any of the waiting requests knows the state to be complete.
+    /// The state includes everything acknowledged up to this cluster time. Each waiting request brings such a time, and this is the latest.
     complete_until: AtomicU64,
     built: OnceCell<Result<SharedResponse, Reply>>,
 }
@@ -91,15 +91,16 @@ impl Builds {
         Self { lane, waiting: Mutex::default() }
     }
 
-    /// The lane in which builds run. Tests occupy it to keep builds waiting.
+    /// The `Lane` that limits how many builds run at once. Tests take its permit to keep builds waiting.
     #[cfg(test)]
     pub(crate) fn lane(&self) -> &Lane {
         &self.lane
     }
 
-    /// Joins the next build for `key`, and returns its response. Only one of the waiting requests runs its `work`, on a blocking thread.
-    /// `complete_until` is a cluster time up to which the state is known to be complete. `work` gets the latest value that any request
-    /// gave.
+    /// Returns the response for `key`, which is computed once for all waiting requests: one of them runs its `work` on a blocking thread.
+    ///
+    /// The caller vouches that the state includes everything acknowledged up to the cluster time `complete_until`. `work` is called with
+    /// the latest such time among the waiting requests.
     pub(crate) async fn next(
         &self,
         key: (SkuId, BuildKind),
@@ -109,7 +110,7 @@ impl Builds {
         let build = {
             let mut waiting = locked(&self.waiting);
             let build = waiting.entry(key.clone()).or_default();
-            // Updated under the lock, so that the build sees the value when it starts.
+            // A build takes the lock of `waiting` before it starts. That lock is held here, so the build is sure to see this update.
             build.complete_until.fetch_max(complete_until.0, Ordering::Relaxed);
             Arc::clone(build)
         };
@@ -141,7 +142,7 @@ mod tests {
 
     use super::*;
 
-    /// Requests a build. Returns the build's sequence number, and the `complete_until` that the build was given.
+    /// Requests a response from `builds`. Returns its body, which is the number of earlier builds, and the time that `work` was given.
     async fn read(builds: &Builds, count: &Arc<AtomicU64>, from: u32, complete_until: u64) -> (Bytes, u64) {
         let count = Arc::clone(count);
         let work = move |complete_until| Ok(SharedResponse::new(&count.fetch_add(1, Ordering::Relaxed), Some(complete_until), ""));

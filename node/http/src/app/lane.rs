@@ -20,7 +20,8 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::limits::{LANE_PART, LANE_QUEUES, MAX_LANE_CHARGE, READ_BURST, READ_WAIT};
 use crate::reply::Reply;
 
-/// A budget of time for reads. Spending moves `used_until` into the future, and the budget recovers as the clock catches up.
+/// A rate limit on the time that reads take. Each read moves `used_until` further into the future. While `used_until` is more than
+/// `READ_BURST` ahead of the clock, new reads must wait.
 #[derive(Default)]
 pub(crate) struct Budget {
     used_until: std::sync::Mutex<Option<Instant>>,

@@ -16,7 +16,7 @@ impl<P: Port> App<P> {
         if level == Level::L0_FIRST_RELEASE || self.port.inventory().level() >= level {
             return Ok(());
         }
-        // Boxed to keep the future of every waiting order small.
+        // Boxed, because this rarely needed future would otherwise enlarge the future of every order that calls this function.
         Box::pin(self.raise_to(level)).await
     }
 
@@ -32,20 +32,21 @@ impl<P: Port> App<P> {
             Some(error) => error,
             None => match self.port.raise_level(level, None).await {
                 Ok(reached) if reached >= level => return Ok(()),
-                // A cluster that is still being founded ignores the command.
+                // The level did not rise, because a cluster that is still being founded ignores the command. Let the client retry.
                 Ok(_) => Unavailable::NoLeader.into(),
                 Err(error) => last.insert(FailedRaise { to: level, at: Instant::now(), error }).error.clone(),
             },
         };
         Err(match error {
-            // Even if the level was raised, the caller's own request was never sent. So it certainly had no effect.
+            // It is unknown whether the level rose, but the request that needed the level was never proposed. So report `no-leader`, which
+            // tells the client that its request had no effect.
             RaiseError::Unavailable(Unavailable::Unknown) => problem::of_unavailable(Unavailable::NoLeader),
             error => refused(error, "The request uses what older builds do not know, and had no effect."),
         })
     }
 }
 
-/// The latest attempt to raise the level, if it failed.
+/// A failed attempt to raise the cluster's level. It is kept so that requests that waited for the attempt can return its error.
 pub(super) struct FailedRaise {
     to: Level,
     at: Instant,

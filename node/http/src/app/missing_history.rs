@@ -30,7 +30,8 @@ impl<P: Port> App<P> {
         if index >= begin {
             return None;
         }
-        // The drop's times may be unknown: after a restart, the order log shows a drop before the state has replayed it.
+        // `known` has the timestamps of the drop. It is `None` after a restart, until the state has replayed the entry that
+        // dropped history.
         let known = self.port.inventory().history_begin().filter(|known| known.index == begin);
         let mut gap = HistoryGap::new(0, begin.0 - 1, known.map(|known| Time(known.dropped_at.0)));
         gap.dropped_before = known.map(|known| Time(known.at.0));
@@ -38,8 +39,8 @@ impl<P: Port> App<P> {
     }
 }
 
-/// The ranges of history that this node lacks. Capture them before a read: a page that arrives in between then still counts as missing,
-/// which is safe.
+/// The ranges of history that this node lacks. Create this value before reading history. If it were created afterwards, a range that was
+/// backfilled in between would seem present, although the read did not see it.
 pub(crate) struct MissingHistory {
     /// All ranges, oldest first.
     pub(crate) missing: Vec<Missing>,
@@ -53,7 +54,7 @@ impl MissingHistory {
         Self { missing, accepted }
     }
 
-    /// The ranges whose loss was accepted.
+    /// The missing ranges that an operator has accepted as lost for good.
     pub(crate) fn lost(&self) -> Vec<Missing> {
         self.missing.iter().copied().filter(|range| self.is_lost(range)).collect()
     }

@@ -76,12 +76,13 @@ impl Default for HttpLimits {
 }
 
 impl HttpLimits {
-    /// Longest body with a seating plan, in bytes. The listener accepts no body above the limit for batches.
+    /// Longest body with a seating plan, in bytes. It is capped by `max_batch_body_bytes`, because the listener accepts no longer body.
     pub(crate) fn max_plan_bytes(&self) -> usize {
         MAX_PLAN_BYTES.min(self.max_batch_body_bytes)
     }
 
-    /// Longest body of a batch of confirms, in bytes. Clients send nearly 64 KiB, even if the limit for single requests is lower.
+    /// Longest body of a batch of confirms, in bytes. It is at least 64 KiB, because clients fill such batches nearly to that size,
+    /// whatever `max_body_bytes` is configured.
     pub(crate) fn max_confirms_bytes(&self) -> usize {
         self.max_body_bytes.max(64 << 10)
     }
@@ -110,11 +111,11 @@ pub(crate) struct App<P> {
     pub(crate) backups: Arc<Semaphore>,
     /// A permit for each incremental backup that is being sent. Separate, so that those do not wait for a full backup.
     pub(crate) backup_logs: Arc<Semaphore>,
-    /// Held while an upload is read.
+    /// Locked while a file from the console is received and parsed, so that the node processes one upload at a time.
     pub(crate) uploads: Mutex<()>,
     /// A permit for each long poll on a place in a waiting line.
     pub(crate) polls: Arc<Semaphore>,
-    /// Held by the request that raises the cluster's level.
+    /// The latest failed attempt to raise the cluster's level, if any. The lock lets only one request at a time make an attempt.
     level_raise: Mutex<Option<FailedRaise>>,
     id_codec: OnceLock<IdCodec>,
     failures: FailureLog,
@@ -144,12 +145,14 @@ impl IdCodec {
         seal_place(&self.secret, place, buyer)
     }
 
-    /// Decodes the id of a place. The caller must still check its buyer: [`place_id`](Self::place_id) must return the same id.
+    /// Decodes the public id of a place, without checking the buyer's hash in it. To check that hash, the caller must pass the place and
+    /// its buyer to [`place_id`](Self::place_id), and compare the result with `id`.
     pub(crate) fn parse_place_id(&self, id: &str) -> Option<PlaceRef> {
         unseal_place(&self.secret, id)
     }
 
-    /// Decodes the public id of an order. A well-formed id whose epoch differs from this cluster's `epoch` gives `unknown-order`.
+    /// Decodes the public id of an order. Each id includes the cluster's epoch, a generation number that is always 1 so far. An id with
+    /// another epoch gives `unknown-order`, and an invalid id gives `malformed`.
     pub(crate) fn parse_order_id(&self, id: &str) -> Result<OrderRef, Reply> {
         let malformed = || Reply::malformed_at("path", "This is not an order id of this cluster. Copy the whole id from the order.");
         let (epoch, order) = unseal(&self.secret, id).ok_or_else(malformed)?;
@@ -157,7 +160,7 @@ impl IdCodec {
     }
 }
 
-/// A log position up to which this node's state is known to be complete.
+/// The log index and cluster time of this node's state just after the node caught up with a read index.
 #[derive(Clone, Copy)]
 pub(crate) struct ReachedReadIndex {
     index: LogIndex,
@@ -165,8 +168,8 @@ pub(crate) struct ReachedReadIndex {
 }
 
 impl ReachedReadIndex {
-    /// Adds this log position to an `unknown-sku` problem. The SKU was looked up after the read index, so it did not exist at this
-    /// position, or was removed just afterwards.
+    /// If `reply` is `unknown-sku`, adds this index and time to it, to tell the client as of when the SKU was absent. The SKU was looked up
+    /// slightly later, so it may in fact have been removed just after this index.
     pub(crate) fn confirm(self, reply: Reply) -> Reply {
         if reply.kind == ProblemType::UnknownSku { reply.at(self.index, self.stamp) } else { reply }
     }
@@ -240,7 +243,7 @@ impl<P: Port> App<P> {
         Ok(ReachedReadIndex { index: inventory.last_index(), stamp: inventory.clock() })
     }
 
-    /// Like [`wait_for_read_index`](Self::wait_for_read_index), but a read index of a moment ago is enough.
+    /// Like [`wait_for_read_index`](Self::wait_for_read_index), but returns at once if the node has reached a read index very recently.
     pub(crate) async fn require_fresh(&self) -> Result<(), Reply> {
         if self.port.is_fresh() { Ok(()) } else { self.wait_for_read_index().await.map(drop) }
     }
@@ -257,7 +260,7 @@ impl<P: Port> App<P> {
         self.caught(handler).map(|outcome| outcome.unwrap_or_else(Reply::into_response))
     }
 
-    /// Like [`guarded`](Self::guarded), for futures with another output.
+    /// Runs `handler`, whose output may be of any type. If it panics, logs the panic and returns the problem `internal`.
     pub(crate) fn caught<T>(&self, handler: impl Future<Output = T>) -> impl Future<Output = Result<T, Reply>> {
         AssertUnwindSafe(handler).catch_unwind().map_err(|panic| {
             let message = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));

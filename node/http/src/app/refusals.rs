@@ -27,7 +27,7 @@ const REASONS: [ProblemKind; 9] = [
 
 pub(crate) struct Refusals {
     pub(crate) since: Instant,
-    /// Allocated at the first refusal.
+    /// The hash table of counters, with one slot for each SKU. It is allocated at the first refusal.
     slots: OnceLock<Box<[Slot]>>,
 }
 
@@ -49,7 +49,7 @@ impl Refusals {
         if let Answer::Refused { refusal, .. } = answer
             && let Some((reason, refused)) = reason(*refusal)
         {
-            // The refusal may name the parent sale. If the order has only one SKU, count it for that SKU instead.
+            // `refused` may be a sale above the ordered SKU. If the order has only one line, count the refusal for that line's SKU.
             self.add(if let [only] = lines { only.sku } else { refused }, reason);
         }
     }

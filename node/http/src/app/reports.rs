@@ -12,20 +12,21 @@ use tokio::time::Instant;
 /// The cached reports, the most recently used last. The lock lets only one request at a time read history for a report.
 pub(crate) type Reports = Arc<Mutex<Vec<Job>>>;
 
-/// The inputs of a report other than history. If they change, counting starts again.
+/// What a sale's report is computed from, apart from the events of history. If any of it changes, the cached sums are discarded.
 #[derive(PartialEq)]
 pub(crate) struct Subject {
     pub(crate) sku: SkuId,
     /// The report's SKU and all SKUs under it, sorted by id.
     pub(crate) skus: Vec<SkuId>,
-    /// The path of each of the goods, sorted by the goods' id.
+    /// For each SKU in `skus` that is not a sale: its id, followed by the ids of the sales above it.
     pub(crate) paths: Vec<Vec<SkuId>>,
-    /// For each of the goods, whether it has no stock.
+    /// For each entry of `paths`, whether its first SKU has a stock of zero.
     pub(crate) is_unstocked: Vec<bool>,
-    /// The top sale's settings, if it has presales and history does not record the presale of each order.
+    /// The top sale's settings, whose presale hours are used to infer an order's presale from its creation time. `None` if the sale has no
+    /// presales, or if history records the presale of each order.
     pub(crate) presales: Option<Arc<Settings>>,
     pub(crate) lost: Vec<Missing>,
-    /// The first entry that is not dropped.
+    /// The log index at which history begins. All earlier history was dropped.
     pub(crate) begin: LogIndex,
 }
 
@@ -46,11 +47,12 @@ pub(crate) struct Job {
 /// Facts from earlier events that are needed to count an order's later events.
 #[derive(Default)]
 pub(crate) struct Recent {
-    /// The presale of each open hold that has one.
+    /// For each order that was placed in a presale and is still held, the name of that presale.
     pub(crate) presales: BTreeMap<OrderRef, Arc<str>>,
-    /// The latest log entry in which holds of the sale expired, and those holds. Without this, a late confirm in the same entry would seem
-    /// to be on time.
+    /// The index of the latest log entry in which holds of the sale expired, and those holds. If the same entry also confirms one of them,
+    /// this is how the report recognizes the confirm as late.
     pub(crate) expired: (LogIndex, Vec<OrderRef>),
-    /// The sale's most recently cancelled order. If it was replaced, the replacement directly follows the cancel in history.
+    /// The sale's most recently cancelled order. Replacing a paid order cancels it just before the new order appears in history. So this
+    /// tells whether a replacement takes the place of an order of the same sale.
     pub(crate) cancelled: Option<OrderRef>,
 }

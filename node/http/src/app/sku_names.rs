@@ -1,8 +1,8 @@
 //! A cache that maps between the names and ids of SKUs.
 //!
-//! It lets an order find its SKU without locking the state, which would delay the next apply. Ids are never reused, but the name of a
-//! removed or retired SKU can be. So look-ups by name are cached only for SKUs that this node has sold, which leaves out those created by
-//! mistake. An order that hits a stale entry is refused once, and asked to retry.
+//! It lets an order find its SKU without locking the state, which would delay the next apply. An id always keeps its name, but the name of
+//! a removed or retired SKU can pass to a new SKU. An order that gets the old id from the cache is refused once, and asked to retry. To
+//! keep that rare, look-ups by name are cached only for SKUs that this node has sold, and so not for a SKU that was created by mistake.
 
 use std::collections::HashMap;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, Weak};
@@ -23,7 +23,7 @@ pub(crate) struct Names<'a>(RwLockReadGuard<'a, Known>);
 
 #[derive(Default)]
 struct Known {
-    /// SKUs that this node has sold.
+    /// The id for each SKU name. It has only SKUs that this node has sold.
     by_name: HashMap<Arc<str>, SkuId>,
     by_id: HashMap<SkuId, Entry>,
 }
@@ -32,7 +32,8 @@ struct Entry {
     name: Arc<str>,
     /// Whether this node has sold the SKU, and so also caches it in `by_name`.
     is_sold: bool,
-    /// Set only if the SKU has its own seating plan, which never changes. An inherited plan changes when goods move to another sale.
+    /// The SKU's own seating plan and stops, which never change. A plan that is inherited from a sale is not cached, because the SKU may
+    /// move to another sale.
     ///
     /// The reference is weak, so that a removed plan is freed. The entry is then reloaded from the state.
     seating: Option<(Weak<Plan>, Stops)>,
@@ -103,7 +104,7 @@ impl SkuNames {
         is_sold: bool,
         inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>,
     ) -> Names<'_> {
-        // Order lines come last: if a SKU is in both lists, the entry with `is_sold` must win.
+        // A SKU may be in both `seats` and `lines`. The later cache entry wins, so `lines` comes last: only its entries can set `is_sold`.
         let wanted = || seats.iter().map(|seated| (seated.map, false)).chain(lines.iter().map(|line| (line.sku, is_sold)));
         let names = self.read();
         if wanted().all(|(sku, is_sold)| names.0.by_id.get(&sku).is_some_and(|entry| (entry.is_sold || !is_sold) && entry.is_current())) {

@@ -22,9 +22,10 @@ struct Registry {
 }
 
 impl Subscriptions {
-    /// Subscribes a stream to the events from `from` on. `None` if the shared reader has already passed that position.
+    /// Subscribes a stream to the events of `buyer`, starting at the position `from`, and returns the mailbox in which they will arrive.
+    /// `None` if the task that reads history for all buyers has already passed `from`.
     ///
-    /// If the shared reader is not running, calls `start`, which must start it at `end`: the position after all applied entries.
+    /// If that task is not running, calls `start`, which must start it at `end`: the position after all applied entries.
     pub(crate) fn take(&self, buyer: &Arc<str>, from: LogPosition, end: LogPosition, start: impl FnOnce()) -> Option<Arc<Mailbox>> {
         let mut registry = self.lock();
         if from < registry.reached.unwrap_or(end) {
@@ -48,8 +49,10 @@ impl Subscriptions {
         }
     }
 
-    /// Moves the shared reader to `next`, and pairs each of `events` with its recipients' mailboxes. Streams that subscribe later must read
-    /// these events themselves. `audience` returns an event's buyer, and whether the event goes to all buyers.
+    /// Records that the shared reader has read `events` and continues at `next`. Returns a pair for each event and each mailbox that should
+    /// get it. A stream that subscribes later must read these events from history itself.
+    ///
+    /// `audience` returns an event's buyer, and whether the event goes to all buyers.
     pub(crate) fn advance<'a, E>(
         &self,
         next: LogPosition,

@@ -34,13 +34,13 @@ const BUSY: &str = "This node is giving a backup already. Ask another node, or r
 const HAS_GAPS: &str = "This node lacks a part of the history of orders. Ask another node, or repeat when it has fetched that part. If no node \
                         has it, accept the gap with `holdfast history accept`, or allow a backup that may lack orders.";
 
-/// Streams a full backup, and records it after the last byte.
+/// Streams a full backup. After the last byte, records in the cluster that a backup was taken.
 pub(crate) async fn create<P: Port>(caller: Caller<P>, query: QueryOf<BackupQuery>, head: HeaderMap) -> Response {
     let begun = begin(&caller, query).await;
     caller.respond(begun.map(|(chunks, turn, whole)| send(&caller, &head, chunks, turn, note(caller.clone(), whole))))
 }
 
-/// Streams a full backup without recording it.
+/// Streams a full backup. The cluster records it as taken only when the client later reports that it has stored the file.
 pub(crate) async fn base<P: Port>(caller: Caller<P>, query: QueryOf<BackupQuery>, head: HeaderMap) -> Response {
     let begun = begin(&caller, query).await;
     caller.respond(begun.map(|(chunks, turn, _)| send(&caller, &head, chunks, turn, async {})))
@@ -72,7 +72,8 @@ async fn note<P: Port>(caller: Caller<P>, whole: Option<LogIndex>) {
     }
 }
 
-/// Starts a backup. Returns its chunks, its permit and its log index. The index is `None` if the backup may lack orders.
+/// Starts a backup. Returns its chunks, the permit that limits concurrent backups, and the log index at which it was taken. The index is
+/// `None` if the backup may lack orders.
 async fn begin<P: Port>(
     caller: &Caller<P>,
     query: QueryOf<BackupQuery>,
@@ -102,8 +103,8 @@ async fn begin<P: Port>(
     Ok((chunks, turn, is_whole.then_some(index)))
 }
 
-/// Turns the chunks into a response body, and runs `sent` after the last one. An abort yields an error, which breaks the connection.
-/// Otherwise `curl` would accept a truncated file as complete.
+/// Turns the chunks into a response body, and runs `sent` after the last one. If `broken_off` completes first, the body ends with an error,
+/// which breaks the connection. After a normal end, `curl` would accept the truncated file as complete.
 fn bytes(
     chunks: impl Iterator<Item = io::Result<Vec<u8>>> + Send + 'static,
     turn: OwnedSemaphorePermit,

@@ -76,7 +76,7 @@ async fn begin<P: Port>(caller: &Caller<P>, query: QueryOf<BackupLogQuery>, head
     Ok(send(caller, head, chunks, turn, async {}))
 }
 
-/// Records a backup.
+/// Records in the cluster that the client has stored and checked a backup.
 pub(crate) async fn receipt<P: Port>(caller: Caller<P>, request: Request) -> Response {
     let outcome = record(&caller, request).await;
     caller.respond(outcome.map(|recorded| json_answer(StatusCode::OK, &BackupRecorded::new(recorded))))
@@ -100,7 +100,7 @@ async fn record<P: Port>(caller: &Caller<P>, request: Request) -> Result<bool, R
             return Ok(false);
         }
     }
-    // Incremental backups get no author, which keeps them out of the audit log. Two a minute would flood it.
+    // Only commands with an author appear in the audit log. Omit the author for incremental backups: two a minute would flood that log.
     let author = caller.author().filter(|_| !receipt.of_log);
     port.operate(Command::Operate(Box::new(OperatorCommand::NoteBackup { index })).by(author)).await.map_err(of_unavailable)?;
     Ok(true)

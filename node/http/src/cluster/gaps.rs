@@ -1,7 +1,7 @@
-//! Gaps in the history of orders: `POST /v1/cluster/gaps` accepts those that no member can fill.
+//! `POST /v1/cluster/gaps`: accepts the loss of those ranges of history that no member has.
 //!
-//! Every member must answer, because one that is down may still have the pages. Pages come only from members, so a range that all of them
-//! lack at any moment of the call is lost for good.
+//! Every member must answer, because a member that is down may still have the history. The answers need not be simultaneous: history can be
+//! fetched only from members, so a range that each of them reports as missing is lost for good.
 
 use axum::response::Response;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;

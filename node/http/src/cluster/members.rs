@@ -27,7 +27,8 @@ pub(crate) async fn list<P: Port>(caller: Caller<P>) -> Response {
     let is_unready = |node| {
         health.iter().any(|(id, reply)| *id == node && matches!(reply, HealthReply::Received(condition) if condition.unready.is_some()))
     };
-    // Skip drained members: they report "not ready" at once, but keep finishing orders until their session ends.
+    // Show a member that is not ready as not selling, unless it is drained. A drained member reports "not ready" at once, but still
+    // finishes orders until its session ends.
     for status in records.records.iter_mut().filter(|status| !status.record.drained) {
         status.sells &= !is_unready(status.record.node);
     }

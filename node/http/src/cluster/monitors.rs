@@ -121,13 +121,13 @@ async fn take_webhook<P: Port>(caller: &Caller<P>, request: Request) -> Result<b
     .await
 }
 
-/// Catches up with the cluster, and says whether its level has monitors.
+/// Catches up with the cluster, and returns whether the cluster's level is high enough to store monitors.
 async fn has_monitors<P: Port>(caller: &Caller<P>) -> Result<bool, Reply> {
     caller.port.linearize().await.map_err(of_unavailable)?;
     Ok(caller.port.inventory().level() >= Level::L13_JOURNALS)
 }
 
-/// Stores the monitors. The command has no author, which keeps it out of the audit log: two reports a minute would flood that.
+/// Stores the monitors in the replicated state. The command has no author, so that the frequent reports do not flood the audit log.
 async fn set<P: Port>(caller: &Caller<P>, monitors: Vec<Monitor>) -> Result<bool, Reply> {
     if monitors.is_empty() {
         return Ok(false);

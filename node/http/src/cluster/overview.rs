@@ -31,7 +31,7 @@ pub(crate) async fn overview<P: Port>(caller: Caller<P>, query: QueryOf<Overview
 
 async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value, Reply> {
     let (limit, text) = (page_limit(query.limit)?, searched(query.q.as_deref())?);
-    // Events reveal buyers and orders. A partitioned node omits them, because it cannot know whether the caller's key was revoked.
+    // Events reveal buyers and orders, so omit them without a recent read index: the node may have missed a revocation of the caller's key.
     let shows_events = caller.port.has_recent_read_index();
     let (cluster, health, nodes, changes) =
         tokio::join!(cluster::read(caller), cluster_health::read(caller), caller.port.counters(), changes(caller));
@@ -49,7 +49,7 @@ async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value
     let Survey { skus, matching, held } = sales;
     let overview = Overview { now_ms, cluster, alarms, changes, nodes, skus, matching, held, events: Vec::new() };
     let mut shown = to_value(OverviewWithHealth::new(overview, health)).map_err(|_| Reply::internal())?;
-    // Insert the events as JSON. `Overview` cannot hold events with seats, and must not change because it is a released type.
+    // Put the events into the JSON directly. The type of `Overview::events` has no seats, and changing it would break released clients.
     shown["events"] = to_value(events).map_err(|_| Reply::internal())?;
     Ok(shown)
 }

@@ -1,9 +1,9 @@
 //! `POST /v1/cluster/history/drop`: drops the history before a time.
 //!
-//! An old order may still matter, such as a ticket for next year's show, and only history knows its owner. So the node first searches that
-//! history for confirmed orders of SKUs that are not retired. It also searches for paid orders that such orders have replaced, because
-//! those hold the payments. The result cannot change before the command is applied: a forgotten order cannot become confirmed, and a
-//! retired SKU stays retired.
+//! An old order may still matter, such as a ticket for next year's show, and only history knows its owner. So the node first searches the
+//! history to be dropped for orders that block the drop. These are confirmed orders of SKUs that are not retired, and the paid orders that
+//! they replaced, which hold their payments. No further order can become blocking between the search and the drop: a forgotten order cannot
+//! be confirmed, and a retired SKU stays retired.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -67,7 +67,8 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<HistoryDro
     Ok(answer)
 }
 
-/// Returns the SKUs that the request names, and the goods whose confirmed orders must be kept. Both lists are sorted by id.
+/// Returns two lists, sorted by id. The first has the SKUs that the request names, to allow dropping their confirmed orders. The second has
+/// the goods with confirmed orders that the request does not allow to be dropped.
 async fn protected_skus<P: Port>(app: &App<P>, asked: &DropHistory) -> Result<(Vec<SkuId>, Vec<SkuId>), Reply> {
     let (mut agreed, mut named) = (BTreeSet::new(), Vec::new());
     for (position, name) in asked.skus.iter().enumerate() {
@@ -119,9 +120,9 @@ fn preview<P: Port>(
     Ok(Some(answer))
 }
 
-/// Finds the SKUs that block a drop, because one of their confirmed orders needs the history before `begin`. Searches the orders back to
-/// `oldest`, and moves each such SKU from `query.skus` to `found`. An order counts as confirmed if its payment may be in an accepted gap.
-/// Returns false if missing history prevents the search.
+/// Finds the SKUs that have a confirmed order that needs the history before `begin`, and moves them from `query.skus` to `found`. Searches
+/// the orders back to `oldest`. To be safe, an order also counts as confirmed if its confirm may have been lost in a gap. Returns false if
+/// missing history prevents the search.
 fn find_blocking(
     log: &OrderLog,
     query: &mut Query,
@@ -156,7 +157,7 @@ fn is_paid_before(log: &OrderLog, order: &StoredOrder, begin: OrderRef) -> io::R
         }
         next = earlier.options.replaces();
     }
-    // Chains from before level 12 can be longer than the limit. Assume that the unread part has a payment.
+    // Only a chain that was made before cluster level 12 can exceed `MAX_CHAIN_ORDERS`. To be safe, assume that its rest has a paid order.
     Ok(next.is_some())
 }
 

@@ -25,8 +25,8 @@ pub(crate) async fn metrics<P: Port>(caller: Caller<P>) -> Response {
     ([(CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8"), (CACHE_CONTROL, NO_STORE)], page).into_response()
 }
 
-/// The SKUs that get their own metric series. Removed and retired ones do not count towards the limit, or seasonal SKUs would displace
-/// permanent ones.
+/// The newest `MAX_SKU_SERIES` SKUs, which get their own metric series. Removed and retired SKUs are skipped. Otherwise many short-lived
+/// SKUs would push out an older SKU that is still on sale.
 fn newest_skus<P: Port>(app: &App<P>) -> Vec<SkuId> {
     let (mut newest, mut end) = (Vec::new(), app.port.inventory().sku_numbers());
     while end > 0 && newest.len() < MAX_SKU_SERIES {

@@ -19,7 +19,7 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>) -> Response {
     caller.respond(answer(&caller))
 }
 
-/// Changes the settings. A patch that changes nothing is not logged, and raises no level.
+/// Changes the settings. A patch that changes nothing writes no log entry, and does not raise the cluster's level.
 pub(crate) async fn patch<P: Port>(caller: Caller<P>, request: Request) -> Response {
     let outcome = change(&caller, request).await;
     caller.respond(outcome)

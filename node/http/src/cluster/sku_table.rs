@@ -71,7 +71,7 @@ fn page<P: Port>(app: &App<P>, scope: Scope, text: &str, query: &SkuTableQuery, 
         }
     });
     if let Scope::Under(sale) = scope {
-        // The goods share the sale's capacity, so their total cannot exceed what is left of it.
+        // The goods also draw on the sale's own stock, so cap the sum of their available units by the units that the sale has left.
         visit(app, vec![sale], |_| true, |sale| table.totals.left = table.totals.left.into_iter().chain(sale.left()).min());
     }
     (table.now_ms, table.matching) = (now.0, keys.len() as u64);
@@ -129,7 +129,8 @@ impl<'a> LockedSku<'a> {
         (!is_unlimited(&self.offer, self.inventory)).then(|| self.offer.available())
     }
 
-    /// Adds this row to `totals`. `has_goods_beside` means that a sale's goods have their own rows, so the sale itself adds no units.
+    /// Adds this SKU to `totals`. If it is a sale whose goods are listed too (`has_goods_beside`), skips its units, or they
+    /// would count twice.
     fn add_to(&self, totals: &mut SkuTotals, has_goods_beside: bool) {
         totals.sales += u64::from(self.offer.is_sale);
         if !(self.offer.is_sale && has_goods_beside) {

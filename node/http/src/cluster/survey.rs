@@ -19,7 +19,7 @@ use crate::skus::reply::sale_state;
 /// The result of scanning all SKUs.
 #[derive(Default)]
 pub(crate) struct Survey {
-    /// The chosen SKUs, newest first, with closed SKUs last. This sorting keeps the console's rows in place during a sale.
+    /// The SKUs to show, newest first, with closed SKUs last. They are not sorted by activity, or the console's rows would keep moving.
     pub(crate) skus: Vec<SkuOverview>,
     pub(crate) matching: u64,
     /// The held units of all goods, including those that do not match the search.
@@ -65,7 +65,8 @@ pub(super) fn matches(sku: &Sku, text: &str) -> bool {
     text.is_empty() || has_text(sku.name.as_str()) || sku.settings.title.as_deref().is_some_and(has_text)
 }
 
-/// Converts a SKU to its row. The units are its own, but state and opening time take the sales above it into account.
+/// Converts a SKU to its row in the overview. The counts of units describe this SKU alone. `state` and `opens_at` also
+/// depend on the sales above it.
 pub(super) fn to_api(sku: &Sku, inventory: &Inventory, now: Stamp) -> SkuOverview {
     let offer = inventory.terms(sku.id).unwrap_or_else(|| sku.view(None));
     SkuOverview {

@@ -45,7 +45,7 @@ use crate::reply::{NO_STORE, Reply, reroute};
 use crate::request::deadline::Deadline;
 use crate::spec as calls;
 
-/// First line of a new order.
+/// The HTTP request line of a request that creates an order.
 pub(crate) const REQUEST_LINE: &[u8] = b"POST /v1/orders HTTP/1.1\r\n";
 
 /// Prefix of the request line of a step, such as a confirm.
@@ -58,7 +58,7 @@ const AVAILABILITY: &str = "availability";
 /// The fast path of one node.
 pub struct FastOrders<P> {
     gate: Arc<Gate<P>>,
-    /// The fast path's queue for reads. The router has its own, so that cheap reads do not wait behind expensive reads.
+    /// Queues the fast path's reads, so that orders go first. The router has a separate queue, so its expensive reads do not delay these.
     readers: Arc<Readers>,
 }
 
@@ -118,7 +118,7 @@ impl<P: Port> FastPath for FastOrders<P> {
     type Answer = FastAnswer<P>;
 
     fn parse(&self, bytes: &[u8]) -> Parsed<Box<FastRequest<P>>> {
-        // After a panic the ordinary handler gets the request: it panics as well, and answers `internal`.
+        // If parsing panics, leave the request to the ordinary handler. If that panics too, it catches the panic and answers `internal`.
         catch_unwind(AssertUnwindSafe(|| self.read(bytes))).unwrap_or(Parsed::NotFast)
     }
 
@@ -159,7 +159,7 @@ impl<P: Port> FastPath for FastOrders<P> {
             }
         }));
         if written.is_err() {
-            // The order exists although writing the response failed. The caller gets it by retrying.
+            // Writing the response panicked, so send `internal` instead. An order may have been placed, and the client gets it by retrying.
             let reply = caller.finish(Reply::internal());
             out.truncate(start);
             write_refused(&reply, last, out);
@@ -193,7 +193,8 @@ impl<P: Port> FastOrders<P> {
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
         self.let_in(&CREATE_ORDER, head.authorization, head.reroutes, end, |app| {
             let deadline = app.deadline(head.apply_before).ok()?;
-            // An order that is allowed only on the admin listener fails here, and falls back to the ordinary handler.
+            // Validate by the rules of the api listener (`Listener::Both`). An order that only the admin listener allows fails here, and so
+            // goes to the ordinary handler.
             let prepared = create::prepare(app, crate::spec::Listener::Both, content, &head.key, deadline).ok()?;
             Some(Call::Order(prepared, app.limited(|name| plain_head::lines(&bytes[..head.bytes], name))))
         })
@@ -358,7 +359,7 @@ fn write_refused(reply: &Reply, last: bool, out: &mut Vec<u8>) {
     });
 }
 
-/// Appends the last headers of every answer, and the body.
+/// Ends a response: appends the headers that all responses have, and the body. `last` says that the connection closes afterwards.
 fn write_end(body: &[u8], last: bool, out: &mut Vec<u8>) {
     put_request_id(out);
     out.extend_from_slice(b"\r\ncontent-length: ");

@@ -36,7 +36,7 @@ pub(crate) struct PlainHead<'a> {
 pub(crate) struct ShortHead<'a> {
     /// Length of the head with its empty line, in bytes.
     pub(crate) bytes: usize,
-    /// Length of the body, in bytes. It is JSON, or empty.
+    /// Length of the body, in bytes. A body that is not empty has the content type JSON.
     pub(crate) length: usize,
     /// The order's id or the SKU's name, as the path has it.
     pub(crate) subject: &'a str,
@@ -53,11 +53,11 @@ pub(crate) struct ShortHead<'a> {
 /// Result of parsing a head.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Read<T> {
-    /// The start of a head that may be plain.
+    /// More bytes are needed to tell whether the fast path can serve the request.
     Incomplete,
-    /// Not a plain head.
+    /// The head is invalid or unusual, so the request goes to the ordinary handler.
     NotPlain,
-    /// A complete plain head.
+    /// The head is complete, and has nothing that the fast path cannot handle.
     Plain(T),
 }
 
@@ -79,7 +79,7 @@ pub(crate) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a
         return if under.starts_with(bytes) { Read::Incomplete } else { Read::NotPlain };
     }
     let rest = &bytes[under.len()..];
-    // A line that ends with a bare line feed is valid for hyper, so leave it to hyper instead of waiting for a carriage return.
+    // hyper also accepts a request line that ends with `\n` alone. Leave such a request to hyper, because a `\r` may never come.
     let end = match rest.iter().take(MAX_PATH_BYTES).position(|byte| matches!(byte, b'\r' | b'\n')) {
         Some(end) if rest[end] == b'\r' => end,
         None if rest.len() < MAX_PATH_BYTES => return Read::Incomplete,

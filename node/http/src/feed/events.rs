@@ -64,7 +64,7 @@ async fn open<P: Port>(
     let next = start(headers, query.from, now)?;
     let counted = caller.take_share(Share::Stream)?;
     if !position::is_reached(caller, next) {
-        // Catch up before refusing the position: the client may have got it from a node that is ahead.
+        // This node has not reached `next`. Catch up before refusing it, because the client may have got it from a node that is ahead.
         caller.wait_for_read_index().await?;
         position::refuse_future(caller, next, if headers.contains_key(LAST_EVENT_ID) { "header/last-event-id" } else { "query/from" })?;
     }
@@ -102,7 +102,8 @@ fn answer(start: LogPosition, frames: impl Stream<Item = Frame> + Send + 'static
     response
 }
 
-/// The `Last-Event-ID` that makes a stream resume at this log position. Index 0 needs no predecessor, because the log begins at 1.
+/// The event id just before a log position. As `Last-Event-ID`, it makes a stream resume at that position. Nothing precedes index 0, so the
+/// stream then resumes at index 1. That skips nothing, because the log begins at 1.
 fn before((LogIndex(index), position): LogPosition) -> EventId {
     position.checked_sub(1).map_or(EventId { index: index.saturating_sub(1), position: u16::MAX }, |position| EventId { index, position })
 }

@@ -16,7 +16,7 @@ pub(super) struct Chunk {
     pub(super) events: Vec<FeedItem>,
     /// Where the next chunk starts.
     pub(super) next: LogPosition,
-    /// Cluster time of the last event that was read. Later events are not older.
+    /// Cluster time of the last event that was read, if any. No event of a later chunk has an earlier time.
     pub(super) stamp: Option<Stamp>,
     pub(super) rest: Rest,
 }
@@ -47,7 +47,7 @@ pub(super) enum Rest {
 
 /// Reads a chunk of history from `from` on. At the end of history, its `next` is the position after the last applied entry.
 pub(super) fn read<P: Port>(app: &App<P>, from: LogPosition) -> io::Result<Chunk> {
-    // Capture the end and the gaps before reading. An entry or page that arrives in between then still counts as absent, which is safe.
+    // Get the end of history and its gaps before reading. Otherwise events that arrive during the read could be skipped as already read.
     let end = end(app);
     let lacks = MissingHistory::of(app);
     if let Some(lost) = lacks.lost_in(from, after(from)) {

@@ -29,8 +29,8 @@ pub(super) enum ItemKind {
     Order(Box<Content>, Status, OrderUpdate),
     /// A SKU's stock or waiting line has changed. Only operators see this.
     Stock { change: Box<FeedChange>, is_retired: bool },
-    /// A range of history is lost or dropped. With `Some((order, status))`, the item replaces an event in which `order` got `status`,
-    /// because the order's content was in that range. Only operators see items with an order.
+    /// A range of history is lost or dropped. With `None`, the item reports the range itself. With `Some((order, status))`, it reports that
+    /// `order` got `status` later, but cannot be shown because its content was in that range. Only operators see the second kind.
     Gap(HistoryGap, Option<(OrderRef, Status)>),
 }
 
@@ -38,7 +38,7 @@ pub(super) enum ItemKind {
 pub(super) struct Content {
     order: Arc<core::Order>,
     options: OrderOptions,
-    /// The SKUs of the event that were retired by the time it was read.
+    /// The SKUs in this event that are retired now, when the event is read from history.
     retired: Vec<SkuId>,
 }
 
@@ -81,11 +81,11 @@ pub(super) enum Reported {
     ContentMissing,
 }
 
-/// Converts one event of the order log. `next` is the following event, if it has been read. `lacks` is this node's missing history, and
-/// must have been captured before the event was read.
+/// Converts one event of the order log for the feed. `next` is the following event, if it has been read. `lacks` is this node's missing
+/// history, and must have been captured before the event was read.
 ///
-/// A new kind of order event must also update [`StoredOrder::changed`](holdfast_storage::StoredOrder::changed), which `leap` uses to skip
-/// history.
+/// If you add a kind of order event, make it update [`StoredOrder::changed`](holdfast_storage::StoredOrder::changed) too. A buyer's stream
+/// skips the history after that time (`leap.rs`), and would otherwise miss the event.
 pub(super) fn reported<P: Port>(
     app: &App<P>,
     log_position: LogPosition,
@@ -149,7 +149,7 @@ fn retired<P: Port>(app: &App<P>, order: &core::Order, update: &OrderUpdate) -> 
     orders::reply::retired_skus(&app.port.inventory(), &lines)
 }
 
-/// Adds the blocked or unblocked seats to an adjustment. They are in the next event of the same log entry.
+/// Adds to `change`, a stock adjustment, the seats that it blocked or unblocked. The order log stores them in the following event.
 fn with_blocked<P: Port>(
     app: &App<P>,
     change: FeedChange,
@@ -164,8 +164,10 @@ fn with_blocked<P: Port>(
     })
 }
 
-/// The order as it was after the event at `log_position`. `known` is the content in the event itself, which events of held orders have.
-/// `None` if a part of the order may be on a missing page. Options that were lost in an accepted gap are left out.
+/// Reconstructs the order `at` as it was after the event at `log_position`. Events of held orders carry a copy of the order, which is
+/// passed as `known`. Without it, the order is read from the order log.
+///
+/// `None` if a part of the order may be on a page that this node lacks. Options that were lost in an accepted gap are left out.
 fn content<P: Port>(
     app: &App<P>,
     at: OrderRef,
@@ -192,7 +194,9 @@ fn content<P: Port>(
 }
 
 /// Reads an order from the order log, as it was after the event at `log_position`. `None` if the order, its payment or a partial return may
-/// be on a missing page. A missing partial return is ruled out if the order has the same lines in the state, because lines only shrink.
+/// be on a page that this node lacks.
+///
+/// Every partial return shrinks the order's lines. So if the lines that were read match the replicated state, no return is missing.
 fn stored<P: Port>(app: &App<P>, order: OrderRef, log_position: LogPosition, lacks: &MissingHistory) -> io::Result<Option<Content>> {
     let stored = app.port.orders().order_at(order, log_position)?.map(|stored| Content::new(Arc::new(stored.order), stored.options));
     if lacks.missing.iter().any(|range| range.meets((order.index, order.position), log_position)) {
@@ -247,7 +251,7 @@ fn change<P: Port>(app: &App<P>, index: LogIndex, kind: &ItemKind) -> Option<Fee
         ItemKind::Gap(..) => return None,
     };
     let mut order = orders::to_api(app, (&content.order, &[]), &content.options, status, index).ok()?;
-    // Set the names of retired SKUs separately: some may belong to fully returned lines, which the order no longer has.
+    // Fill `retired` here, because it may name a SKU whose units this event has all returned, and which is thus no longer in the order.
     order.retired = content.retired.iter().map(|sku| name(app, *sku)).collect();
     Some(match update {
         OrderUpdate::Status => FeedChange::of_status(order),

@@ -32,7 +32,8 @@ pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<ChangeEvent>> {
     Ok(events)
 }
 
-/// The newest events in the log entries `from..before`. Reads at most [`LATEST_CHUNKS`] chunks, and ignores the entries after them.
+/// The last few events of the log entries `from..before`. It reads forwards, and stops after [`LATEST_CHUNKS`] chunks. In a longer range it
+/// therefore misses the newest events.
 fn last_between<P: Port>(app: &App<P>, from: LogIndex, before: LogIndex) -> io::Result<VecDeque<FeedItem>> {
     // Start after the last gap, because a read would stop at it.
     let behind_gap = app.port.orders().missing().iter().rfind(|range| range.from.0 < before).map(Missing::end);

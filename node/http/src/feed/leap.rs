@@ -25,10 +25,11 @@ pub(super) enum Leap {
     NotBefore(Stamp),
 }
 
-/// Finds how far a buyer's stream can skip from `from`. `since` is a lower bound on the times of all events from there on, if one is known.
+/// Finds how much history after the position `from` has no events of `buyer`, so that the buyer's stream can skip it. If `since` is given,
+/// no event at or after `from` is older than that time.
 pub(super) fn over<P: Port>(app: &App<P>, buyer: &str, from: LogPosition, since: Option<Stamp>) -> io::Result<Leap> {
     let log = app.port.orders();
-    // Capture the end and the gaps before the look-up, so that newer events are never skipped.
+    // Get the end of history and its gaps before looking up the buyer's orders, so that an order that arrives meanwhile is not skipped.
     let end = history::end(app);
     // Do not skip dropped history: the next read must report it as a gap.
     if end <= from || app.is_dropped(from.0) {
@@ -37,7 +38,7 @@ pub(super) fn over<P: Port>(app: &App<P>, buyer: &str, from: LogPosition, since:
     if log.missing().iter().any(|range| range.meets(from, end)) {
         return Ok(Leap::NotBefore(Stamp(u64::MAX)));
     }
-    // Ignore `since` across a restore, which may have set cluster time back.
+    // A restore from a backup can set cluster time back, which makes `since` invalid. Such a restore shows as a huge jump of the log index.
     let is_same_cluster = end.0.0 - from.0.0 < RESTORE_LEAP_ENTRIES;
     let since = since.filter(|since| is_same_cluster && *since <= app.port.inventory().clock());
     let chain = {

@@ -21,13 +21,14 @@ impl NewEntries {
         Self { applied: app.port.applied(), stopping: app.port.stopping() }
     }
 
-    /// Call this before a read: entries that are applied during the read then end the next wait.
+    /// Marks the entries applied so far as seen. Call it before reading history, so that `wait` notices entries applied during the read.
     pub(super) fn mark_seen(&mut self) {
         self.applied.borrow_and_update();
     }
 
-    /// Waits until there may be more events. It then waits a moment longer to batch entries, because each read wakes a thread. Backfilled
-    /// pages send no notification, so at a gap it polls every [`EVENT_HOLE_LOOK`]. `None` when the node drains.
+    /// Waits until a new entry is applied, and then a moment longer, so that one read of history covers several entries. If
+    /// the last read stopped at a gap, it also wakes after [`EVENT_HOLE_LOOK`], because nothing signals that a gap was
+    /// filled. `None` when the node drains.
     pub(super) async fn wait(&mut self, rest: Rest) -> Option<()> {
         tokio::select! {
             biased;

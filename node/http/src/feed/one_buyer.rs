@@ -17,7 +17,8 @@ use crate::app::{App, OpenStream};
 use crate::limits::EVENT_HOLE_LOOK;
 use crate::port::Port;
 
-/// A stream of one buyer's events. The shared reader serves it, except while it is behind that reader.
+/// A stream of one buyer's events. It normally gets them from the task that reads history for all buyers (`shared_reader.rs`). While it is
+/// behind that task, it reads history itself.
 pub(crate) struct OneBuyer<P> {
     app: Arc<App<P>>,
     buyer: Arc<str>,

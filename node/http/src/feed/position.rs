@@ -37,7 +37,7 @@ pub(crate) async fn first_stamp<P: Port>(app: Arc<App<P>>, mut next: LogPosition
     let find = move || {
         for _ in 0..MAX_LAG_CHUNKS {
             let chunk = history::read(&app, next)?;
-            // Do not count a gap as an unread event. A client that read those entries before they were dropped is never sent the gap.
+            // Ignore gap items. The client may have read that history before it was dropped, so a gap does not show that it is behind.
             match (chunk.events.iter().find(|event| !matches!(event.kind, ItemKind::Gap(..))), chunk.rest) {
                 (Some(first), _) => return Ok(Some(Some(first.at))),
                 (None, Rest::More) => next = chunk.next,

@@ -21,7 +21,7 @@ pub(super) fn join<P: Port>(app: &Arc<App<P>>, buyer: &Arc<str>, from: LogPositi
 }
 
 async fn run<P: Port>(app: Arc<App<P>>, from: LogPosition) {
-    // Streams must not wait for a reader that has ended.
+    // If the node drains or history cannot be read, end all subscribed streams. Otherwise they would wait for events for ever.
     if read_on(&app, from).await.is_none() {
         app.feeds.subscriptions.close();
     }

@@ -123,7 +123,7 @@ async fn a_stream_sends_the_same_events_wherever_it_starts() {
     for round in 0..8 {
         for buyer in ["ann", "bob", "eve"] {
             let id = node.buy(&format!("{buyer}-{round}"), buyer).await;
-            // Sometimes several entries have the same time.
+            // Advance the clock by zero in every third round, so that some entries have the same timestamp.
             node.shop.node.pass(round % 3);
             match round % 4 {
                 0 => {

@@ -36,7 +36,7 @@ pub struct Gate<P> {
     pub(super) proxies: OnceLock<Vec<Network>>,
     pub(super) shares: Arc<Shares>,
     pub(super) is_stranded: AtomicBool,
-    /// Requests that mode `keys` would have refused.
+    /// The number of requests that were served in mode `observe`, but that mode `keys` would have refused.
     would_refuse: AtomicU64,
     last_refused: Mutex<Option<(&'static Call, Refusal)>>,
 }
@@ -56,7 +56,7 @@ impl<P: Port> Gate<P> {
         let (proxies, shares, is_stranded) = (OnceLock::new(), Arc::default(), AtomicBool::new(false));
         let gate =
             Arc::new(Self { app, policy, proxies, shares, is_stranded, would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) });
-        // A weak reference avoids a cycle, because the gate owns the port.
+        // The gate owns the port, and the port stores this callback. So the callback refers to the gate weakly, to avoid a cycle.
         let asked = Arc::downgrade(&gate);
         let readiness = move || asked.upgrade().map_or_else(|| Err("the node is shutting down".to_owned()), |gate| gate.readiness());
         gate.app.port.report_readiness(Box::new(readiness));
@@ -68,7 +68,7 @@ impl<P: Port> Gate<P> {
         self.proxies.get_or_init(|| proxies.to_vec());
     }
 
-    /// Whether callers of this node need a key.
+    /// The access mode that this node enforces, which decides whether callers need a key.
     pub fn enforced_mode(&self) -> Mode {
         self.policy.keyring(&self.app.port).mode()
     }
@@ -81,7 +81,7 @@ impl<P: Port> Gate<P> {
 
     fn deny(&self, call: &Call, refusal: Refusal) -> Reply {
         self.app.metrics.access_refusals.add(refusal.label(), 1);
-        // A node counts as starting until its first read index, by which it has caught up with the log.
+        // If the node has never had a read index, it is still catching up after its start. Tell the client that it is starting.
         let is_starting = matches!(refusal, Refusal::NoReadIndex) && self.app.port.fresh_as_of().is_none();
         let reply = if is_starting { Reply::starting() } else { refusal.reply() };
         self.app.count_refused(call, &reply);
@@ -96,7 +96,8 @@ impl<P: Port> Gate<P> {
             if keyring.mode() != Mode::Keys {
                 return Err(Reply::new(ProblemType::Forbidden, "The proxy allows this call only while the cluster is in mode keys."));
             }
-            // Public endpoints normally ignore the token. Check it here, or any made-up token would bypass the proxy's cache.
+            // The proxy lets a request with a token bypass its cache, and relies on the node to check the token. So check it even for a
+            // public endpoint, which normally ignores tokens.
             if call.may == Permission::Anyone {
                 self.authorize(&keyring, call, authorization(&parts.headers)).map_err(|refusal| self.deny(call, refusal))?;
             }
@@ -118,7 +119,7 @@ impl<P: Port> Gate<P> {
             return Err(Refusal::NoReadIndex);
         }
         if self.app.port.policy_version() != version {
-            // The policy has changed since the keyring was read, so the read index does not cover that keyring. Start again.
+            // The policy has changed since `keyring` was read, so `keyring` may be outdated despite the recent read index. Start again.
             return self.admit(call, authorization);
         }
         let is_enforced = call.is_enforced_in(mode);
@@ -137,8 +138,8 @@ impl<P: Port> Gate<P> {
             judged if is_enforced => Who::known(call, judged?),
             Ok(identity) => Who::observed(call, identity, None),
             Err(refusal) => {
-                // Mode `observe` serves this call although mode `keys` would refuse it. Keep a merchant's identity, so that the audit log
-                // also records the orders that a merchant sends in a batch.
+                // Mode `observe` serves this call, but treats the caller as anonymous. A merchant is the exception: the audit log must
+                // record a merchant's orders even if they come in a batch, which mode `keys` would refuse.
                 let identity = keyring.identify(authorization, self.app.port.time().now.0).ok();
                 let merchant = identity.filter(|identity| matches!(identity, Identity::Key { role: Role::Merchant, .. }));
                 Who::observed(call, merchant.unwrap_or(Identity::Nobody), Some(refusal))
@@ -168,7 +169,7 @@ impl<P: Port> Gate<P> {
         self.would_refuse.load(Ordering::Relaxed)
     }
 
-    /// Whether this node has the access secret that `document` names.
+    /// Compares this node's access secret with the secret that the policy `document` expects, and returns the result.
     pub(super) fn secret(&self, document: &PolicyDoc) -> AccessSecret {
         Keyring::new(document, self.policy.root.as_ref()).secret()
     }
@@ -179,7 +180,7 @@ impl<P: Port> Gate<P> {
         last.map(|(call, refusal)| format!("{} {}: {}", call.method, call.path, refusal.reason()))
     }
 
-    /// Whether this node can serve now; otherwise the reason.
+    /// Returns `Ok` if this node can serve now, and otherwise the reason why it cannot.
     pub(super) fn readiness(&self) -> Result<(), String> {
         self.app.port.readiness()?;
         self.policy.flaw(&self.app.port).map_or(Ok(()), |flaw| Err(flaw.to_owned()))

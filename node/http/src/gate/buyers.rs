@@ -69,7 +69,8 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// The buyer by which to filter a list or a stream. `asked` is the buyer in the request. A token is restricted to its own buyer.
+    /// The buyer whose orders a list or a stream shows; `None` for all buyers. That is `asked`, the buyer that the request names, except
+    /// that a caller with a token may see only the token's buyer.
     pub(crate) fn shown_buyer(&self, asked: Option<String>) -> Result<Option<String>, Reply> {
         let Some(own) = self.token_of() else { return Ok(asked) };
         match asked {

@@ -73,7 +73,8 @@ impl<P: Port> Caller<P> {
         Ok(())
     }
 
-    /// The author of a command, for the audit log. `None` in mode `open`, which logs only changes of the policy.
+    /// The caller as the author of a command, for the audit log. `None` in mode `open` and on public endpoints, where
+    /// callers are anonymous.
     pub(crate) fn author(&self) -> Option<core::Who> {
         match &self.who {
             Who::Open | Who::Anyone => None,
@@ -84,8 +85,8 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// Adds the author to a request, if the cluster's level records authors. It never raises the level, because that fails while a member
-    /// is down, and releases and cancels must still work then.
+    /// Adds the caller to `request` as its author. If the cluster's level is too low to store authors, leaves the request unchanged. It
+    /// does not raise the level, because that fails while a member is down, and releases and cancels must still work then.
     pub(crate) fn signed<'a>(&self, request: core::Request<'a>) -> core::Request<'a> {
         let Who::Known(known) = &self.who else { return request };
         let author = match &known.identity {
@@ -108,7 +109,7 @@ impl<P: Port> Caller<P> {
         is_recorded.then(|| self.author().map(core::OrderOption::Audited)).flatten()
     }
 
-    /// Whether this node can serve now; otherwise the reason.
+    /// Returns `Ok` if this node can serve now, and otherwise the reason why it cannot.
     pub(crate) fn readiness(&self) -> Result<(), String> {
         self.gate.readiness()
     }

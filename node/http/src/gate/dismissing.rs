@@ -17,7 +17,8 @@ use crate::port::{Port, Unavailable};
 use crate::reply::problem::of_unavailable;
 
 impl<P: Port> Gate<P> {
-    /// Switches `dismissal` on while the node is drained or has been unready for a while. Runs until `stop`.
+    /// Makes the listener's clients reconnect, through `dismissal`, while the node is drained or has been unready for a
+    /// while. Runs until `stop`.
     pub async fn run_dismissal(self: Arc<Self>, dismissal: Dismissal, stop: CancellationToken) {
         // Count the checks instead of reading a clock, so that a stalled process does not seem to have been unready for long.
         let mut unready = Duration::ZERO;
@@ -30,8 +31,9 @@ impl<P: Port> Gate<P> {
         }
     }
 
-    /// Whether nginx must reroute a write, because this node has been unready for a while. If so, the write is counted and logged as
-    /// `no-leader`: without a quorum, no other node accepts it either.
+    /// Whether this node has been unready for a while, so that nginx must send a write to another node. If so, also counts
+    /// and logs a `no-leader` problem. If the whole cluster lacks a quorum, every node reroutes the write, and its failure
+    /// would otherwise go unrecorded.
     pub(crate) fn turn_away_if_stranded(&self) -> bool {
         let is_stranded = self.is_stranded.load(Ordering::Relaxed) && self.readiness().is_err();
         if is_stranded {

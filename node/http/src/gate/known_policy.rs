@@ -29,10 +29,10 @@ pub(super) struct KnownPolicy {
     pub(super) root: Option<Root>,
     /// Whether this node requires API keys in every mode. That needs an access secret in `root`.
     requires_keys: bool,
-    /// The policy version that is known to have mode `open`. Always [`NEVER`] on a node with an access secret, which must confirm the mode
-    /// with a read index.
+    /// A policy version whose mode is `open`. While it is the current version, requests skip all access checks. A node with an access
+    /// secret keeps this at [`NEVER`], because it needs a read index to rule out that the cluster has switched to mode `keys`.
     open_at: AtomicU64,
-    /// The policy version that is known to have no limits on orders.
+    /// A policy version that has no limits on orders. While it is the current version, orders need not lock `now` to look for limits.
     unlimited_at: AtomicU64,
     now: RwLock<Known>,
 }
@@ -59,7 +59,7 @@ impl KnownPolicy {
         Self { requires_keys: true, now, ..Self::new(Some(root)) }
     }
 
-    /// The replicated `document` as this node enforces it.
+    /// The policy that this node enforces: `document`, with its mode changed to `keys` if the node has `access.required`.
     pub(super) fn enforced(&self, document: PolicyDoc) -> PolicyDoc {
         match &self.root {
             Some(root) if self.requires_keys => document.with_keys_required(root),
@@ -132,7 +132,7 @@ impl KnownPolicy {
         if let Some(flaw) = flaw {
             tracing::warn!("alarm: {flaw}");
         }
-        // A flaw makes the node unready only in mode `keys`. In mode `observe` it can still serve everybody.
+        // A stored `flaw` makes the node unready, so keep it only in mode `keys`. Otherwise the node can serve without checking keys.
         let flaw = flaw.filter(|_| keyring.mode() == Mode::Keys);
         Known { version, keyring: Arc::new(keyring), limits: (limits != Limits::default()).then(|| Arc::new(limits)), flaw }
     }

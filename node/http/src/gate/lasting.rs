@@ -19,7 +19,8 @@ impl<P: Port> Caller<P> {
         let (mut policies, authorization) = (self.port.policy_changes(), authorization.as_ref().map(HeaderValue::as_bytes));
         loop {
             policies.borrow_and_update();
-            // Read the expiry before authorizing. If it were read afterwards, a credential that expires in between would seem to have none.
+            // Compute the time until the credential expires before authorizing. In the reverse sequence, a credential that expires in
+            // between would pass, yield no expiry time, and keep its stream until the next periodic check.
             let pause = self.next_check(authorization);
             let Ok(now) = self.gate.admit(call, authorization) else { return };
             let may_expire = !matches!(now.who, Who::Open);

@@ -1,12 +1,12 @@
 //! Decides whether a valid new order goes to the Desk. The fast path, the ordinary handler and batches all ask here.
 //!
 //! The checks run in this order: overload, standing, an earlier attempt in flight, rate limits, another order of the buyer in flight. None
-//! refuses an idempotency key that already has an order, so a retry can always recover a lost response. These refusals have no stamp,
-//! because an earlier attempt may still succeed.
+//! refuses an idempotency key that already has an order, so a retry can always recover a lost response. These refusals carry no cluster
+//! time (stamp): a stamp would mark them as final, but an earlier attempt may still succeed.
 //!
-//! A client sends an expired deadline to learn the outcome of an earlier attempt with that deadline, which a proxy may have duplicated.
-//! Such a request can have no effect, so it does not count towards rate limits. Once the state's clock has passed the deadline too, the
-//! response is final and has a stamp.
+//! To learn the outcome of an earlier attempt, which a proxy may have duplicated, a client repeats the request with the same, now expired
+//! deadline. Such a request can have no effect, so it does not count towards rate limits. Once the state's clock has passed the deadline
+//! too, no attempt can succeed any more, so the response is final and has a stamp.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -40,8 +40,8 @@ pub(crate) struct Limited {
 pub(crate) enum Admitted<'a> {
     /// The order goes to the Desk. Call [`Pass::settle`] with the Desk's answer.
     ToDesk(Option<Box<Pass<'a>>>),
-    /// The answer is already known: the deadline has passed, or a check failed but the idempotency key has an order. The request skips the
-    /// Desk, so that it claims no units and no space in the log.
+    /// The order skips the Desk, and so takes no units and no space in the log, because its answer is already known. Either its deadline
+    /// has passed, or a limit would refuse it but an earlier attempt with its idempotency key has already made an order.
     Answered(Box<Answer>),
 }
 
@@ -92,7 +92,7 @@ impl<P: Port> Caller<P> {
                 .and_then(|()| self.charge(limited, deadline, submitted.buyer.zip(submitted.key))),
         };
         match judged {
-            // Boxed to keep the future of every waiting order small.
+            // Box the pass, because an order's future stores it while waiting for the log, and many orders wait at once.
             Ok(pass) => Ok(Admitted::ToDesk(pass.map(Box::new))),
             Err(refusal) => {
                 self.recorded(submitted).map(|answer| Admitted::Answered(Box::new(answer))).ok_or_else(|| self.counted(refusal))
@@ -120,15 +120,16 @@ impl<P: Port> Caller<P> {
         self.charge(limited, deadline, order)
     }
 
-    /// Returns a refusal if the state's clock has passed the deadline. Call this before looking up earlier attempts of the request.
-    /// Otherwise an attempt could be applied between the look-up and this check.
+    /// Returns a refusal if the state's clock has passed the deadline. Call this before looking up earlier attempts of the request. In the
+    /// reverse sequence, an attempt could succeed between the two calls, and the client would wrongly be told that it was too late.
     pub(crate) fn too_late(&self, deadline: Deadline) -> Option<Answer> {
         let state = deadline.was_missed().then(|| self.port.inventory())?;
         let (index, stamp) = (state.last_index(), state.clock());
         (stamp >= deadline.apply_before).then_some(Answer::Refused { refusal: core::Refusal::TooLate, index, stamp })
     }
 
-    /// If the idempotency key already has an order, returns its replay, or `KeyReused` if the requests differ.
+    /// Looks up the request's idempotency key. Returns the existing order if this is a retry, `KeyReused` if a different request has used
+    /// the idempotency key, and `None` if it has no order.
     fn recorded(&self, submitted: &BuyerRequest) -> Option<Answer> {
         let state = self.port.inventory();
         let record = state.find_key(submitted.key?)?;
@@ -169,8 +170,8 @@ impl<P: Port> Caller<P> {
     pub(crate) fn throttled(&self, reply: &Reply) -> Option<Throttled> {
         let is_throttled = matches!(reply.kind.released(), Some(ProblemType::RateLimited | ProblemType::Overloaded));
         let retry_after = Duration::from_millis(reply.problem.retry_after_ms.filter(|_| is_throttled)?);
-        // Blame the connection's peer only for a limit by address. Other limits work without a list of trusted proxies, so the peer could
-        // be a proxy that serves many buyers.
+        // `is_of_peer` says that the machine at the other end of the connection has itself exceeded the limit. That is known only for a
+        // limit by address, which requires operators to list their proxies. Otherwise the peer may be an unlisted proxy with many buyers.
         let is_by_address = reply.allowance.is_some_and(|empty| empty.counted == Counted::Address);
         Some(Throttled { retry_after, is_of_peer: is_by_address && peer().is_some_and(|peer| !is_trusted(self.proxies(), peer)) })
     }
@@ -213,7 +214,8 @@ impl<P: Port> Caller<P> {
             rate.filter(|_| counted == Counted::Key || solved.is_none()).map(|rate| Bucket::new(salt, counted, rate, whose))
         };
         let sender = match (self.identity(), limited.address) {
-            // A shop orders for many buyers from one address, so limit it by API key. Its old and new keys share a bucket after a rotation.
+            // A shop orders for many buyers from one address, so limit it by API key. Ignore the number after the dot in the key's name, so
+            // that the old and the new key of a rotation share one limit.
             (Some(Identity::Key { name, .. }), _) => {
                 bucket(Counted::Key, limits.key, name.split('.').next().unwrap_or_default().as_bytes())
             }

@@ -52,8 +52,8 @@ impl<P: Port> Caller<P> {
                 self.metrics.access_refusals.add(refusal.label(), 1);
                 refusal.reply()
             })?;
-            // A restored cluster must not reuse the numbers of the old cluster's API keys. If the backup had a policy, the restore has
-            // already skipped those numbers. If it had none, skip them here.
+            // An API key is derived from its name and number. So a restored cluster must skip the old cluster's numbers, or it could
+            // reissue a revoked key. The restore has done that if the backup had a policy. If it had none (version 0), do it here.
             if version == 0 && self.port.inventory().last_index().0 >= RESTORE_LEAP_ENTRIES {
                 document.skip_numbers(rand::random());
             }
@@ -73,8 +73,8 @@ impl<P: Port> Caller<P> {
         Err(of_unavailable(Unavailable::Overloaded))
     }
 
-    /// Authorizes the caller again, against the policy that is about to change. The gate checked when the headers arrived. Without this
-    /// check, a caller could delay the body, and then undo its own revocation.
+    /// Authorizes the caller again, against the policy that is about to change. The gate's check ran when the headers arrived. Without a
+    /// second check, a caller could hold back the body until its key is revoked, and then still change the policy.
     fn validate_again(&self, document: &PolicyDoc) -> Result<(), Refusal> {
         let known = match &self.who {
             Who::Known(known) => Some(known),

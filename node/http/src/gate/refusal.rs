@@ -19,13 +19,13 @@ pub(crate) enum Refusal {
     Signature(BadSignature),
     /// The token's standing is below the minimum of a SKU.
     Standing,
-    /// The role may not make the call.
+    /// The caller's role may not make the call. Holds the required permission, and a description of the caller's credential.
     Role(Permission, &'static str),
     /// The request needs a shop's key. The text describes what was requested.
     ShopsOnly(&'static str),
-    /// An order that only staff may enter.
+    /// The request is for an entered order, which needs a merchant's or an operator's key.
     StaffOnly,
-    /// A buyer lists another buyer's orders, or orders in that buyer's name.
+    /// A buyer tries to list another buyer's orders, or to place an order in another buyer's name.
     OtherBuyer,
     /// A buyer accesses another buyer's order. The response is the same as for an unknown order.
     OthersOrder,
@@ -47,7 +47,7 @@ impl Refusal {
         }
     }
 
-    /// The value of the metric's label.
+    /// The label under which the metric `access_refusals` counts this refusal.
     pub(super) fn label(self) -> &'static str {
         match self {
             Self::NoKey(_) => "no-key",

@@ -37,7 +37,7 @@ pub(crate) enum Share {
 #[derive(Default)]
 pub(super) struct Shares {
     hasher: RandomState,
-    /// Keyed by a hash of resource and buyer. Entries are removed at zero, so the number of connections bounds the map's size.
+    /// The counts, keyed by a hash of `Share` and buyer. A count of zero is removed, so the number of connections bounds the map's size.
     taken: Mutex<HashMap<u64, usize>>,
 }
 
@@ -103,14 +103,14 @@ impl<P: Port> Caller<P> {
         })
     }
 
-    /// Converts a handler's result to a response. A large one holds the buyer's permit until it is sent. Otherwise a buyer who never reads
-    /// could pin a page of orders in memory on every connection.
+    /// Converts a handler's result to a response. A large response counts towards the buyer's limit on concurrent requests until it is
+    /// sent. Otherwise a buyer could open many connections, read from none, and keep a large response in the node's memory for each.
     pub(crate) fn respond(&self, outcome: Result<Response, Reply>) -> Response {
         let response = self.gate.respond(outcome);
         match &self.permit {
             Some(permit) if response.body().size_hint().exact().is_some_and(|bytes| bytes > FAST_PATH_BYTES as u64) => {
                 let (parts, body) = response.into_parts();
-                // A body of known length is in memory.
+                // A body of known length is already in memory, so `collect` completes at its first poll.
                 let Some(Ok(body)) = body.collect().now_or_never() else { return self.gate.respond(Err(Reply::internal())) };
                 Response::from_parts(parts, Body::from(Bytes::from_owner(Unsent { bytes: body.to_bytes(), _permit: Arc::clone(permit) })))
             }

@@ -42,7 +42,8 @@ impl<P: Port> Gate<P> {
             if keyring.mode() == Mode::Keys {
                 return Err(self.refuse_signature(call, bad));
             }
-            // Count only a signed request that also has `Authorization`. The gate counts other bad signatures later, as missing API keys.
+            // Outside mode `keys`, a bad signature is only counted. Without `Authorization`, the gate will count the request later as
+            // lacking a key. So count it here only if it has both a signature and `Authorization`.
             if let Some(call) = call.filter(|_| bad == BadSignature::WithBearer) {
                 self.observe(call, Refusal::Signature(bad));
             }

@@ -1,7 +1,7 @@
 //! Keeps each SKU's minimum standing correct when the SKU is moved, removed or retired.
 //!
-//! The policy stores the minimums by SKU name, so deleting one takes a second log entry after the SKU's removal. If that step fails, it is
-//! repeated before a new SKU gets the name, and at the next change of limits.
+//! The access policy stores the minimums by SKU name. So after a SKU is removed, a second log entry must delete its minimum, or a new SKU
+//! with that name would inherit it. A failed deletion is repeated before the name is reused, and at the next change of limits.
 
 use holdfast_api::{Limits, PatchLimits};
 use holdfast_inventory::{AuditAction, Inventory, SkuId};

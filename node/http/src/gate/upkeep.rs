@@ -66,10 +66,10 @@ impl<P: Port> Caller<P> {
     }
 }
 
-/// The time by which the state will have forgotten the order's idempotency key, unless the order changes again. `None` while it is held.
+/// The time by which the state will have forgotten the order's idempotency key, unless the order changes again. `None` for a held order.
 ///
-/// This is an upper bound, because the state does not expose the exact expiry. It is the expiry rounded up to a minute, plus one minute
-/// until the state starts to delete expired idempotency keys, plus one minute for deleting them.
+/// The state deletes expired idempotency keys gradually, so this is an upper bound: the latest possible expiry rounded up to a minute, plus
+/// one minute until the deletion starts, plus one minute for the deletion itself.
 pub(crate) fn key_gone_by(state: &Inventory, order: OrderRef) -> Option<Stamp> {
     const MINUTE_MS: u64 = 60_000;
     let params = state.params();

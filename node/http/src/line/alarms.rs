@@ -19,7 +19,8 @@ pub(crate) fn of_draws<P: Port>(app: &App<P>) -> Vec<String> {
     alarms
 }
 
-/// The SKU's closing time, if it closes no later than the draw. Only levels below 6 allow such settings.
+/// The SKU's closing time if it is not after `draw_at`, in which case the draw can serve nobody. Cluster levels from 6 on
+/// refuse such settings.
 fn closes_first(sku: &Sku, draw_at: Stamp) -> Option<Stamp> {
     sku.settings.closes_at.filter(|closes_at| *closes_at <= draw_at)
 }

@@ -52,8 +52,8 @@ pub(crate) async fn roll<P: Port>(caller: Caller<P>, name: PathParam, query: Que
     caller.respond(roll.await.map(SharedResponse::into_response))
 }
 
-/// Finds the SKU called `name`, and fails if it never had a waiting line. Every call about a SKU's line, except creating the line, checks
-/// this first. So a mistaken call cannot raise the level of a cluster that has never used waiting lines.
+/// Finds the SKU called `name`, and fails if it never had a waiting line. Every call about an existing line checks this first. Commands
+/// about lines need a higher cluster level, and a mistaken call must not raise the level of a cluster that uses no lines.
 pub(super) async fn with_line<P: Port>(app: &App<P>, name: &str) -> Result<SkuId, Reply> {
     let sku = known_sku(app, name, "path").await?;
     let find = || {
@@ -78,7 +78,8 @@ pub(crate) fn awaits_number(inventory: &Inventory, sku: &Sku) -> bool {
 }
 
 pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply> {
-    // Get the time of the read index before reading the state. A read index that arrives later would not prove that this read was fresh.
+    // Call `fresh_as_of` before reading the state. Called afterwards, it could return a newer time, and the board would seem
+    // fresher than it is.
     let (now, complete_until) = (app.port.time().now, app.port.fresh_as_of());
     let inventory = app.port.inventory();
     let (sku, board) = inventory.sku(id).zip(inventory.board(id)).ok_or_else(|| no_line_in(&inventory, id))?;

@@ -1,7 +1,8 @@
-//! `DELETE` and `PATCH /v1/places/{place}`, `DELETE /v1/skus/{sku}/line/places`: leaves, lowers and removes a place.
+//! `DELETE` and `PATCH /v1/places/{place}`, `DELETE /v1/skus/{sku}/line/places`: leaving a waiting line, lowering the quantity of a place,
+//! and removing a buyer's place.
 //!
-//! Each request goes through the Desk and the log like an order, and the line's public record shows its author. All are idempotent, so they
-//! need no idempotency key.
+//! Each request goes through the Desk and the log like an order, and the line's public record shows who made it. All are idempotent, so
+//! they need no idempotency key.
 
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;

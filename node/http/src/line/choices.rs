@@ -19,10 +19,11 @@ pub(super) fn check_count(names: &[String]) -> Result<(), Reply> {
     Err(Reply::malformed_at("/choices", detail).with(|problem| problem.limit = Some(MAX_CHOICES as u64)))
 }
 
-/// Resolves the names of a buyer's choices to SKU ids. The state machine checks later that they belong to the sale `line`.
+/// Resolves the names of the goods that a buyer chose to SKU ids. `line` is the SKU that has the waiting line. The state machine checks
+/// later that the goods belong to it.
 ///
-/// If the SKU `line` is not a sale, choices are already refused here, so that the invalid request does not raise the cluster's level. That
-/// is safe, because such a SKU never becomes a sale.
+/// If `line` is not a sale, any choice is refused here already, because proposing a join with choices could raise the cluster's level for
+/// nothing. Stale state cannot make that refusal wrong, because goods never become a sale.
 pub(super) async fn find<P: Port>(app: &App<P>, line: SkuId, names: &[String]) -> Result<Choices, Reply> {
     let mut choices = Choices::new();
     for (place, name) in names.iter().enumerate() {

@@ -33,7 +33,7 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
     let deadline = caller.deadline(body::apply_before(&headers))?;
     let (asked, limited) = (checked(&bytes)?, caller.limited_by(&headers));
-    // Frees the request's memory while it waits for the log.
+    // Free the headers and the body now, so that they take no memory while the join waits to be committed.
     drop((headers, bytes));
     let sku = with_line(caller, name.text()?).await?;
     let NewPlace { ref buyer, quantity, confirm, .. } = asked;
@@ -56,14 +56,14 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let allowance = pass.and_then(|pass| pass.settle(&answer));
     let placed = match answer {
         Answer::Placed { place, changed, .. } => Some((place, changed)),
-        // These refusals are made without checking the line. The request may be a retry, so look for the buyer's existing place.
+        // These two refusals come before the check whether the buyer already has a place. This may be a retry, so look for that place.
         Answer::Refused { refusal: Refusal::Capacity { .. } | Refusal::TooLate, .. } => {
             Box::pin(earlier(caller, sku, &choices, &asked)).await?.zip(Some(false))
         }
         _ => None,
     };
     let (place, changed) = placed.ok_or_else(|| deadline.explain(refused(caller, &answer, buyer)))?;
-    // The join has been applied, so report any later error as an unknown outcome.
+    // The join has taken effect. If building the response fails now, report an unknown outcome, because other errors imply no effect.
     let unknown = |_| refused(caller, &Answer::OutcomeUnknown, buyer);
     let mut response = PlaceView::read(caller, place).map_err(unknown)?.answer(caller, StatusCode::ACCEPTED).await.map_err(unknown)?;
     if let Some(allowance) = allowance {

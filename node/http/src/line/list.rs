@@ -23,7 +23,7 @@ use crate::request::params::{PathParam, QueryOf};
 /// A page of places from the state, before their orders are added.
 struct Listed {
     page: PlacePage,
-    /// The orders whose seats must be added, each with the index of its place in the page.
+    /// The orders that must still be read to show their seats, each with the position in `page.places` of the place that it belongs to.
     seated: Vec<(usize, OrderRef)>,
     stamp: Stamp,
 }
@@ -84,7 +84,7 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) ->
     let (tickets, next) = choose(&inventory, sku, query, limit);
     let seen = tickets.into_iter().map(|ticket| PlaceView::in_state(&inventory, PlaceRef { sku, ticket }));
     let seen = seen.collect::<Result<Vec<_>, _>>()?;
-    // Check all goods of the sale for seats, because a buyer may have exchanged the offered goods for others.
+    // Check whether any SKU of the sale has seats, and not only the offered SKU, because a buyer may have exchanged it for another.
     let has_seats = inventory.skus_under(sku).into_iter().chain([sku]).any(|sku| inventory.seating(sku).is_some());
     let seated = seen.iter().enumerate().filter_map(|(position, seen)| Some((position, live_order(&seen.place).filter(|_| has_seats)?)));
     let seated: Vec<_> = seated.collect();
@@ -101,7 +101,8 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) ->
     Ok(Listed { page, seated, stamp })
 }
 
-/// The order that the place was offered, if it is held or confirmed. Only such orders are read for their seats, which may need the disk.
+/// The order that was offered to the place, if it is held or confirmed. Other orders have no seats to show, which saves
+/// reading them from disk.
 fn live_order(place: &Place) -> Option<OrderRef> {
     let is_live = record::of(place).is_some_and(|record| matches!(record.fate, TicketFate::Held | TicketFate::Paid));
     place.order.filter(|_| is_live)

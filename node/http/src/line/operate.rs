@@ -70,8 +70,8 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, headers: &HeaderMap,
     Ok(board::answer(&board::read(caller, done.sku)?))
 }
 
-/// Validates a new draw. The state machine checks time and bounds again, but a refusal here can name the wrong field, and avoids raising
-/// the cluster's level.
+/// Checks that a new draw is in the future, and that buyers are authenticated unless `any_name` waives that. The state machine checks the
+/// time again, but a refusal here can say which field is invalid, and avoids raising the cluster's level.
 fn check_new_draw<P: Port>(caller: &Caller<P>, sku: SkuId, at: Stamp, any_name: bool) -> Result<(), Reply> {
     if caller.port.inventory().board(sku).is_some_and(|board| board.commitment.is_some()) {
         return Ok(());

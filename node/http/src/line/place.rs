@@ -30,7 +30,7 @@ pub(crate) struct PlaceView {
     sku: String,
     choices: Vec<String>,
     goods: Option<String>,
-    /// Computes the place's rank. That is slow, so it happens after the state's lock is released.
+    /// The shuffle that maps the place's ticket to its rank. That is slow, so the rank is computed after the state's lock is released.
     turns: Option<Shuffle>,
     is_late: bool,
     index: LogIndex,
@@ -54,8 +54,8 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam, query: Query
     caller.respond(outcome.await)
 }
 
-/// Returns when the place stops waiting or becomes final, or after `wait`. It does not return early if the place was already final, because
-/// a client that checks only the status would then poll in a tight loop.
+/// Long-polls a place: returns when it stops waiting or becomes final, or after `wait`. A place that was already final in `before` does not
+/// end the poll. Its status is still "waiting", so a client that checks only the status would poll again in a tight loop.
 async fn poll<P: Port>(caller: &Caller<P>, before: &core::Place, wait: Duration, authorization: Option<HeaderValue>) -> Result<(), Reply> {
     let full =
         |_| Reply::new(ProblemType::Overloaded, "Too many requests wait at this node. Read the board, or the place without wait_ms.");

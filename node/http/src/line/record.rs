@@ -11,7 +11,7 @@ pub(super) fn of(place: &core::Place) -> Option<TicketRecord> {
     (record.fate != TicketFate::Waiting || record.changed_by.is_some()).then_some(record)
 }
 
-/// Maps a status to one of the four that the client of release 0.2.0 can parse.
+/// Converts a place's status to its API type. Several statuses are merged, because clients of release 0.2.0 can parse only four values.
 pub(super) fn status(status: core::PlaceStatus) -> PlaceStatus {
     match status {
         core::PlaceStatus::Waiting | core::PlaceStatus::Aside => PlaceStatus::Waiting,

@@ -1,6 +1,6 @@
-//! `POST /v1/skus/{sku}/line/removals`: removes many buyers from a line for good, or takes that back.
+//! `POST /v1/skus/{sku}/line/removals`: removes many buyers from a waiting line and bars them from joining again, or undoes that.
 //!
-//! The command lists tickets, so no name reaches the Raft log or the audit log, where an erasure would have to find it.
+//! The command identifies buyers by their tickets. So it adds no names to the Raft log or the audit log that might have to be erased later.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -60,7 +60,8 @@ fn plan(inventory: &Inventory, sku: SkuId, buyers: &[String], undo: bool) -> Res
     Ok(buyers.iter().map(|buyer| inventory.place_of(sku, buyer).map(|place| (place, inventory.barring(place, undo)))).collect())
 }
 
-/// Corrects the predicted outcome after the command was applied: the place may have been served, or its draw closed, in between.
+/// The actual outcome of a removal or its undo, once the command is applied. It differs from the prediction `planned` if the place was
+/// served, or its draw was closed, between the prediction and the command.
 fn as_applied(inventory: &Inventory, place: PlaceRef, planned: Barring) -> Barring {
     let is_removed = || inventory.place(place).is_some_and(|place| place.mark.fate == Some(holdfast_inventory::Fate::Removed));
     match planned {

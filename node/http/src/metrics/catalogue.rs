@@ -31,7 +31,7 @@ macro_rules! metrics {
         $(#[doc = $help] pub const $constant: Metric =
             Metric { name: $name, kind: Kind::$kind, labels: $labels, help: $help };)*
 
-        /// All metrics, in the order of the reference.
+        /// All metrics, in the order in which `docs/reference/metrics.md` lists them.
         pub const CATALOGUE: &[Metric] = &[$($constant),*];
     };
 }
