@@ -1,34 +1,35 @@
-//! The memory of an option list. A purchase's order and its confirm have one option each, so one option needs no allocation.
+//! The memory of an option list. A purchase's order has two options and its confirm one, so up to two need no allocation.
 
 use std::ops::{Deref, DerefMut};
 use std::{fmt, mem, slice};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// Compares, prints and serializes like a `Vec`. Unlike a `SmallVec`, it is no larger than its one item.
+/// Compares, prints and serializes like a `Vec`. Unlike a `SmallVec`, it is no larger than its two items.
 #[derive(Clone)]
 pub(super) enum List<T> {
     One(T),
+    Two([T; 2]),
     Any(Vec<T>),
 }
 
 impl<T> List<T> {
     #[inline]
     pub(super) fn push(&mut self, item: T) {
-        match self {
-            Self::Any(items) if items.is_empty() => *self = Self::One(item),
-            _ => self.insert(self.len(), item),
-        }
+        *self = match mem::replace(self, Self::Any(Vec::new())) {
+            Self::Any(items) if items.is_empty() => Self::One(item),
+            Self::One(first) => Self::Two([first, item]),
+            Self::Two([first, second]) => Self::Any(vec![first, second, item]),
+            Self::Any(mut items) => {
+                items.push(item);
+                Self::Any(items)
+            }
+        };
     }
 
     pub(super) fn insert(&mut self, at: usize, item: T) {
-        let mut items = Vec::new();
-        match mem::replace(self, Self::Any(Vec::new())) {
-            Self::One(first) => items.push(first),
-            Self::Any(all) => items = all,
-        }
-        items.insert(at, item);
-        *self = Self::Any(items);
+        self.push(item);
+        self[at..].rotate_right(1);
     }
 }
 
@@ -39,6 +40,7 @@ impl<T> Deref for List<T> {
     fn deref(&self) -> &[T] {
         match self {
             Self::One(item) => slice::from_ref(item),
+            Self::Two(items) => items,
             Self::Any(items) => items,
         }
     }
@@ -48,6 +50,7 @@ impl<T> DerefMut for List<T> {
     fn deref_mut(&mut self) -> &mut [T] {
         match self {
             Self::One(item) => slice::from_mut(item),
+            Self::Two(items) => items,
             Self::Any(items) => items,
         }
     }

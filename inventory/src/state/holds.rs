@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 use super::Inventory;
 use super::limits::STEPS_AHEAD;
 use super::tables::pages::Packed;
-use super::tables::records::{Hold, HoldNotes, MissingNotes};
+use super::tables::records::{HeldOrder, Hold, HoldNotes, MissingNotes};
 use crate::{Order, OrderRef, Seated, Status};
 
 /// A hold that has not reached its deadline.
@@ -28,7 +28,8 @@ impl Inventory {
     pub fn live_holds<'a>(&'a self, orders: &'a [OrderRef]) -> impl Iterator<Item = Option<LiveHold<'a>>> {
         orders.chunks(STEPS_AHEAD).flat_map(move |orders| {
             let packed: SmallVec<[Packed; STEPS_AHEAD]> = orders.iter().copied().filter_map(Packed::try_new).collect();
-            self.held.fetch(&packed).for_each(|rest| rest[0].1.prefetch());
+            let holds: SmallVec<[&Hold; STEPS_AHEAD]> = self.held.fetch(&packed).map(|rest| &rest[0].1).collect();
+            HeldOrder::prefetch(&holds);
             orders.iter().map(move |order| self.live_hold(Packed::try_new(*order)?))
         })
     }

@@ -18,6 +18,12 @@ pub(super) fn prefetch_ahead<T>(written: &T, bytes: usize) {
     }
 }
 
+/// Prefetches the start of `item`.
+#[inline]
+pub(super) fn prefetch_one<T>(item: &T) {
+    prefetch_index(std::slice::from_ref(item), 0);
+}
+
 /// Prefetches all `items`. `T` must be no larger than a cache line.
 #[inline]
 pub(super) fn prefetch_all<T>(items: &[T]) {

@@ -12,7 +12,7 @@ use crate::state::entry::EntryContext;
 use crate::state::limits::{MAX_JUDGED, MAX_JUDGED_WITH_SEATS, READ_AHEAD, STEPS_AHEAD};
 use crate::state::prefetch::prefetch_all;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Hold, Phase};
+use crate::state::tables::records::{HeldOrder, Hold, Phase};
 use crate::{Batch, BatchApplied, BatchOutcomes, BatchResult, Level, NodeId, Outcome, Refusal, Request, SessionId};
 
 /// The session and node that propose a request.
@@ -107,9 +107,7 @@ impl Inventory {
             self.payments.fetch(&orders).for_each(prefetch_all);
         }
         self.orders.fetch(&orders).for_each(|rest| prefetch_all(&rest[..1]));
-        for hold in holds {
-            hold.prefetch();
-        }
+        HeldOrder::prefetch(&holds);
     }
 
     fn request(&mut self, cx: &mut EntryContext, proposer: Proposer, request: &Request<'_>, hashes: RequestHashes) -> Outcome {

@@ -10,7 +10,7 @@
 use std::collections::VecDeque;
 use std::hint::select_unpredictable;
 
-use smallvec::SmallVec;
+use smallvec::{SmallVec, smallvec};
 
 use super::Shared;
 use crate::state::hashing::{StateHash, record_hash};
@@ -69,9 +69,18 @@ impl<V: Clone + StateHash> Pages<V> {
     ///
     /// Each step of a binary search is a cache miss. This function interleaves the steps of all searches, so that their misses overlap.
     pub(in crate::state) fn fetch(&self, orders: &[Packed]) -> impl Iterator<Item = &[(Packed, V)]> + use<'_, V> {
-        let page_of = |at: &Packed| Some((*at, &self.by_first[self.number_of(*at)?].1));
-        let pages: SmallVec<[_; STEPS_AHEAD]> = orders.iter().filter_map(page_of).collect();
-        let mut searches: SmallVec<[_; STEPS_AHEAD]> = pages.iter().map(|(at, page)| (*at, page.as_slice(), 0, page.len())).collect();
+        let mut numbers: SmallVec<[usize; STEPS_AHEAD]> = smallvec![0; orders.len()];
+        let mut count = self.by_first.len();
+        while count > 1 {
+            for (at, number) in orders.iter().zip(&mut numbers) {
+                let middle = *number + count / 2;
+                *number = select_unpredictable(self.by_first[middle].0 <= *at, middle, *number);
+            }
+            count -= count / 2;
+        }
+        let pages = orders.iter().zip(numbers).filter_map(|(at, number)| Some((*at, self.by_first.get(number)?)));
+        let mut searches: SmallVec<[_; STEPS_AHEAD]> =
+            pages.filter(|(at, (key, _))| key <= at).map(|(at, (_, page))| (at, page.as_slice(), 0, page.len())).collect();
         for _ in 0..PAGE_RECORDS.ilog2() {
             for (at, page, first, count) in &mut searches {
                 let middle = *first + *count / 2;

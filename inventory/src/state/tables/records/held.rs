@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use crate::plain::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
+use crate::state::prefetch::prefetch_one;
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::state::tables::Shared;
 use crate::{Order, OrderOption, OrderOptions, OrderRef, Stamp};
@@ -68,11 +69,26 @@ impl MissingNotes {
 }
 
 impl HeldOrder {
-    /// Reads the memory that ending the hold will touch, to load it into the processor's cache.
+    /// Loads the memory that ending these holds will touch into the processor's cache. Each pass follows one pointer of every hold, so
+    /// that the cache misses overlap.
     #[inline]
-    pub(in crate::state) fn prefetch(&self) {
-        black_box((Arc::strong_count(&self.order), self.notes.get().and_then(|notes| notes.reference.as_ref()).map(Arc::strong_count)));
-        black_box((self.order.buyer.as_bytes().len(), self.order.at, self.order.lines.len(), self.order.key, self.order.previous));
+    pub(in crate::state) fn prefetch(holds: &[&Hold]) {
+        for hold in holds {
+            prefetch_one(&hold.order);
+            prefetch_one(&hold.notes);
+            prefetch_one(&hold.extended);
+        }
+        for hold in holds {
+            let Order { at, buyer, lines, key, previous, .. } = &*hold.order;
+            prefetch_one(at);
+            prefetch_one(buyer);
+            prefetch_one(lines);
+            prefetch_one(key);
+            prefetch_one(previous);
+        }
+        for hold in holds {
+            black_box((Arc::strong_count(&hold.order), hold.notes.get().and_then(|notes| notes.reference.as_ref()).map(Arc::strong_count)));
+        }
     }
 }
 
