@@ -5,7 +5,8 @@
 //! 2. On another thread, wait for an exclusive lock. Readers hold a shared one ([`kept_whole`]), and sled locks its own file.
 //! 3. Truncate and sync the file step by step, unless it has another name.
 //!
-//! If a step fails or takes too long, the handle is closed, and the kernel frees the rest when the last reader has gone.
+//! If a step fails or takes too long, the handle is closed, and the kernel frees the rest when the last reader has gone. Another program,
+//! such as `cp`, takes no lock, and may see a removed file shrink.
 
 #[cfg(not(feature = "simulation"))]
 pub(crate) use gradual::{kept_whole, remove_in_steps};

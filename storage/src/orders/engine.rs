@@ -23,7 +23,7 @@ use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::Syncer;
@@ -60,6 +60,7 @@ pub(crate) struct EngineFiles {
     /// Opened with the database. Linux reports a failed write to every handle that was open then, even if sled's own sync has already met
     /// the error, which sled only logs.
     file: Arc<File>,
+    has_failed_to_close: Arc<AtomicBool>,
 }
 
 impl EngineFiles {
@@ -72,17 +73,25 @@ impl EngineFiles {
             }
             std::thread::sleep(Duration::from_millis(5));
         }
-        self.file.unlock().and_then(|()| self.file.sync_all()).and_then(|()| sync_tree(&self.dir))
+        self.file.unlock()?;
+        if self.has_failed_to_close.load(Ordering::Acquire) {
+            return Err(io::Error::other("the database did not close"));
+        }
+        self.file.sync_all().and_then(|()| sync_tree(&self.dir))
     }
 }
 
 /// Closes the database when dropped. Closing waits for sled's own threads and may hang, so it runs on another thread, with a timeout.
-struct Closing(Option<Arc<sled::Db>>);
+struct Closing {
+    db: Option<Arc<sled::Db>>,
+    has_failed: Arc<AtomicBool>,
+}
 
 impl Drop for Closing {
     fn drop(&mut self) {
-        let db = self.0.take();
+        let db = self.db.take();
         if let Err(error) = within(CLOSER, Duration::from_millis(STALL_LIMIT_MS), || catching("closing", || drop(db))).flatten() {
+            self.has_failed.store(true, Ordering::Release);
             tracing::error!(%error, "a database of the order log did not close");
         }
     }
@@ -164,8 +173,9 @@ impl Engine {
         let (db, fault) = open_db(dir, flush_every_ms)?;
         let db = Arc::new(db);
         // In this order, so that `closing` also holds the last reference after an error below.
-        let (closing, db) = (Closing(Some(Arc::clone(&db))), db);
-        let files = EngineFiles { dir: dir.to_owned(), file: Arc::new(File::options().read(true).write(true).open(dir.join("db"))?) };
+        let (closing, db) = (Closing { db: Some(Arc::clone(&db)), has_failed: Arc::default() }, db);
+        let file = Arc::new(File::options().read(true).write(true).open(dir.join("db"))?);
+        let files = EngineFiles { dir: dir.to_owned(), file, has_failed_to_close: Arc::clone(&closing.has_failed) };
         for name in ["conf", "db"] {
             let path = dir.join(name);
             std::fs::set_permissions(&path, Permissions::from_mode(0o600))?;
