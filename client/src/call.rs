@@ -241,7 +241,7 @@ impl Client {
         }
         if self.shared.clock.now_ms().is_none() {
             let request = Call::read(Listener::Api, paths::TIME.to_owned()).request;
-            let unknown = |detail: String| Fault::NotSent(format!("cluster time is unknown: {detail}"));
+            let unknown = |detail: String| Fault::NotSent(format!("{detail} (while asking for the time)"));
             let reply = match self.shared.transport.send(node, &request, deadline).await {
                 Ok(reply) => reply,
                 Err(Fault::NotSent(detail) | Fault::NoAnswer(detail)) => return Err(unknown(detail)),
