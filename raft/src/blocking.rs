@@ -4,7 +4,7 @@ use std::io;
 
 use tokio::sync::Semaphore;
 
-use crate::limits::REQUEST_THREADS;
+use crate::limits::{BODY_THREADS, REQUEST_THREADS};
 
 /// Runs `work` on a blocking thread. Fails only if it panics. If the future is dropped, the work continues.
 #[cfg(not(feature = "simulation"))]
@@ -23,8 +23,18 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
 /// wait behind it.
 pub async fn blocking_for_request<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     static THREADS: Semaphore = Semaphore::const_new(REQUEST_THREADS);
+    bounded(&THREADS, work).await
+}
+
+/// Like [`blocking_for_request`], for parsing or verifying a large body. It has its own queue, so orders do not wait behind a slow disk.
+pub async fn blocking_for_body<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
+    static THREADS: Semaphore = Semaphore::const_new(BODY_THREADS);
+    bounded(&THREADS, work).await
+}
+
+async fn bounded<T: Send + 'static>(threads: &'static Semaphore, work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     // Simulated nodes share one process, and must not influence each other.
-    let permit = if cfg!(feature = "simulation") { None } else { Some(THREADS.acquire().await) };
+    let permit = if cfg!(feature = "simulation") { None } else { Some(threads.acquire().await) };
     blocking(move || {
         let _permit = permit;
         work()
@@ -52,6 +62,7 @@ mod tests {
         }
         assert_eq!(Arc::strong_count(&disk), 1 + REQUEST_THREADS);
         blocking(|| ()).await.unwrap();
+        blocking_for_body(|| ()).await.unwrap();
         drop(hanging);
         blocking_for_request(|| ()).await.unwrap();
     }

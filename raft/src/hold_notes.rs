@@ -8,19 +8,21 @@ use std::sync::PoisonError;
 use std::time::Duration;
 
 use holdfast_inventory::MissingNotes;
-use holdfast_storage::OrderLog;
+use holdfast_storage::{OrderLog, is_damage};
 use tokio::time::timeout;
 
 use crate::replica::Replica;
 use crate::{blocking, limits};
 
-/// Gives these holds their notes, except those whose page the order log lacks. Reads each page once. Blocks.
+/// Gives these holds their notes, except those whose page is missing or damaged. Reads each page once. Blocks.
 pub fn read_hold_notes(orders: &OrderLog, mut holds: Vec<MissingNotes>) -> io::Result<()> {
     holds.sort_unstable_by_key(MissingNotes::order);
     let mut annotations = orders.annotations();
     for hold in holds {
-        if let Some(options) = annotations.behind((hold.order().index, hold.order().position))? {
-            hold.fill(&options);
+        match annotations.behind((hold.order().index, hold.order().position)) {
+            Ok(Some(options)) => hold.fill(&options),
+            Err(error) if !is_damage(&error) => return Err(error),
+            _ => {}
         }
     }
     Ok(())

@@ -108,7 +108,7 @@ mod watcher;
 mod weak_node;
 mod wire;
 
-pub use blocking::{blocking, blocking_for_request};
+pub use blocking::{blocking, blocking_for_body, blocking_for_request};
 pub use chance::draw_secret;
 pub use cleanliness::{Cleaned, Cleanliness};
 pub use config::*;

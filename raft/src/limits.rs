@@ -4,8 +4,15 @@ mod snapshots;
 
 pub use snapshots::*;
 
-/// Most threads that do blocking work for requests at a time. Further requests wait for them.
+/// Most threads that read the disk or the state for requests at a time. Further requests wait for them.
 pub const REQUEST_THREADS: usize = 32;
+
+/// Most threads that parse or verify large request bodies at a time.
+pub const BODY_THREADS: usize = 16;
+
+/// The size of the runtime's pool of blocking threads: those for requests, and as many again for consensus. Tokio starts a thread whenever
+/// none is idle yet, so the two bounds above do not limit the pool.
+pub const BLOCKING_THREADS: usize = 2 * (REQUEST_THREADS + BODY_THREADS);
 
 /// Most bytes of log that are kept once a snapshot holds the older entries.
 pub const LOG_KEEP_BYTES: u64 = 4 << 30;

@@ -30,12 +30,14 @@ use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
+use std::time::Duration;
 
 use futures_util::{Stream, StreamExt};
 use holdfast_inventory::{Applied, Command, Entry, Inventory, Level, LogIndex, MemberRecords, NodeId, OperatorCommand};
 use holdfast_storage::{CpuTime, Loaded, abort};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
+use tokio::time::Instant;
 
 use crate::members::Known;
 use crate::planted::{self, Planted};
@@ -66,6 +68,8 @@ pub(crate) struct Machine {
     erased: (LogIndex, usize),
     /// Bytes applied since the last yield, counted as [`limits::APPLY_BYTES`] says.
     applied_bytes: usize,
+    /// Since when a snapshot has been waiting for this member's turn.
+    due_since: Option<Instant>,
     /// The state that the start decoded from the newest snapshot while it checked the file. Kept until openraft installs that snapshot.
     pub(crate) loaded: Option<Box<Loaded<Inventory>>>,
 }
@@ -83,6 +87,7 @@ impl Machine {
             records,
             erased: (LogIndex(0), 0),
             applied_bytes: 0,
+            due_since: None,
             loaded,
         }
     }
@@ -297,8 +302,11 @@ impl RaftStateMachine<TypeConfig> for Machine {
         let is_needed = force || self.replica.cleaning.wants_snapshot.load(Ordering::Relaxed);
         let (log, snapshots, policy) = (self.replica.log.store(), &self.replica.snapshots, self.replica.policy);
         let is_due = is_needed || !retention::is_early(log, snapshots, policy);
-        let may_begin = is_needed || self.has_turn() || retention::is_overdue(log, snapshots, policy);
-        self.replica.awaits_turn.store(is_due && !may_begin, Ordering::Relaxed);
+        let since = self.due_since.unwrap_or_else(Instant::now);
+        let has_waited = since.elapsed() >= Duration::from_millis(limits::SNAPSHOT_TURN_WAIT_MS);
+        let may_begin = is_needed || has_waited || self.has_turn() || retention::is_overdue(log, snapshots, policy);
+        self.due_since = (is_due && !may_begin).then_some(since);
+        self.replica.awaits_turn.store(self.due_since.is_some(), Ordering::Relaxed);
         (is_due && may_begin).then(|| self.snapshot_builder())
     }
 

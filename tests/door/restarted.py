@@ -16,7 +16,8 @@ from holdfast.models import Order
 BURST = 12_000
 # Of the buyers who have paid, so many are erased. As many others stay, because they have a new hold.
 ERASED = 20
-MOST_THREADS = 64
+# The whole pool of blocking threads, one worker for each core, and the threads of the stores.
+MOST_THREADS = 96 + (os.cpu_count() or 1) + 30
 DAY_MS = 86_400_000
 RESTARTED, OTHER, DOWN = NODES
 

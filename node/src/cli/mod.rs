@@ -83,7 +83,8 @@ fn run(disk: Disk, slow_build: Option<&str>) -> ExitCode {
     if let Some(warning) = before {
         output::warning(&warning);
     }
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().max_blocking_threads(holdfast_raft::limits::BLOCKING_THREADS).enable_all().build();
     let ended = match &runtime {
         Ok(runtime) => runtime.block_on(cli.command.run(disk, slow_build)),
         Err(error) => Err(Failure::Failed(format!("cannot start threads: {error}"))),

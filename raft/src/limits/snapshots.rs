@@ -21,6 +21,9 @@ pub const SNAPSHOT_TURN_LEAST_RECORDS: u64 = if cfg!(feature = "simulation") { 1
 /// than [`TRIM_EVERY_MS`](super::TRIM_EVERY_MS).
 pub const SNAPSHOT_TURN_MS: u64 = 3_000;
 
+/// Longest wait for a turn. The time of an idle cluster moves in long steps, which may skip a member's turn again and again.
+pub const SNAPSHOT_TURN_WAIT_MS: u64 = if cfg!(feature = "simulation") { 2_000 } else { 120_000 };
+
 /// How many records a busy node writes into a snapshot in half of [`SNAPSHOT_TURN_MS`].
 pub const SNAPSHOT_TURN_RECORDS: u64 = 2_000_000;
 

@@ -65,7 +65,7 @@ impl<P: Port> Gate<P> {
         let is_small = bytes.len() <= PARSE_INLINE_BYTES;
         let check = move || (check_digest(&head.headers, &bytes), Request::from_parts(head, Body::from(bytes)));
         let (checked, mut request) =
-            if is_small { check() } else { holdfast_raft::blocking_for_request(check).await.map_err(|_| Reply::internal())? };
+            if is_small { check() } else { holdfast_raft::blocking_for_body(check).await.map_err(|_| Reply::internal())? };
         if let Err(bad) = checked {
             return refuse(request, bad);
         }

@@ -42,7 +42,7 @@ async fn parse<P: Port>(caller: &Caller<P>, bytes: Bytes, deadline: Deadline) ->
         return drafts(caller, &bytes, deadline);
     }
     let app = caller.clone();
-    holdfast_raft::blocking_for_request(move || drafts(&app, &bytes, deadline)).await.unwrap_or_else(|_| Err(Reply::internal()))
+    holdfast_raft::blocking_for_body(move || drafts(&app, &bytes, deadline)).await.unwrap_or_else(|_| Err(Reply::internal()))
 }
 
 fn drafts<P: Port>(app: &Caller<P>, bytes: &Bytes, deadline: Deadline) -> Result<(Drafts, Postponed), Reply> {
