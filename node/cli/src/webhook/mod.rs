@@ -67,10 +67,10 @@ const TYPES: [&str; 13] = [
 /// Post every change of orders and stock to a URL, signed, until it is stopped.
 #[derive(Debug, Args)]
 pub(crate) struct WebhookArgs {
-    /// Address of the receiver, with http or https. One with https is reached through the proxy that the environment names.
+    /// Address of the receiver, with http or https. An https address is reached through the proxy that the environment names.
     #[arg(long, env = "HOLDFAST_WEBHOOK_URL", hide_env_values = true)]
     url: String,
-    /// File with the secret that the receiver knows too. With several lines, each secret signs.
+    /// File with the secret that the receiver knows too. With one secret on each line, a message gets one signature for each.
     #[arg(long, value_name = "FILE")]
     secret_file: PathBuf,
     /// File that remembers where to continue. It is created if it is missing.
