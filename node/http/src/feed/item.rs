@@ -196,7 +196,7 @@ fn content<P: Port>(
 /// Reads an order from the order log, as it was after the event at `log_position`. `None` if the order, its payment or a partial return may
 /// be on a page that this node lacks.
 ///
-/// Every partial return shrinks the order's lines. So if the lines that were read match the replicated state, no return is missing.
+/// In spite of a gap, the order counts as complete if it matches the replicated state: a partial return would have shrunk its lines.
 fn stored<P: Port>(app: &App<P>, order: OrderRef, log_position: LogPosition, lacks: &MissingHistory) -> io::Result<Option<Content>> {
     let stored = app.port.orders().order_at(order, log_position)?.map(|stored| Content::new(Arc::new(stored.order), stored.options));
     if lacks.missing.iter().any(|range| range.meets((order.index, order.position), log_position)) {

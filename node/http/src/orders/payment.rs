@@ -61,8 +61,8 @@ pub(super) enum Notice {
     Late(OrderRef),
 }
 
-/// Whether a confirm must check if another order in the chain of replacements already has `payment`. A held order needs no check, because
-/// it can only have replaced unpaid orders.
+/// Whether to search the order's chain of replacements for `payment`, so that it is not recorded twice. That concerns a confirmed
+/// replacement, and a replaced order that can still take a payment. A held order can only have replaced unpaid orders.
 pub(super) fn needs_chain<P: Port>(app: &App<P>, found: &Found, payment: &str) -> bool {
     let at = found.order.at;
     match found.status {

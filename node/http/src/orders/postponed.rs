@@ -58,7 +58,7 @@ impl Postponed {
         self.refusals.iter().any(|refusal| refusal.kind == ProblemType::UnknownSku)
     }
 
-    /// The index of each refused order, with a placeholder problem that has only its type and stamp.
+    /// Each refused order's position in the batch, with its problem. The problem has no text yet.
     pub(super) fn outlines(&self) -> impl Iterator<Item = (usize, Reply)> {
         self.refusals.iter().map(|refusal| (refusal.index, self.with_read_index(Reply::new(refusal.kind, ""))))
     }

@@ -122,7 +122,8 @@ pub(crate) fn is_on_train(inventory: &Inventory, sku: SkuId) -> bool {
     inventory.path(sku).into_iter().filter_map(|id| inventory.sku(id)).any(core::Sku::is_train)
 }
 
-/// Whether the SKU's stock is unlimited. That is stored as `max_stock`, and is possible only for sales, SKUs in a sale, and trains.
+/// Whether the SKU's stock is unlimited. Such a stock equals the cluster's `max_stock`. Only a sale, a SKU in a sale and a SKU with a
+/// seat plan can have it.
 pub(crate) fn is_unlimited(view: &core::SkuView, inventory: &Inventory) -> bool {
     (view.is_sale || view.sale.is_some() || view.has_plan) && view.stock == inventory.params().max_stock
 }

@@ -83,8 +83,8 @@ impl CallOffArgs {
             Job { client, sku: &sku.sku, goods: &goods, retired: &[], whole_orders: self.whole_orders, met_old_order: Cell::new(false) };
         let mut report = job.plan().await.map_err(failed)?;
         let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
-        // If a failure has left orders to cancel or release, the user must run the command again, and that run lists the refunds. Orders
-        // whose cancel was refused do not delay the list, because another run could not cancel them either.
+        // List no refunds yet if a failure has left orders to cancel or release: the next run will list them all. Orders whose cancel
+        // was refused do not count here, because another run could not cancel them either.
         if outcome.is_err() && report.count(Action::Cancel) + report.count(Action::Release) > 0 {
             return outcome;
         }
