@@ -148,6 +148,8 @@ impl<const HAS_UNIT_ROWS: bool, const JOINED: u32, const STANDBYS: usize> Postgr
             let mut copy = as_owner(&Disk::default(), &self.programs.join("pg_basebackup"), &data, owner);
             copy.arg("--host").arg(self.dir.path().join("data")).args(["--username", USER, "--write-recovery-conf", "--checkpoint=fast"]);
             succeed(&mut copy, READY_WITHIN).await?;
+            // The copy includes the lock of the primary's socket, which would keep the standby from starting.
+            std::fs::remove_file(data.join(".s.PGSQL.5432.lock"))?;
             self.standbys.push(Process::start(server_command(disk, &self.programs, &data, owner), &data.with_extension("log"))?);
         }
         self.wait_for_standbys().await
