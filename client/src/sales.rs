@@ -60,6 +60,8 @@ impl Client {
     }
 
     /// Resumes the sale of a SKU at once. The SKU still sells nothing while a sale above it is stopped or outside its opening hours.
+    ///
+    /// This also ends a pause or a call-off. To end only a pause, use [`unpause_sku`](Self::unpause_sku).
     pub async fn resume_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::OPEN, sku))).await
     }

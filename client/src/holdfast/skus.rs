@@ -84,7 +84,7 @@ impl<'a> Skus<'a> {
         self.0.stop_sku(sku).await
     }
 
-    /// Opens a closed SKU again, at once.
+    /// Opens a closed SKU again, at once. This also ends a pause or a call-off.
     pub async fn open(self, sku: &str) -> Result<SkuInfo, ClientError> {
         self.0.resume_sku(sku).await
     }

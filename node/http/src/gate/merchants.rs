@@ -1,4 +1,4 @@
-//! Which orders a merchant's key may place: only those that are confirmed at once, outside presales. The audit log records each.
+//! Which orders a merchant's key may place: only those that are confirmed at once and name no presale. The audit log records each.
 //!
 //! The state machine never lets such an order replace a hold. So a merchant cannot declare a shop's order paid.
 

@@ -1,8 +1,7 @@
 //! Distinguishes multi-line cells from rows that stray quotation marks have merged. The CSV parser accepts both.
 //!
 //! That is not always possible: two stray marks can make valid CSV, and the lines of a real multi-line cell can look like rows. In doubt, a
-//! correctly quoted cell in a column that the import does not use is accepted with a remark. The console has the same rules, in
-//! `sheet/read.js`.
+//! correctly quoted cell in a column that the import does not use is accepted with a remark.
 
 use thiserror::Error;
 
