@@ -245,10 +245,10 @@ impl Machine {
         retention::is_turn(rank as u64, others().count() as u64 + 1, gauges.orders + gauges.places, state.clock())
     }
 
-    fn snapshot_builder(&self) -> SnapshotBuilder {
+    fn snapshot_builder(&self, is_urgent: bool) -> SnapshotBuilder {
         let state = self.replica.inventory.read().unwrap_or_else(PoisonError::into_inner).clone();
         let meta = SnapshotMeta { last_log_id: self.last, last_membership: self.membership.clone() };
-        SnapshotBuilder::new(state, meta, self.replica.clone())
+        SnapshotBuilder::new(state, meta, self.replica.clone(), is_urgent)
     }
 }
 
@@ -304,14 +304,15 @@ impl RaftStateMachine<TypeConfig> for Machine {
         let is_due = is_needed || !retention::is_early(log, snapshots, policy);
         let since = self.due_since.unwrap_or_else(Instant::now);
         let has_waited = since.elapsed() >= Duration::from_millis(limits::SNAPSHOT_TURN_WAIT_MS);
-        let may_begin = is_needed || has_waited || self.has_turn() || retention::is_overdue(log, snapshots, policy);
+        let is_urgent = is_needed || retention::is_overdue(log, snapshots, policy);
+        let may_begin = is_urgent || has_waited || self.has_turn();
         self.due_since = (is_due && !may_begin).then_some(since);
         self.replica.awaits_turn.store(self.due_since.is_some(), Ordering::Relaxed);
-        (is_due && may_begin).then(|| self.snapshot_builder())
+        (is_due && may_begin).then(|| self.snapshot_builder(is_urgent))
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
-        self.snapshot_builder()
+        self.snapshot_builder(true)
     }
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, file: SnapshotFile) -> io::Result<()> {

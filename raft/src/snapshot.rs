@@ -29,12 +29,16 @@ pub(crate) struct SnapshotBuilder {
     chunks: Option<SnapshotChunks>,
     meta: SnapshotMeta,
     replica: Replica,
+    /// Whether it is encoded at a low priority, so that it delays no buyer.
+    is_background: bool,
 }
 
 impl SnapshotBuilder {
     /// `state` is a copy, so that later entries do not change it; `meta` names its last entry.
-    pub(crate) fn new(state: Inventory, meta: SnapshotMeta, replica: Replica) -> Self {
-        Self { chunks: Some(state.into_snapshot()), meta, replica }
+    pub(crate) fn new(state: Inventory, meta: SnapshotMeta, replica: Replica, is_urgent: bool) -> Self {
+        let gauges = state.gauges();
+        let is_background = !is_urgent && gauges.orders + gauges.places >= limits::SNAPSHOT_TURN_LEAST_RECORDS;
+        Self { chunks: Some(state.into_snapshot()), meta, replica, is_background }
     }
 }
 
@@ -45,7 +49,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let chunks = self.chunks.take().ok_or_else(|| io::Error::other("a builder builds one snapshot"))?;
         let stored_meta = to_disk(&SnapshotMetaV1::from(&self.meta));
         let (orders, snapshots, last) = (self.replica.orders.clone(), self.replica.snapshots.clone(), self.meta.last_log_id);
-        let cancelled = CancellationToken::new();
+        let (cancelled, is_background) = (CancellationToken::new(), self.is_background);
         // When the node stops, this future is dropped, and the thread below gives up.
         let _cancels = cancelled.clone().drop_guard();
         let info = blocking(move || {
@@ -56,12 +60,16 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
             }
             let (index, term) = last.map_or((LogIndex(0), 0), |last| (log_index(&last), last.committed_leader_id().term));
             let mut writer = snapshots.writer(index.0, term, stored_meta)?;
-            for chunk in chunks {
-                writer.chunk(&chunk)?;
-                if cancelled.is_cancelled() {
-                    return Err(io::Error::other("the node is stopping"));
+            let write = move || {
+                for chunk in chunks {
+                    writer.chunk(&chunk)?;
+                    if cancelled.is_cancelled() {
+                        return Err(io::Error::other("the node is stopping"));
+                    }
                 }
-            }
+                Ok(writer)
+            };
+            let writer = if is_background { threads::in_background(write) } else { write() }?;
             writer.finish()
         })
         .await?

@@ -1,4 +1,4 @@
-//! Spreads the blocking work of a start over several threads. A simulation has one thread, and does the same work in order.
+//! Spreads blocking work over several threads. A simulation has one thread, and does the same work in order.
 
 /// Runs `other` on a thread of its own and `own` on this one. Passes a panic of either on.
 #[cfg(not(feature = "simulation"))]
@@ -13,6 +13,17 @@ pub(crate) fn both<A: Send, B>(other: impl FnOnce() -> A + Send, own: impl FnOnc
 #[cfg(feature = "simulation")]
 pub(crate) fn both<A: Send, B>(other: impl FnOnce() -> A + Send, own: impl FnOnce() -> B) -> (A, B) {
     (other(), own())
+}
+
+/// Runs `work` at a low priority, and waits for it. That needs a new thread, because a thread may not raise its priority again.
+pub(crate) fn in_background<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+    let lowered = || {
+        if cfg!(not(feature = "simulation")) {
+            holdfast_storage::lower_priority();
+        }
+        work()
+    };
+    both(lowered, || ()).0
 }
 
 /// Passes the `items` to `take`, while another thread produces up to `most` of them in advance. Items that were produced but that `take`

@@ -47,7 +47,7 @@ pub const LOG_SPARE_SEGMENTS: usize = 2;
 /// The number of requests that may be queued for the thread that creates and recycles the Raft log's files.
 pub const LOG_SUPPLY_REQUESTS: usize = 8;
 
-/// Nice value of background threads: those of the order log, and the one that makes segments of the Raft log.
+/// Nice value of background threads: those of the order log, and those that make large snapshots and segments of the Raft log.
 pub const BACKGROUND_NICE: i32 = 10;
 
 /// Memory for sled's cached pages, per database.
@@ -207,6 +207,21 @@ pub const VOLUME_SYNC_BYTES: usize = 4 << 20;
 
 /// Interval at which the sealer, the thread that moves history into volumes, looks for work.
 pub const SEAL_LOOK_MS: u64 = 1_000;
+
+/// How long the sealer works between two rests while the node sells.
+pub(crate) const SEAL_WORK_MS: u64 = 2;
+
+/// The length of such a rest.
+pub(crate) const SEAL_REST_MS: u64 = 8;
+
+/// The sealer rests only if the newest entry is younger than this.
+pub(crate) const SEAL_BUSY_MS: u64 = 50;
+
+/// The sealer rests only until the next journal has this part of a full database's size. The next database is then about half full.
+pub(crate) const SEAL_PACED_JOURNAL_PART: u64 = 4;
+
+/// Steps of the sealer's work between two readings of the clock.
+pub(crate) const SEAL_STEPS_UNTIMED: usize = 1 << 14;
 
 /// How long the sealer, the thread that moves history into volumes, waits after a step that failed.
 pub const SEAL_RETRY_MS: u64 = 10_000;

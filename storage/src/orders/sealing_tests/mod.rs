@@ -6,6 +6,7 @@
 mod damage;
 mod journals;
 mod labels;
+mod pace;
 mod retention;
 mod rig;
 mod room;

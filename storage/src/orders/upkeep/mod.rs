@@ -2,7 +2,7 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `worker`, `sealer` | the threads; moving history into volumes |
+//! | `worker`, `sealer`, `pace` | the threads; moving history into volumes; its rests during a sale |
 //! | `seal`, `volume_writer`, `room` | copying pages into one volume; writing and checking its file; the free space for that |
 //! | `retention`, `scrub_live` | dropping the oldest history; removing erased texts |
 //! | `backfill` | pages fetched from a peer |
@@ -10,6 +10,7 @@
 
 pub(crate) mod backfill;
 pub(crate) mod check;
+pub(crate) mod pace;
 pub(crate) mod patrol;
 pub(crate) mod retention;
 pub(crate) mod room;

@@ -4,6 +4,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::PathBuf;
 
+use super::pace::Pace;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::files::{File, OpenOptions};
 use crate::disk::frame::damaged;
@@ -32,6 +33,7 @@ pub(crate) struct VolumeWriter<'a> {
     bytes: u64,
     table: Vec<u8>,
     keys: Keys,
+    pace: Pace<'a>,
 }
 
 /// The index keys derived from a volume's pages.
@@ -43,10 +45,13 @@ impl Keys {
         self.0.extend(keys_of(page).map(|key| if is_hashed(&key) { run_key(ONLY_RUN, &key) } else { key }));
     }
 
-    /// Returns the keys, sorted, and the Bloom filter for a volume that holds them and covers `span`.
-    fn finish(self, span: &Span) -> (Vec<Key>, Filter) {
+    /// Returns the keys, sorted, and the Bloom filter for a volume that holds them and covers `span`. Calls `step` for each comparison.
+    fn finish(self, span: &Span, mut step: impl FnMut()) -> (Vec<Key>, Filter) {
         let Self(mut keys) = self;
-        keys.sort_unstable();
+        keys.sort_unstable_by(|a, b| {
+            step();
+            a.cmp(b)
+        });
         keys.dedup();
         // Keys about orders that were accepted within this volume stay out of the Bloom filter, because look-ups of those orders do not
         // consult the filter.
@@ -63,8 +68,8 @@ impl<'a> VolumeWriter<'a> {
     pub(crate) fn create(core: &'a OrderCore, number: u64) -> io::Result<Self> {
         let path = volume_path(&core.dir, number);
         let file = OpenOptions::new().create(true).read(true).write(true).truncate(true).mode(0o600).open(&path)?;
-        let cutter = Cutter::new(core.form.sizes.pack_bytes);
-        Ok(Self { core, number, path, file, cutter, unwritten: Vec::new(), bytes: 0, table: Vec::new(), keys: Keys::default() })
+        let (cutter, pace) = (Cutter::new(core.form.sizes.pack_bytes), Pace::new(core));
+        Ok(Self { core, number, path, file, cutter, unwritten: Vec::new(), bytes: 0, table: Vec::new(), keys: Keys::default(), pace })
     }
 
     /// Whether the volume has reached its limit of bytes or of keys.
@@ -82,7 +87,7 @@ impl<'a> VolumeWriter<'a> {
     /// Completes the volume: appends the index keys, the table of packs, the Bloom filter and the label. Then syncs the file, reads it
     /// back as a check, and syncs the directory.
     pub(crate) fn finish(mut self, span: Span) -> io::Result<Volume> {
-        let (keys, filter) = std::mem::take(&mut self.keys).finish(&span);
+        let (keys, filter) = std::mem::take(&mut self.keys).finish(&span, || self.pace.work(1));
         for key in keys {
             self.cutter.push(&key, &[]);
             self.take_packs()?;
@@ -104,6 +109,7 @@ impl<'a> VolumeWriter<'a> {
             self.bytes += value.len() as u64;
             add_row(&mut self.table, &key, u32::try_from(self.bytes).map_err(|_| io::Error::other("a volume would have over 4 GiB"))?);
             self.unwritten.extend_from_slice(&value);
+            self.pace.work(value.len());
         }
         if self.unwritten.len() >= VOLUME_SYNC_BYTES { self.write() } else { Ok(()) }
     }
@@ -132,7 +138,7 @@ impl Volume {
             keys.add(&page);
             if self.span.contains(&page.first) { Ok(()) } else { Err(damaged("a volume has a page outside its span")) }
         })?;
-        let (keys, filter) = keys.finish(&self.span);
+        let (keys, filter) = keys.finish(&self.span, || ());
         let (mut keys, differs) = (keys.iter(), || damaged("the keys of a volume do not fit its pages"));
         for pack in self.packs(ALL_ITEMS.0, ALL_ITEMS.1) {
             let (pack, value) = pack?;
