@@ -67,7 +67,8 @@ impl Successes {
         let now = Instant::now();
         let age = now - *periods.rotated_at.get_or_insert(now);
         if age >= SUCCESS_KEPT || periods.recent.len() >= MAX_SUCCESSES {
-            let recent = std::mem::take(&mut periods.recent);
+            let next = Indexes::with_capacity_and_hasher(periods.recent.len(), BuildHasherDefault::default());
+            let recent = std::mem::replace(&mut periods.recent, next);
             periods.older = if age < 2 * SUCCESS_KEPT { recent } else { Indexes::default() };
             periods.rotated_at = Some(now);
         }

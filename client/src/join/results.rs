@@ -7,6 +7,8 @@ use holdfast_api::{LineInfo, OrderInfo, OrderStatus, Time, parse_metadata};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
+use crate::limits::{MAX_JOINED_CALLS, USUAL_ITEM_BYTES};
+
 /// The result for one call.
 #[derive(Debug, Deserialize)]
 #[serde(from = "RawResult<'a>", bound(deserialize = "'de: 'a"))]
@@ -57,7 +59,7 @@ struct Reader<'a> {
 impl<'a> Reader<'a> {
     fn results(mut self) -> Option<Vec<OneResult<'a>>> {
         self.after(r#"{"results":["#)?;
-        let mut results = Vec::new();
+        let mut results = Vec::with_capacity((self.rest.len() / USUAL_ITEM_BYTES).min(MAX_JOINED_CALLS));
         loop {
             let start = self.rest;
             results.push(self.plain_result().or_else(|| self.any_result(start))?);
@@ -140,6 +142,8 @@ impl<'a> Reader<'a> {
         digits.parse().ok().filter(|_| digits.len() == 1 || !digits.starts_with('0'))
     }
 
+    #[allow(clippy::inline_always, reason = "a comparison with a constant then needs no call of memcmp")]
+    #[inline(always)]
     fn after(&mut self, expected: &str) -> Option<&mut Self> {
         self.rest = self.rest.strip_prefix(expected)?;
         Some(self)
