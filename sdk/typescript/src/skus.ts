@@ -83,7 +83,7 @@ export class Skus {
     return this.#caller.call("closeSku", { id: sku }, options);
   }
 
-  /** Resumes the sale at once. */
+  /** Resumes the sale at once. This also ends a pause or a call-off. */
   open(sku: string, options?: CallOptions): Promise<Sku> {
     return this.#caller.call("openSku", { id: sku }, options);
   }

@@ -66,7 +66,7 @@ class AsyncSkus:
         return await self._caller.call(_contract.CLOSE_SKU.request(sku))
 
     async def open(self, sku: str) -> models.Sku:
-        """Resumes the sale at once."""
+        """Resumes the sale at once. This also ends a pause or a call-off."""
         return await self._caller.call(_contract.OPEN_SKU.request(sku))
 
     async def retire(self, sku: str, **body: Unpack[params.RetireSku]) -> models.Retirement:

@@ -68,7 +68,7 @@ class Skus:
         return self._caller.call(_contract.CLOSE_SKU.request(sku))
 
     def open(self, sku: str) -> models.Sku:
-        """Resumes the sale at once."""
+        """Resumes the sale at once. This also ends a pause or a call-off."""
         return self._caller.call(_contract.OPEN_SKU.request(sku))
 
     def retire(self, sku: str, **body: Unpack[params.RetireSku]) -> models.Retirement:
