@@ -249,6 +249,9 @@ fn planted_bugs_of_the_safeguards_are_found() {
     assert_eq!(missed, [], "not found within {SEEDS} seeds");
 }
 
+/// For each bug, a seed that has caught it. The search tries that one first, so a stale line only costs time.
+const FOUND_AT: &str = include_str!("found_at.txt");
+
 /// The environment variable that passes the bug to the child process.
 const PLANTED: &str = "HOLDFAST_PLANT";
 
@@ -296,7 +299,9 @@ fn search_for_what_is_planted() {
     } else {
         YEARS_FROM
     };
-    let found = (first..first + SEEDS).find_map(|seed| run(seed, false).violations.first().map(|told| (seed, told.clone())));
+    let hint = FOUND_AT.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok());
+    let found =
+        hint.into_iter().chain(first..first + SEEDS).find_map(|seed| run(seed, false).violations.first().map(|told| (seed, told.clone())));
     if let Some((seed, told)) = found {
         println!("{name} → seed {seed} → {told}");
     }
