@@ -35,6 +35,12 @@ skip() {
     echo "$1: $2" >>"$HOLDFAST_SKIPS"
 }
 
+# in_turn NAME COMMAND...: runs it while no other process runs a command under that name.
+in_turn() {
+    mkdir -p "$target/locks"
+    { flock 9 && "${@:2}" 9>&-; } 9>"$target/locks/$1"
+}
+
 has() {
     local command
     for command in "$@"; do
@@ -44,18 +50,23 @@ has() {
 
 # install_debian COMMAND[=PACKAGE]...: as root, installs the package of each command that is missing.
 install_debian() {
-    local wanted packages=() policy=/usr/sbin/policy-rc.d is_ours='' code=0
+    local wanted packages=()
     for wanted in "$@"; do
         has "${wanted%=*}" || packages+=("${wanted#*=}")
     done
     [ ${#packages[@]} -gt 0 ] && [ "$(id -u)" = 0 ] && has apt-get || return 0
+    in_turn apt apt_install "${packages[@]}"
+}
+
+apt_install() {
+    local policy=/usr/sbin/policy-rc.d is_ours='' code=0
     step apt-get update -qq || echo "some lists of packages are not up to date"
     # Keeps the packages from starting their servers, which no test needs.
     if [ ! -e $policy ]; then
         printf '#!/bin/sh\nexit 101\n' >$policy && chmod +x $policy
         is_ours=yes
     fi
-    DEBIAN_FRONTEND=noninteractive step apt-get install -y -qq --no-install-recommends "${packages[@]}" >/dev/null || code=$?
+    DEBIAN_FRONTEND=noninteractive step apt-get install -y -qq --no-install-recommends "$@" >/dev/null || code=$?
     [ -z "$is_ours" ] || rm $policy
     return $code
 }
@@ -66,6 +77,11 @@ has_python_tools() {
 
 # Afterwards `python3` has the packages of requirements.txt, if this machine can make a virtual environment.
 install_python_tools() {
+    in_turn python make_python_tools
+    hash -r
+}
+
+make_python_tools() {
     has_python_tools && return
     rm -rf "$tools/python"
     hash -r
@@ -79,6 +95,10 @@ install_python_tools() {
 
 install_javascript_tools() {
     install_debian node=nodejs npm
+    in_turn javascript fetch_javascript_tools
+}
+
+fetch_javascript_tools() {
     if has npm && [ "$(cat "$tools/node_modules/installed" 2>/dev/null)" != "${JAVASCRIPT_TOOLS[*]}" ]; then
         step npm install --loglevel=error --no-audit --no-fund --no-save --ignore-scripts --prefix "$tools" "${JAVASCRIPT_TOOLS[@]}"
         echo "${JAVASCRIPT_TOOLS[*]}" >"$tools/node_modules/installed"
@@ -87,11 +107,15 @@ install_javascript_tools() {
 
 # install_conda PACKAGE=VERSION: puts it on the path, from conda-forge, if this machine has micromamba.
 install_conda() {
-    local prefix=$tools/${1/=/-}
-    if [ ! -d "$prefix/bin" ] && has micromamba; then
-        step micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge "$1"
+    in_turn conda conda_into "$tools/${1/=/-}" "$1"
+}
+
+# conda_into FOLDER PACKAGE...
+conda_into() {
+    if [ ! -d "$1/bin" ] && has micromamba; then
+        step micromamba create --quiet --yes --prefix "$1" --override-channels --channel conda-forge "${@:2}"
     fi
-    PATH=$prefix/bin:$PATH
+    PATH=$1/bin:$PATH
 }
 
 # The TypeScript SDK needs Node 20.

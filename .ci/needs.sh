@@ -97,21 +97,29 @@ releases_from() {
 
 # needs_release VERSION: sets `released` to its program, which is built once.
 needs_release() {
-    local commit
-    commit=$(commit_of "$1")
-    released=$(realpath -m "${LONG_RELEASES:-$kept}/$commit")
+    released=$(realpath -m "${LONG_RELEASES:-$kept}/$(commit_of "$1")")
+    in_turn releases build_release "$1"
+}
+
+# Only the newest release is optimized, because only its speed is compared. The others would take several times as long to build.
+build_release() {
+    local commit=${released##*/} tree=$scratch/release folder=$kept/releases
     [ ! -x "$released" ] || return 0
     needs_commit "$commit"
-    unpack "$commit" "$scratch/$commit"
-    # Most dependencies are those of this tree.
-    if [ -d "$target/release" ]; then
-        mkdir "$scratch/$commit/target"
-        flock "$target/release/.cargo-lock" cp -a "$target/release" "$scratch/$commit/target"
-        env -C "$scratch/$commit" cargo clean --quiet --release --workspace --target-dir target
+    unpack "$commit" "$tree"
+    if [ "$1" = "$NEWEST_RELEASE" ]; then
+        # Most dependencies are those of this tree.
+        mkdir "$tree/target"
+        [ ! -d "$target/release" ] || flock "$target/release/.cargo-lock" cp -a "$target/release" "$tree/target"
+        step env -C "$tree" cargo build --locked --release --config profile.release.debug=false --target-dir target
+        install -D "$tree/target/release/holdfast" "$released"
+    else
+        # A profile of its own, so that all releases share their dependencies.
+        step env -C "$tree" cargo build --locked --profile plain --target-dir "$folder" --config 'profile.plain.inherits="release"' \
+            --config profile.plain.opt-level=0 --config profile.plain.debug=false --config profile.plain.lto=false
+        install -D "$folder/plain/holdfast" "$released"
     fi
-    step env -C "$scratch/$commit" cargo build --locked --release --config profile.release.debug=false --target-dir target
-    install -D "$scratch/$commit/target/release/holdfast" "$released"
-    rm -rf "${scratch:?}/$commit"
+    rm -rf "$tree"
 }
 
 # Sets `image` to a small Debian for buildah, in a store of its own. It is made from Debian's packages, so it needs no container registry.

@@ -2,7 +2,7 @@
 # Runs the parts of `long` or `measure`, and keeps their results.
 #
 # A part is a function `part_NAME` below a heading "## NAME (GROUP, 5 min): what it shows". It runs in a subshell. The minutes are those on
-# two cores, with its own builds but without the release build and the programs of releases, which all parts share.
+# two cores, without builds. Ordinary parts run in LANES at once, each lane with its own ports.
 #
 #   (GROUP, 5 min, aside)   It only computes, and installs no Debian package. It runs at the lowest priority beside the ordinary parts.
 #   (GROUP, 5 min, quiet)   It judges times, or needs all builds done. It runs alone, after all others.
@@ -11,6 +11,9 @@
 self=$(realpath "$0")
 # shellcheck source=.ci/needs.sh
 source "$(dirname "$self")/needs.sh"
+
+# Below the ports that the Rust tests draw.
+readonly FIRST_PORT=${HOLDFAST_TEST_PORT:-17000} LANE_PORTS=200
 
 depends_on() { :; }
 
@@ -56,12 +59,13 @@ code_of() {
     declare -p PART_GROUPS "${names[@]}" 2>/dev/null | grep -E '^declare -a?r ' || true
 }
 
-# with_modules SCRIPT...: prints them, and the files beside them that they import, directly or not.
+# with_modules SCRIPT...: prints them, and the files beside them that they import or name, directly or not.
 with_modules() {
     local found
     mapfile -t found < <(
         printf '%s\n' "$@"
-        grep -HE '^(from|import) ' "$@" | sed -E 's|[^/]*:[a-z]+ ([a-z_0-9]+).*|\1.py|' | xargs ls 2>/dev/null
+        grep -HE '^(from|import) ' "$@" | sed -E 's|[^/]*:[a-z]+ ([a-z_0-9]+).*|\1.py|' | xargs ls 2>/dev/null || true
+        grep -oHE '["/][a-z_0-9]+\.py"' "$@" | sed -E 's|[^/]*:.(.*)"|\1|' | xargs -r ls 2>/dev/null
     )
     mapfile -t found < <(printf '%s\n' "${found[@]}" | sort -u)
     if [ ${#found[@]} = $# ]; then printf '%s\n' "$@"; else with_modules "${found[@]}"; fi
@@ -69,19 +73,23 @@ with_modules() {
 
 # files_of CODE: prints git's hashes of the files that a part with this code depends on.
 #
-# Without `depends_on` that is every file but the pages and the Python tests. A part that names a script also depends on the SDKs, on that
-# script's folder, and on the pages that the script or its modules name.
+# Without `depends_on` that is every file but the pages, the Python tests, and the Rust tests that it does not build. A part that names a
+# script also depends on the SDKs, on that script's folder less the scripts of other parts, and on the pages that it or its modules name.
 # So a new kind of file counts for every part.
 files_of() {
-    local paths scripts
+    local paths scripts unused=()
     mapfile -t paths < <(sed -n 's/^ *depends_on \([^(;][^;]*\);\?$/\1/p' <<<"$1" | xargs -r printf '%s\n')
     if [ ${#paths[@]} = 0 ]; then
-        git ls-files --stage -- . ':!*.md' ':!docs' ':!.github' ':!.ci' ':!tests/*.py' ':!tests/*.ts' ':!sdk/*/*'
+        [[ $1 = *simulation/* ]] || unused+=(':!simulation')
+        [[ $1 = *fuzz/* ]] || unused+=(':!fuzz')
+        [[ $1 =~ cargo\ (test|run|quick)|--workspace|holdfast-tests|needs_benchmarks|release/sim ]] || unused+=(':!tests/*.rs')
+        git ls-files --stage -- . ':!*.md' ':!docs' ':!.github' ':!.ci' ':!tests/*.py' ':!tests/*.ts' ':!sdk/*/*' "${unused[@]}"
         git ls-files --stage -- 'tests/tests/*.py' .ci/requirements.txt
         mapfile -t scripts < <(grep -oE 'tests/[a-z_]+/[a-z_0-9]+\.py' <<<"$1" | sort -u)
         [ ${#scripts[@]} != 0 ] || return 0
         mapfile -t paths < <(
             printf '%s\n' "${scripts[@]%/*}" 'sdk/*/*' ':!tests/*.md' ':!sdk/*.md'
+            grep -ohE 'tests/[a-z_]+/[a-z_0-9]+\.py' .ci/{run,long,measure} | grep -vxFf <(with_modules "${scripts[@]}") | sed 's/^/:!/'
             find "${scripts[@]%/*}" -type l -exec realpath --relative-to=. {} +
             with_modules "${scripts[@]}" | xargs grep -ohE 'docs/[a-z/-]+\.md'
         )
@@ -114,7 +122,7 @@ print_parts() {
         list "$group" | while IFS='|' read -r name minutes kind text; do
             folder=''
             ! compgen -G "$kept/results/$name-*" >/dev/null || folder=$(result_folder "$name")
-            printf '  %-14s%3d min  %-7s%-11s%s\n' "$name" "$minutes" "$kind" "$(result_in "$folder")" "$text"
+            printf '  %-19s%3d min  %-7s%-11s%s\n' "$name" "$minutes" "$kind" "$(result_in "$folder")" "$text"
         done
     done
 }
@@ -158,34 +166,57 @@ prepare() {
     ! declare -F "prepare_$1" >/dev/null || in_subshell "prepare_$1" || true
 }
 
-run_aside() {
-    local name
-    renice -n 19 -p $BASHPID
-    for name in "${ordinary[@]}"; do prepare "$name"; done
-    for name in "${aside[@]}"; do run_part "$name"; done
-    for name in "${quiet[@]}"; do prepare "$name"; done
+# run_logged NAME: runs it with its output in a file, and prints how it ended.
+run_logged() {
+    local log=$kept/logs/$1.log lists=$shared/lists/$1
+    run_part "$1" >"$log" 2>&1
+    if [ -s "$lists/failures" ]; then
+        printf '%s FAILED. The end of %s:\n%s\n' "$(<"$lists/times")" "$log" "$(tail -n 30 "$log" | sed 's/^/    /')"
+    else
+        cat "$lists/times"
+    fi
 }
 
-# run_together: real nodes wait most of the time, so all that only computes runs beside them. Its output follows theirs.
-run_together() {
+# run_lane NUMBER: runs each ordinary part that no other lane has taken.
+run_lane() {
     local name
-    if [ ${#ordinary[@]} = 0 ] || [ $((${#ordinary[@]} + ${#aside[@]} + ${#quiet[@]})) = 1 ]; then
+    export HOLDFAST_TEST_PORT=$((FIRST_PORT + LANE_PORTS * $1))
+    for name in "${ordinary[@]}"; do
+        if mkdir "$shared/taken-$name" 2>/dev/null; then run_logged "$name"; fi
+    done
+}
+
+run_aside() {
+    local name
+    renice -n 19 -p $BASHPID >/dev/null
+    for name in "${ordinary[@]}"; do prepare "$name"; done >"$kept/logs/builds.log" 2>&1
+    for name in "${aside[@]}"; do run_logged "$name"; done
+    for name in "${quiet[@]}"; do prepare "$name"; done >>"$kept/logs/builds.log" 2>&1
+}
+
+# run_together: real nodes wait most of the time, so several parts run at once, and all that only computes runs beside them.
+run_together() {
+    local name lane job
+    if [ "$LANES" = 1 ] || [ ${#ordinary[@]} = 0 ] || [ $((${#ordinary[@]} + ${#aside[@]} + ${#quiet[@]})) = 1 ]; then
         for name in "${ordinary[@]}" "${aside[@]}"; do run_part "$name"; done
         return
     fi
-    # Both sides would install them at once.
-    install_python_tools
-    # In a process group of its own, so that it can be ended with all its children.
+    mkdir -p "$kept/logs"
+    echo "The output of each part is in $kept/logs"
+    # Each in a process group of its own, so that it can be ended with all its children.
     set -m
-    run_aside </dev/null >"$kept/aside.log" 2>&1 &
-    beside=$!
+    run_aside </dev/null &
+    process_groups=("-$!")
+    for ((lane = 0; lane < LANES; lane++)); do
+        run_lane $lane </dev/null &
+        process_groups+=("-$!")
+    done
     set +m
-    trap 'kill -- -$beside; rm -rf "$shared"' EXIT
-    for name in "${ordinary[@]}"; do run_part "$name"; done
-    printf '\nWaiting for what runs aside. Its output is in %s\n' "$kept/aside.log"
-    wait $beside || echo "what ran aside ended with exit code $?" >>"$failures"
+    trap 'kill -- "${process_groups[@]}" 2>/dev/null; rm -rf "$shared"' EXIT
+    for job in "${process_groups[@]#-}"; do
+        wait "$job" || echo "a lane ended with exit code $?" >>"$failures"
+    done
     trap 'rm -rf "$shared"' EXIT
-    cat "$kept/aside.log"
 }
 
 # run_parts [--list | GROUP or PART...]

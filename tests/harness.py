@@ -81,7 +81,7 @@ class Checks:
 def arguments(purpose: str | None, with_image: bool = False) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(description=purpose)
     parser.add_argument("holdfast", type=lambda path: Path(path).resolve(), help="path of the program")
-    parser.add_argument("--base-port", type=int, default=21000, help="the first of 100 free ports")
+    parser.add_argument("--base-port", type=int, default=os.environ.get("HOLDFAST_TEST_PORT", "21000"), help="the first of 100 free ports")
     if with_image:
         parser.add_argument("--image", default="docker.io/library/debian:bookworm-slim", help="a Debian image for buildah")
     return parser

@@ -48,7 +48,7 @@ def axe_source() -> str:
     """axe-core lies with the other JavaScript tools, whose `node_modules/.bin` is on the path."""
     places = [Path(folder).parent for folder in os.get_exec_path()] + [TOP / "target/tools/node_modules"]
     found = [file for place in places if (file := place / "axe-core/axe.min.js").exists()]
-    return found[0].read_text() if found else sys.exit("NOT RUN: axe-core is missing; `.ci/long browsers` installs it")
+    return found[0].read_text() if found else sys.exit("NOT RUN: axe-core is missing; `.ci/long shop` installs it")
 
 
 def check_with_axe(page: Page, name: str) -> None:
