@@ -114,10 +114,10 @@ def lose_the_folder(checks: Checks, operator: Operator, machines: dict[int, Mach
     checks.that("no alarms" in operator.awaits("holdfast status"), "all nodes have certificates of the new authority")
 
 
-def restore(checks: Checks, operator: Operator, machines: dict[int, Machine]) -> None:
+def restore(checks: Checks, operator: Operator, machines: dict[int, Machine], shop_key: str) -> None:
     write, copy, start, wait, move_folder = steps("Restore the cluster")
     operator.forgets()
-    name = (operator.dir / "cluster/shop-web.key").read_text().rpartition(".")[0]
+    name = shop_key.rpartition(".")[0]
     checks.that(f"{name} (shop)" in operator.types(write).split("valid keys:")[1].splitlines()[0], "the restore keeps the shop's key")
     for node, machine in enumerate(ELSEWHERE, 1):
         operator.types(for_node(copy, node))
@@ -159,7 +159,7 @@ def main() -> None:
             machines[machine].lose()
         until("the alert", lambda: prometheus("query", query='ALERTS{alertname="HoldfastMajorityLost",alertstate="firing"}')["result"])
 
-        restore(checks, operator, machines)
+        restore(checks, operator, machines, shop.key)
         surround(checks, operator, around, {machine: node for node, machine in enumerate(ELSEWHERE, 1)}, "after the restore")
         checks.that(shop.calls(f"/v1/orders/{order['id']}")["status"] == "confirmed", "the last order before the backup is there")
         order = shop.sells()
