@@ -7,7 +7,6 @@ use holdfast_inventory::{LogIndex, Stamp};
 use super::rig::{OWNER, Rig};
 use crate::disk::frame::damaged;
 use crate::limits::SEAL_BUSY_MS;
-use crate::orders::packing_tests::story::{ENTRIES, Story};
 use crate::orders::upkeep::pace::Pace;
 
 fn append(rig: &Rig, index: u64) {
@@ -44,11 +43,7 @@ fn the_sealer_does_not_rest_while_anything_waits_for_it() {
         |rig| rig.core.layers().closed[0].health.mark(&damaged("a test")),
         |rig| rig.core.layers().volumes[0].health.mark(&damaged("a test")),
         Rig::rotate,
-        |rig| {
-            let story = Story::new(31);
-            (4..=ENTRIES).for_each(|index| story.append(&rig.log(), index));
-            rig.round();
-        },
+        |rig| rig.core.layers().journal.as_ref().unwrap().file.set_len(rig.core.form.sizes.volume_bytes / 4).unwrap(),
     ];
     for (number, make_urgent) in urgent.iter().enumerate() {
         let rig = with_closed_database();
