@@ -3,14 +3,14 @@
 use std::collections::{HashMap, HashSet};
 
 use anyhow::{Context, Result, bail, ensure};
-use holdfast_client::api::{Event, OrderStatus};
+use holdfast_client::api::{ActList, Event, OrderStatus, Time, paths};
 use holdfast_client::oracle::{Asked, Change, Deed, Entry, Heard, History, Ledger, LedgerOrder, Name, Sales};
 use holdfast_workload::closing::{Feed, THE_END};
 use holdfast_workload::past::{HEIR_STOCK, OLD, OLD_STOCK, POSTER, SEASON};
 use holdfast_workload::shop::HOT;
 use holdfast_workload::{Recorder, lock, settings};
 use rand::seq::IndexedRandom;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::backups::Taken;
 use super::restored_seats;
@@ -95,7 +95,7 @@ async fn restore(
         audit.ensure_conserved()?;
         ensure!((audit.stock, audit.confirmed) == due, "stock and confirmed units of {} were {due:?}, and are {audit:?}", ware.sku);
     }
-    check_sales(crowd, &cluster).await?;
+    check_sales(crowd, &cluster, index).await?;
     check_upkeep(&cluster, recorder, index).await?;
     let seat_book = restored_seats::reopen(&cluster).await?;
     let end = json!({ "delta": 1, "reason": "delivery", "reference": THE_END });
@@ -201,8 +201,34 @@ fn sold_at(ledger: &Ledger, sales: &Sales, sku: Name, mut stock: u64, index: u64
     (stock, lines.filter(|line| sales.path(line.sku).any(|on| on == sku)).map(|line| u64::from(line.units)).sum())
 }
 
+/// Whether the audit log says that the SKU was postponed after `index`.
+async fn is_postponed_after(node: &mut Connection, sku: &str, index: u64) -> Result<bool> {
+    let (wanted, mut before) = (format!("sku postpone {sku}:"), Some(String::new()));
+    while let Some(query) = before {
+        let page: ActList = serde_json::from_value(http::read(node, &format!("{}?limit=1000{query}", paths::ACCESS_LOG)).await?)?;
+        if page.acts.iter().any(|act| act.index > index && act.refused.is_none() && act.act.starts_with(&wanted)) {
+            return Ok(true);
+        }
+        before = page.next.map(|next| format!("&before={next}"));
+    }
+    Ok(false)
+}
+
+/// Moves the opening of `sku` back to `opens_at`, and its presales by as much.
+fn undo_postponement(sku: &mut Value, opens_at: &Value) -> Result<()> {
+    let ms = |time: &Value| serde_json::from_value::<Time>(time.clone()).map(|time| time.0);
+    let delay = ms(&sku["opens_at"])?.checked_sub(ms(opens_at)?).context("a postponed sale opens earlier")?;
+    sku["opens_at"] = opens_at.clone();
+    for presale in sku["presales"].as_array_mut().into_iter().flatten() {
+        for field in ["opens_at", "closes_at"] {
+            presale[field] = json!(Time(ms(&presale[field])? - delay));
+        }
+    }
+    Ok(())
+}
+
 /// Every restored SKU has the sale and the presales that it has in the old cluster, unless it had none yet. The tour remembers its buyers.
-async fn check_sales(crowd: &Crowd, restored: &Cluster) -> Result<()> {
+async fn check_sales(crowd: &Crowd, restored: &Cluster, index: u64) -> Result<()> {
     let mut old = Connection::to(crowd.nodes.pick().admin);
     let listed = http::read(&mut Connection::to(restored.admin(2)), "/v1/skus?limit=1000").await?;
     for sku in listed["skus"].as_array().context("no list of SKUs")? {
@@ -211,7 +237,10 @@ async fn check_sales(crowd: &Crowd, restored: &Cluster) -> Result<()> {
         if name.starts_with(SEASON) {
             continue;
         }
-        let was = http::read(&mut old, &format!("/v1/skus/{name}")).await?;
+        let mut was = http::read(&mut old, &format!("/v1/skus/{name}")).await?;
+        if !sku["opens_at"].is_null() && sku["opens_at"] != was["opens_at"] && is_postponed_after(&mut old, name, index).await? {
+            undo_postponement(&mut was, &sku["opens_at"])?;
+        }
         // A presale is set together with the opening, after the creation.
         let hours = ["opens_at", "presales"].into_iter().filter(|_| !sku["opens_at"].is_null());
         let differs = ["kind", "sale", "unlimited", "per_buyer_limit"].into_iter().chain(hours).find(|field| sku[field] != was[field]);
@@ -244,6 +273,14 @@ mod tests {
             ledger.enter(Entry { place: (index, 0), at_ms: 0, change: Change::Order(number, OrderStatus::Confirmed) });
         }
         ledger
+    }
+
+    #[test]
+    fn a_postponement_explains_only_hours_that_have_moved_together() {
+        let sku = |opens, from, to| json!({ "opens_at": Time(opens), "presales": [{ "opens_at": Time(from), "closes_at": Time(to) }] });
+        let restored = sku(30, 10, 20);
+        let fits = |mut later: Value| undo_postponement(&mut later, &restored["opens_at"]).is_ok() && later == restored;
+        assert_eq!([sku(35, 15, 25), sku(35, 10, 25), sku(25, 5, 15)].map(fits), [true, false, false]);
     }
 
     #[test]
