@@ -26,7 +26,8 @@ from harness import NODES, PATIENCE_SECONDS, SKU, Answer, Checks, Cluster, Site,
 from upgrade_history import SETTINGS, VOLUMES, History
 
 LOAD = ("bench", "mix", "--check", "--skus=4", "--connections=18")
-LOAD_SECONDS, LOAD_SECONDS_WITH_VOLUMES = 120, 180
+# A release that can change orders has more steps, and the load must outlast them.
+LOAD_SECONDS, LOAD_SECONDS_WITH_CHANGES = 120, 180
 # How long each mixture of builds sells.
 MIXED_SECONDS = 1.5
 # Most restarts of a leader until a node of the other build is elected.
@@ -406,7 +407,7 @@ def main() -> None:
             upgrade.concert_sells()
         upgrade.orders_change()
         # The buyers keep the older client. It compares all answers with the feed, and a violation makes the command fail.
-        seconds = args.seconds or (LOAD_SECONDS_WITH_VOLUMES if history else LOAD_SECONDS)
+        seconds = args.seconds or (LOAD_SECONDS_WITH_CHANGES if old_level >= CHANGES else LOAD_SECONDS)
         words = (*LOAD, f"--rate={args.rate}", f"--seconds={seconds}")
         load = pool.submit(copy(cluster).run, *words, seconds=seconds + 2 * PATIENCE_SECONDS)
         # It gives up if a node restarts before it has connected.
