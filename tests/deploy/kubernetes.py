@@ -246,7 +246,7 @@ def lost_volumes_found_no_cluster_and_are_restored(it: Installation, first: str)
     created = it.call(address, f"/v1/orders/{order}")[1]["created_at"]
     check = "kubectl exec holdfast-backup-0 -- holdfast restore --check backups --json"
     until("the backup", lambda: json.loads(it.type(check))["as_of"] >= created)
-    it.type("kubectl delete pvc/data-holdfast-{1,2,3} pod/holdfast-{1,2,3}")
+    it.type("kubectl delete --wait=false pvc/data-holdfast-{1,2,3} pod/holdfast-{1,2,3}")
     until("the founders to wait", lambda: all("the volume is empty" in it.kubelet.log(f"holdfast-{pod}") for pod in (1, 3)))
     pause, *restore, reopen = blocks(PAGE, "Restore")
     it.type(pause, *blocks(PAGE, "Back up"), "mv backups-*.tar backups.tar\n", *restore)
