@@ -86,7 +86,7 @@ pub struct ImportLookup {
     pub source: String,
     /// 1–1,000 ids of orders there.
     #[serde(deserialize_with = "crate::removal::listed")]
-    #[schema(min_items = 1, max_items = 1000)]
+    #[schema(min_items = 1, max_items = 1000, min_length = 1, max_length = 200, pattern = r"^[^\x00-\x1f\x7f-\x9f]*$")]
     pub ids: Vec<String>,
 }
 

@@ -49,6 +49,7 @@ pub struct Monitor {
 #[non_exhaustive]
 pub struct BackupReport {
     /// The program that reports: 1 to 255 visible ASCII characters.
+    #[schema(pattern = "^[!-~]{1,255}$")]
     pub name: String,
     /// Its work, each kind once at most. The kind `webhook` is refused.
     pub monitors: Vec<WorkReport>,
@@ -67,6 +68,7 @@ pub struct WorkReport {
     pub age_ms: Option<u64>,
     /// It is overdue at this age.
     #[serde(deserialize_with = "whole::number")]
+    #[schema(minimum = 1, maximum = 31_622_400_000_u64)]
     pub within_ms: u64,
     /// Whether it is overdue now, whatever its age.
     #[serde(default)]
@@ -79,13 +81,16 @@ pub struct WorkReport {
 #[non_exhaustive]
 pub struct WebhookReport {
     /// The sender: 1 to 255 visible ASCII characters.
+    #[schema(pattern = "^[!-~]{1,255}$")]
     pub name: String,
     /// The cluster whose feed it sends.
     pub cluster_id: String,
     /// The id of the first event that the receiver may lack, such as `13-0`.
+    #[schema(pattern = "^[0-9]{1,19}-[0-9]{1,5}$")]
     pub next: String,
     /// The sender is overdue when an event has waited this long, or when it has not reported for as long.
     #[serde(deserialize_with = "whole::number")]
+    #[schema(minimum = 1, maximum = 31_622_400_000_u64)]
     pub within_ms: u64,
 }
 
@@ -97,6 +102,7 @@ pub struct WebhookReport {
 pub struct MonitorQuery {
     /// The program whose monitors are removed.
     #[serde(default)]
+    #[param(required = true, pattern = "^[!-~]{1,255}$")]
     pub name: String,
 }
 

@@ -12,7 +12,7 @@ use crate::order::is_false;
 pub struct RemoveBuyers {
     /// 1–1,000 buyers. Each loses the place, and cannot join this line again.
     #[serde(deserialize_with = "listed")]
-    #[schema(min_items = 1, max_items = 1000)]
+    #[schema(min_items = 1, max_items = 1000, pattern = "^[!-~]{1,255}$")]
     pub buyers: Vec<String>,
     /// Take the removal of these buyers back.
     #[serde(default, skip_serializing_if = "is_false")]

@@ -83,6 +83,10 @@ def breaks_a_rule_without_schema(case):
         if is_text(TIME, body.get("before")) and not "1971" <= body["before"] < time.strftime("%Y"):
             return True
         return any(is_text(ANY, name) and not SKU.fullmatch(name) for name in items(body.get("skus")))
+    if case.path == "/v1/monitors/backup":
+        # Each kind of a backup's work is named once at most.
+        kinds = [str(fields(work).get("kind")) for work in items(body.get("monitors"))]
+        return len(set(kinds)) < len(kinds) or bool({"webhook", "unknown"} & set(kinds))
     if case.path.startswith("/v1/exports/"):
         return is_text(ANY, query.get("sku")) and NOT_PLAIN.search(query["sku"]) is not None
     if case.path == "/v1/skus/{sku}/adjustments" and body:
