@@ -173,6 +173,8 @@ pub fn request_body(body: &[u8]) {
         check::<api::BackupReceipt>,
         check::<api::BackupReport>,
         check::<api::WebhookReport>,
+        check::<api::ImportLookup>,
+        check::<api::RemoveBuyers>,
     ];
     for check in checks {
         check(body);
@@ -183,6 +185,7 @@ pub fn request_body(body: &[u8]) {
         crate::seats::parse_plan(body).err(),
         json::parse::<api::NewPlace>(body).err(),
         json::parse::<api::TransferLeader>(body).err(),
+        json::parse::<api::Postpone>(body).err(),
     ];
     assert!(refusals.iter().flatten().all(|reply| reply.kind == ProblemType::Malformed));
 }
@@ -207,6 +210,9 @@ pub fn query(bytes: &[u8]) {
         check::<api::PlaceQuery>,
         check::<api::RemovalQuery>,
         check::<api::RollQuery>,
+        check::<api::MonitorQuery>,
+        check::<api::RefundQuery>,
+        check::<api::RefundExportQuery>,
     ];
     for check in checks {
         check(query);
