@@ -7,7 +7,7 @@ use crate::failure::Failure;
 use crate::order::CallOffArgs;
 use crate::sku::{self, SkuCommand};
 
-/// Create, show, change, remove and retire the items on sale (SKUs) and their stock.
+/// Create, show, change, pause, call off and retire the items on sale (SKUs) and their stock.
 #[derive(Debug, Args)]
 pub(crate) struct SkuArgs {
     #[command(subcommand)]

@@ -19,7 +19,8 @@ use crate::values::{OrNone, read_limit, read_stock, read_time};
 
 /// Sell many SKUs as one: sizes or ticket kinds with one limit per buyer, one capacity and one opening.
 ///
-/// A sale is a SKU with other SKUs under it. So `holdfast sku close`, `open`, `adjust`, `audit` and `remove` take its name too.
+/// A sale is a SKU with other SKUs under it. So `holdfast sku close`, `open`, `pause`, `postpone`, `call-off`, `adjust`,
+/// `audit` and `remove` take its name too.
 #[derive(Debug, Args)]
 pub(crate) struct SaleArgs {
     #[command(subcommand)]
