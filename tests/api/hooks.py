@@ -69,6 +69,7 @@ def is_beyond_its_format(case):
     numbers = [(query.get("offset"), 31), (query.get("before"), 63), (fields(case.body).get("max_hold_ttl_ms"), 63)]
     if case.path.startswith("/v1/backup/"):
         numbers += [(fields(case.body).get(name), bits) for name, bits in [("id", 31), ("after", 63), ("index", 63), ("keep_for_ms", 63)]]
+    numbers += [(fields(work).get("age_ms"), 63) for work in items(fields(case.body).get("monitors"))]
     return any(is_text(DIGITS, str(number)) and int(number) >> bits == 1 for number, bits in numbers)
 
 
