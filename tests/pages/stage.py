@@ -139,7 +139,8 @@ def staged(about: str | None, has_dev: bool = True) -> Iterator[Stage]:
     parser.add_argument("--from-disk", action="store_true", help="take the pages from the source tree: no Cargo after a change")
     parser.add_argument("--only", action="append", metavar="WORD", help="play only the scenes with this in their name; may be repeated")
     options = parser.parse_args()
-    chromium = shutil.which("chromium") or sys.exit("NOT RUN: no chromium is on the path")
+    # The headless shell opens a page in about half the time.
+    chromium = shutil.which("chromium-headless-shell") or shutil.which("chromium") or sys.exit("NOT RUN: no chromium is on the path")
     expect.set_options(timeout=PATIENCE_MS)
     with (
         sync_playwright() as playwright,
