@@ -77,7 +77,8 @@ def names_stay_whole_on_a_phone(stage: Stage) -> None:
     says(page, "Student")
     until("the script for seats", lambda: late, serving(page))
     late[0].fallback()
-    expect(page.locator("#seat-legend")).to_be_visible()
+    # The legend is there with the script, but filled only when the page is next drawn.
+    expect(page.locator("#seat-legend")).to_contain_text("Mezzanine")
     assert page.locator("section").evaluate("section => section.offsetHeight") < 250, "the basket has left a gap"
 
 
