@@ -25,6 +25,7 @@ SOUND = {
     "holdfast_last_backup_timestamp_seconds": "1000",
     "holdfast_monitor_due_timestamp_seconds": "1000000",
     "holdfast_raft_committed_index": "0+1",
+    "holdfast_digest_agreed_index": "0+1",
     "holdfast_log_sync_seconds": "0.001",
     "holdfast_round_trip_seconds": "0.001",
 }
