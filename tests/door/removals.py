@@ -17,7 +17,7 @@ def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("released", type=Path, nargs="*", help="programs of earlier releases, whose verifiers must accept the draw")
     parser.add_argument("--buyers", type=int, default=300_000)
-    parser.add_argument("--seconds", type=int, default=120, help="until the draw; all joins must come before")
+    parser.add_argument("--seconds", type=int, default=180, help="until the draw; all joins must come before")
     args = parser.parse_args()
     buyers = [f"{'fan' if number % 3 else 'bot'}-{number}" for number in range(args.buyers)]
     bots, units = buyers[::3], args.buyers // 30
@@ -28,6 +28,7 @@ def main() -> None:
         cluster.run("line", "set", "raffle", "--draw-at", datetime.fromtimestamp(closes, UTC).isoformat(timespec="seconds"))
         joined = post_all(cluster, LINE, ({"buyer": buyer, "confirm": True} for buyer in buyers), key)
         checks.that(all(answer.status == 202 for answer in joined), f"{len(joined):,} buyers have joined")
+        assert time.time() < closes, "the draw came too soon: give the buyers more --seconds"
         cluster.kill(cluster.leader())
 
         (cluster.dir / "bots.txt").write_text("\n".join([*bots, buyers[1]]))
