@@ -10,6 +10,7 @@ from collections import Counter
 from distance import RELAY_HOST, relays
 from harness import HOST, NODES, SKU, Checks, Cluster
 from purchases import Purchases, all_orders
+from relay import Relays
 from servers import LONGEST_ATTEMPT_SECONDS, inflict, start_nginx
 from workers import working
 
@@ -44,7 +45,10 @@ async def under_faults(cluster: Cluster, purchases: Purchases, count: int, relay
 
 def sell_out(name: str, command: list[str], args: argparse.Namespace, checks: Checks) -> None:
     async def buy() -> Purchases:
-        async with working(command, [proxy], RETRY_FOR_SECONDS, shop_key) as worker:
+        # Threads cannot be cancelled, and a fault of a node may miss their few requests. So lost answers make them repeat orders.
+        lossy = await Relays(args.seed).listen(int(proxy.rpartition(":")[2]))
+        url = f"http://{HOST}:{lossy.sockets[0].getsockname()[1]}" if name == "Python" else proxy
+        async with lossy, working(command, [url], RETRY_FOR_SECONDS, shop_key) as worker:
             purchases = Purchases(name, worker, BUYERS, CANCELS, args.seed)
             await under_faults(cluster, purchases, args.sell_out, relay_pid)
             # A call that was reported as without effect must not have one later.
@@ -64,7 +68,6 @@ def sell_out(name: str, command: list[str], args: argparse.Namespace, checks: Ch
         is_sold_out = len(orders) == ends["paid"] + ends["held"] == units and ends["sold-out"] == args.sell_out - units
         checks.that(is_sold_out, f"{name}: {len(orders)} orders for {units} units in {time.monotonic() - began:.0f} s: {dict(ends)}")
         purchases.compare(orders, checks)
-        # A thread cannot be cancelled.
         needed = ["unknown", "replayed", *([] if name == "Python" else ["cancelled"])]
         checks.that(all(outcomes[outcome] for outcome in needed), f"{name}: the faults reached the calls: {dict(outcomes)}")
         joined = Counter(re.findall(r'POST /v1/orders/(batch|confirms) HTTP/1.1" 200', (cluster.dir / "requests.txt").read_text()))
