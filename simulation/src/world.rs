@@ -4,6 +4,7 @@ mod climate;
 mod faults;
 mod look;
 mod members;
+mod terms;
 mod twins;
 mod undo;
 mod upkeep;
@@ -92,6 +93,7 @@ struct World {
     at_risk: BTreeMap<u64, AtRisk>,
     digests: BTreeMap<LogIndex, u128>,
     leader: Option<(u64, u64)>,
+    terms: terms::Terms,
     steady: Steady,
     /// The newest members that a node has applied. Only where members change.
     records: (LogIndex, Arc<MemberRecords>),
@@ -161,6 +163,7 @@ impl World {
             at_risk: BTreeMap::new(),
             digests: BTreeMap::new(),
             leader: None,
+            terms: terms::Terms::default(),
             steady: Steady::default(),
             records: (LogIndex(0), Arc::default()),
             out,

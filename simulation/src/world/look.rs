@@ -45,5 +45,6 @@ impl World {
             self.check_leader(leader);
             self.leader = leader;
         }
+        self.check_terms();
     }
 }
