@@ -55,6 +55,10 @@ pub(super) const GAP: Duration = Duration::from_secs(1);
 /// Until the slices fit the members after a change.
 pub(super) const SLICES_FOLLOW_WITHIN: Duration = Duration::from_secs(5);
 
+/// The load keeps as many idle connections to a node as it sends orders in this time. A stopping node closes each connection after its next
+/// answer, and sells for 250 ms more. Without a bound, one stall of the machine leaves more connections than are used up by then.
+pub(super) const IDLE_FOR_ORDERS_OF: Duration = Duration::from_millis(40);
+
 /// At most one order in this many is sent again during restarts.
 pub(super) const ORDERS_FOR_A_RETRY: usize = 10_000;
 

@@ -50,7 +50,7 @@ impl Load {
             began: Instant::now(),
             per_second,
             nodes,
-            pool: Pool::default(),
+            pool: Pool::new(per_second),
             places: Semaphore::new(AT_ONCE),
             is_over: AtomicBool::new(false),
             settled: AtomicU64::new(0),

@@ -15,13 +15,21 @@ use hyper::header::{CONNECTION, HeaderMap, HeaderValue};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use super::limits::{MAX_REPLY_BYTES, MAX_REPLY_HEADERS};
+use super::limits::{IDLE_FOR_ORDERS_OF, MAX_REPLY_BYTES, MAX_REPLY_HEADERS};
 
 /// The idle connections of each node that is ready.
-#[derive(Debug, Default)]
-pub(super) struct Pool(Mutex<BTreeMap<u64, Vec<TcpStream>>>);
+#[derive(Debug)]
+pub(super) struct Pool {
+    idle: Mutex<BTreeMap<u64, Vec<TcpStream>>>,
+    /// For each node.
+    most_idle: f64,
+}
 
 impl Pool {
+    pub(super) fn new(orders_per_second: f64) -> Pool {
+        Pool { idle: Mutex::default(), most_idle: orders_per_second * IDLE_FOR_ORDERS_OF.as_secs_f64() }
+    }
+
     /// A connection to the node, unless it is down or not ready.
     pub(super) async fn take(&self, node: Node) -> Option<TcpStream> {
         let is_open = |idle: &TcpStream| matches!(idle.try_read(&mut [0]), Err(error) if error.kind() == ErrorKind::WouldBlock);
@@ -39,9 +47,9 @@ impl Pool {
         Some(stream)
     }
 
-    /// Keeps a connection for the next order, unless the node closes it after this answer.
+    /// Keeps a connection for the next order, unless the node closes it after this answer, or enough are idle.
     pub(super) fn give_back(&self, node: Node, stream: TcpStream, answer: &Answer) {
-        if let Some(idle) = self.lock().get_mut(&node.id).filter(|_| !closes(answer)) {
+        if let Some(idle) = self.lock().get_mut(&node.id).filter(|idle| !closes(answer) && (idle.len() as f64) < self.most_idle) {
             idle.push(stream);
         }
     }
@@ -52,7 +60,7 @@ impl Pool {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Vec<TcpStream>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
