@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Runs the parts of `long` or `measure`, and keeps their results.
 #
-# A part is a function `part_NAME` below a heading "## NAME (GROUP, 5 min): what it shows". It runs in a subshell. The minutes are those on
+# A part is a function `part_NAME` below a heading "## NAME (GROUP, 5 min): what it shows". It runs in a subshell. The minutes are estimated for
 # two fast cores, with its own builds but without those that all parts share. Ordinary parts run in LANES at once, each with its own ports.
 #
 #   (GROUP, 5 min, aside)   It only computes, and installs no Debian package. It runs at the lowest priority beside the ordinary parts.
