@@ -143,9 +143,15 @@ async fn check_upkeep(restored: &Cluster, recorder: &Recorder, index: u64) -> Re
     }
     for sku in recorder.done_by(index, |deed| if let Deed::Retire { sku } = deed { Some(*sku) } else { None }) {
         let answer = http::definite(restored.admin(2), &Call::get(format!("/v1/skus/{sku}")), READY_WITHIN).await?;
-        ensure!(answer.status == 404 || answer.expect(200)?["stock"] == HEIR_STOCK, "the retired {sku} is back: {answer:?}");
+        ensure!(answer.status == 404 || is_namesake(&answer.expect(200)?), "the retired {sku} is back: {answer:?}");
     }
     Ok(())
+}
+
+/// Whether a SKU is another than the retired one of its name, which was closed. Besides the heir, an unanswered attempt to create the
+/// first one can take the name, if a fault delays it until after the retirement.
+fn is_namesake(sku: &Value) -> bool {
+    sku["stock"] == HEIR_STOCK || sku["state"] == "open" && sku["version"] == 1
 }
 
 /// Cancels all old orders, also those that were cancelled before the backup. Exactly their stock must be back. Returns their number.
@@ -273,6 +279,12 @@ mod tests {
             ledger.enter(Entry { place: (index, 0), at_ms: 0, change: Change::Order(number, OrderStatus::Confirmed) });
         }
         ledger
+    }
+
+    #[test]
+    fn a_sku_that_was_never_closed_is_not_the_retired_one() {
+        let is_new = |(state, version)| is_namesake(&json!({ "stock": 40, "state": state, "version": version }));
+        assert_eq!([("open", 1), ("closed", 1), ("closed", 2), ("open", 3)].map(is_new), [true, false, false, false]);
     }
 
     #[test]
