@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{AuditPage, ChangeEvent, ClusterStatus, Event, GapEvent, Time};
+use holdfast_client::api::{AuditInfo, AuditPage, ChangeEvent, ClusterStatus, Event, GapEvent, Time};
 use holdfast_client::oracle::{Closing, Judgement, Ledger, Terms, judge_with_sales};
 use memchr::memmem;
 
@@ -85,16 +85,26 @@ pub async fn holds_end(actor: &Actor) -> Result<()> {
     try_join_all(brief.map(async |ware| actor.holds_end(&ware.sku).await)).await.map(drop)
 }
 
+async fn all_audits(actor: &Actor, node: u64) -> Result<Vec<AuditInfo>> {
+    let (mut audits, mut next) = (Vec::new(), Some(String::new()));
+    while let Some(query) = next {
+        let page: AuditPage = actor.get(&Request::get(format!("/v1/audits?limit=1000{query}")).admin().at(node)).await?;
+        audits.extend(page.audits);
+        next = page.next.map(|cursor| format!("&cursor={cursor}"));
+    }
+    Ok(audits)
+}
+
 /// Marks the end of the feed, and returns the sessions of the `sellers` with the audits of all `members`.
 pub async fn close(actor: &Actor, members: &[u64], sellers: &[u64]) -> Result<Closing> {
     actor.must(&actor.delivery(HELD, 1, THE_END)).await?;
     let books = async || {
         let (wares, mut closing) = (current(actor), Closing { sessions: sessions(actor, members, sellers).await?, ..Closing::default() });
         for &node in members {
-            let page: AuditPage = actor.get(&Request::get("/v1/audits?limit=1000").admin().at(node)).await?;
+            let all = all_audits(actor, node).await?;
             let single = try_join_all(wares.iter().map(async |ware| actor.get(&audit(&ware.sku).at(node)).await)).await?;
             for (Ware { sku, .. }, single) in wares.iter().zip(single) {
-                let listed = page.audits.iter().find(|audit| audit.sku == *sku).with_context(|| format!("no audit of {sku}"))?;
+                let listed = all.iter().find(|audit| audit.sku == *sku).with_context(|| format!("no audit of {sku}"))?;
                 closing.audits.extend([listed.clone().into(), single].map(|audit| (actor.recorder.name(sku), audit)));
             }
         }

@@ -10,6 +10,7 @@ use rand::rngs::StdRng;
 
 use crate::chaos::fault::Made;
 use crate::chaos::limits::{LEFT_WITHIN, VERIFIED_WITHIN};
+use crate::chaos::routines::backups::Operator;
 use crate::chaos::site::Site;
 use crate::cluster::left_with;
 use crate::files::copy_dir;
@@ -65,8 +66,7 @@ async fn damage_history(site: &mut Site, id: u64, volumes: &[PathBuf], random: &
     site.cluster.spawn(id)?;
     site.cluster.ready(id).await.with_context(|| format!("node {id} does not start with {told}"))?;
     let read_all = async || {
-        let mut backup =
-            command_line::holdfast(&site.cluster.options().program, &["backup", "--admin", &format!("http://{}", site.cluster.admin(id))]);
+        let mut backup = Operator::new(site).against(&[site.cluster.node(id)], &["backup"]);
         let file = site.note("read-all.backup");
         drop(std::fs::remove_file(&file));
         command_line::succeed(backup.arg("--out").arg(file), VERIFIED_WITHIN).await.ok().filter(|_| !volume.exists())

@@ -19,7 +19,7 @@ use crate::nodes::Node;
 
 /// How to run the operator's commands in a round.
 #[derive(Debug)]
-pub(super) struct Operator {
+pub(crate) struct Operator {
     program: PathBuf,
     pub(super) dir: PathBuf,
     has_tls: bool,
@@ -37,7 +37,7 @@ pub(super) struct Taken {
 }
 
 impl Operator {
-    pub(super) fn new(site: &Site) -> Operator {
+    pub(crate) fn new(site: &Site) -> Operator {
         let (program, dir) = (site.cluster.options().program.clone(), site.cluster.dir().to_owned());
         let key = site.protection.keys.as_ref().map(|keys| keys.operator.clone());
         Operator { program, dir, has_tls: site.protection.authority.is_some(), key }
@@ -48,7 +48,7 @@ impl Operator {
         command_line::run_within(self.against(nodes, args), INSISTED_FOR).await
     }
 
-    pub(super) fn against(&self, nodes: &[Node], args: &[&str]) -> Command {
+    pub(crate) fn against(&self, nodes: &[Node], args: &[&str]) -> Command {
         let scheme = if self.has_tls { "https" } else { "http" };
         let urls = |at: fn(&Node) -> SocketAddr| nodes.iter().map(|node| format!("{scheme}://{}", at(node))).collect::<Vec<_>>().join(",");
         let mut command = command_line::holdfast(&self.program, args);

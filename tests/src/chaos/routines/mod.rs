@@ -4,7 +4,7 @@
 //! A routine begins each of its acts during a fault. What it was promised is checked at once where that is possible, and again at the end of
 //! the round. Only then does it count as fired.
 
-mod backups;
+pub(super) mod backups;
 mod certificates;
 mod follower;
 mod restored_seats;
