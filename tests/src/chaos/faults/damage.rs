@@ -28,7 +28,9 @@ const GROUP_HEADER_BYTES: usize = 20;
 pub(super) async fn damage(site: &mut Site, random: &mut StdRng) -> Result<Made> {
     let id = site.any(random);
     site.kill(id).await?;
-    let volumes = files(&site.cluster.data(id).join("orders"), "volume")?;
+    let mut volumes = files(&site.cluster.data(id).join("orders"), "volume")?;
+    // The kill may have come before the first write of a sealing.
+    volumes.retain(|volume| volume.metadata().is_ok_and(|file| file.len() > 0));
     // A second fault could leave no node with the history.
     if volumes.len() > 1 && site.cluster.up().len() + 1 == site.ids().len() && random.random() {
         return damage_history(site, id, &volumes, random).await;
