@@ -46,6 +46,8 @@ pub const QUICK: Definition = Definition {
                 "holdfast_inventory::state::tables::gradual_map::tests::clones_and_what",
                 "holdfast_inventory::membership_reconciler::way_out_tests::",
                 "holdfast_node_cli::sku::import::tests::a_wide_row_or_a_long_cell",
+                "holdfast_node_http::tests::refunds::long_chains_end_a_page_early",
+                "holdfast_node_http::tests::searching::a_search_says_how_far",
                 "holdfast_storage::log::damage_tests::",
                 "holdfast_storage::orders::read::marked_pages::tests::a_walk_finds_each_page_once",
                 "holdfast_storage::orders::sealing_tests::a_power_cut",
