@@ -88,6 +88,18 @@ class Upgrade:
         leader = self.cluster.leader()
         self.start(min((node for node in NODES if self.builds[node] != build), key=lambda node: node == leader), build)
 
+    def hands_over(self, leader: int, target: int) -> bool:
+        """Asks for one transfer with the leader's own program, and tells whether the target leads."""
+        self.cluster.program = self.programs[self.builds[leader]]
+        try:
+            return self.cluster.run("leader", "transfer", str(target)) == f"node {target} leads"
+        except RuntimeError as refusal:
+            # A target that lags beforehand is refused. If it syncs the last entries too late, an election follows, which it may lose.
+            if not any(reason in str(refusal) for reason in ("no-next-leader", "lost the election")):
+                raise
+            print(str(refusal).strip())
+            return False
+
     def leader_of(self, build: str) -> int:
         """Moves the leadership to a node of this build."""
         for _ in range(ELECTIONS):
@@ -97,12 +109,7 @@ class Upgrade:
                 self.start(leader, self.builds[leader])
                 continue
             # A leader that stops chooses the node that is furthest, which may never be one of the slower build.
-            self.cluster.program = self.programs[self.builds[leader]]
-            try:
-                self.cluster.run("leader", "transfer", str(next(node for node in NODES if self.builds[node] == build)))
-            except RuntimeError as refusal:
-                if "no-next-leader" not in str(refusal):
-                    raise
+            self.hands_over(leader, next(node for node in NODES if self.builds[node] == build))
         raise RuntimeError(f"no {build} node is elected")
 
     def sells(self, what: str, act: Callable[[], object]) -> None:
@@ -123,16 +130,7 @@ class Upgrade:
         target = next(node for node in NODES if self.builds[node] == taker)
 
         def has_handed_over() -> bool:
-            self.leader_of(giver)
-            self.cluster.program = self.programs[giver]
-            try:
-                return self.cluster.run("leader", "transfer", str(target)) == f"node {target} leads"
-            except RuntimeError as refusal:
-                # A node that lags for a moment is refused as the next leader.
-                if "no-next-leader" not in str(refusal):
-                    raise
-                print(str(refusal).strip())
-                return False
+            return self.hands_over(self.leader_of(giver), target)
 
         # Beforehand too, so that the restarts which this takes do not count as time of the transfer.
         self.leader_of(giver)
