@@ -8,7 +8,7 @@ shared=$scratch kept=$target/long part=''
 mkdir -p "$kept"
 
 # Every release as VERSION=COMMIT, oldest first.
-readonly RELEASES=(0.1.0=6df38a6 0.2.0=d2a2593 0.3.0=5fd77aa 0.4.0=c2ccf60 0.5.0=c5c77d5)
+readonly RELEASES=(0.1.0=6df38a6 0.2.0=d2a2593 0.3.0=5fd77aa 0.4.0=c2ccf60 0.5.0=c5c77d5 0.6.0=d247f4d)
 readonly NEWEST_RELEASE=${RELEASES[-1]%=*}
 # The exit code of a benchmark that missed only a bound of speed.
 readonly ONLY_SLOW=3

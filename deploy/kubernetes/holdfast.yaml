@@ -159,7 +159,7 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: holdfast
-          image: registry.example/holdfast:0.6.0
+          image: registry.example/holdfast:0.7.0
           workingDir: /var/lib/holdfast
           command: [holdfast]
           args: ["backup","--follow","backups","--name","holdfast-backup"]
@@ -245,7 +245,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: holdfast }
       containers:
         - name: holdfast
-          image: registry.example/holdfast:0.6.0
+          image: registry.example/holdfast:0.7.0
           workingDir: /etc/holdfast
           command:
             - sh
@@ -358,7 +358,7 @@ spec:
       terminationGracePeriodSeconds: 1
       containers:
         - name: holdfast
-          image: registry.example/holdfast:0.6.0
+          image: registry.example/holdfast:0.7.0
           command: [holdfast, kubernetes-job]
           args:
             - --name=holdfast

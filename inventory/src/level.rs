@@ -95,8 +95,11 @@ impl Level {
     /// [enter](crate::Entered) orders that pass rules of a sale. The record of an order has its payment.
     pub const L13_JOURNALS: Self = Self(13);
 
+    /// The level of release 0.7.0. Its formats and rules are those of level 13.
+    pub const L14_REMEDIES: Self = Self(14);
+
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::L13_JOURNALS;
+    pub const NEWEST: Self = Self::L14_REMEDIES;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {

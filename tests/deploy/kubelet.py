@@ -1,6 +1,6 @@
 """Stands in for the kubelets, the DNS and a storage class: runs each pod's command in its own network and file system.
 
-An "image" is this machine's /usr with the program under test, or with the released one for the tag 0.5.0. Only what the chart uses is
+An "image" is this machine's /usr with the program under test, or with the released one for its own tag. Only what the chart uses is
 implemented.
 """
 
@@ -140,7 +140,9 @@ class Pod:
     def write_entry(self) -> None:
         """Writes a script that runs its arguments in the pod. Its mounts are in a namespace that ends with the command."""
         root, user = self.folder / "root", self.spec["securityContext"]
-        image, memory = self.site.dir / ("released" if self.container["image"].endswith(":0.5.0") else "image"), self.folder / "shm"
+        released = self.site.dir / "released/holdfast"
+        is_released = released.exists() and self.container["image"].endswith(":" + run(released, "--version").split()[1])
+        image, memory = self.site.dir / ("released" if is_released else "image"), self.folder / "shm"
         memory.mkdir()
         memory.chmod(0o1777)
         mounts = [(Path("/usr"), "/usr", "bind,ro"), (image, "/image", "bind,ro")]

@@ -2,7 +2,8 @@
 """Types the commands of docs/operating/kubernetes.md, against a real control plane and real nodes. kubelet.py stands in for the rest.
 
 Needs root, ip, openssl, nginx, helm, etcd, kubectl, kube-apiserver, kube-controller-manager and kube-scheduler. It runs in a network of
-its own. With --released it moves an installation of 0.5.0 to the chart instead, and then applies the plain manifest.
+its own. With --released it moves an installation of 0.5.0 to the chart instead, and then applies the plain manifest. With --chart
+too, it upgrades an installation of a released chart.
 """
 
 import http.client
@@ -296,6 +297,22 @@ def the_manifest_of_0_5_0_moves_to_the_chart(it: Installation) -> None:
     print("ok: the installation of 0.5.0 has kept its orders, keys and certificate; doctor passes")
 
 
+def a_released_chart_upgrades_in_place(it: Installation, commit: str) -> None:
+    for zone in "abc":
+        it.plane.add_machine(zone, zone)
+    it.type(f"mkdir released; git -C {TOP} archive {commit} deploy | tar -x -C released\n", it.values)
+    it.add_values(f"preStopSeconds: {PROXY_LAG_SECONDS + 2}\n")
+    it.type(it.install.replace("deploy/", "released/deploy/"), it.keys, "hf sku create tee --stock 100000 --per-buyer-limit 1000")
+    order, version = it.order(it.serving(3)[0]), it.type("hf --version")
+    refuses_no_connection(it, it.upgrade)
+    for address in it.serving(3):
+        it.has(address, order)
+    assert it.type("hf --version") != version
+    it.type("hf level raise")
+    it.passes_doctor()
+    print(f"ok: the installation of {version.strip()} has kept its orders, keys and certificate; doctor passes")
+
+
 def the_plain_manifest_founds_only_with_permission(it: Installation) -> None:
     it.type("helm uninstall holdfast --wait; kubectl delete pvc --all; kubectl delete secret holdfast-{founding,tls,keys}")
     it.type(f"kubectl apply -f {TOP}/deploy/kubernetes/holdfast.yaml")
@@ -309,7 +326,8 @@ def the_plain_manifest_founds_only_with_permission(it: Installation) -> None:
 
 def main() -> None:
     parser = arguments(__doc__)
-    parser.add_argument("--released", type=Path, help="the program of 0.5.0")
+    parser.add_argument("--released", type=Path, help="the program of a release")
+    parser.add_argument("--chart", metavar="COMMIT", help="the commit of that release, from 0.6.0 on")
     args = parser.parse_args()
     isolate()
     # Pods have sessions of their own, and would outlive this process.
@@ -318,6 +336,8 @@ def main() -> None:
         plane = ControlPlane(site)
         with closing(Kubelet(site, plane, args.released)) as kubelet:
             it = Installation(site, plane, kubelet)
+            if args.chart:
+                return a_released_chart_upgrades_in_place(it, args.chart)
             if args.released:
                 the_manifest_of_0_5_0_moves_to_the_chart(it)
                 return the_plain_manifest_founds_only_with_permission(it)

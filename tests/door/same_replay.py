@@ -1,4 +1,4 @@
-"""Release 0.5.0 writes one log with the features of its level. Both programs replay it, and must produce the same bytes.
+"""A release writes one log with the features of its level. Both programs replay it, and must produce the same bytes.
 
 `backup --data` replays a stopped node's log, and writes the digest, the snapshot and the pages of history into one file. In a copy of the
 directory without snapshots and order log, it must compute all three from the first entry on.
@@ -207,7 +207,7 @@ class Log(Upgrade):
 
 def main() -> None:
     parser = arguments(__doc__)
-    parser.add_argument("released", type=Path, help="path of the program of release 0.5.0")
+    parser.add_argument("released", type=Path, help="path of the program of release 0.5.0 or later")
     args, checks = parser.parse_args(), Checks()
     with running(args.released, args.base_port, SETTINGS, access_secret=True) as cluster:
         log = Log(cluster, args.holdfast, checks)

@@ -23,7 +23,7 @@ from typing import Any
 
 from buyers import buying
 from harness import NODES, PATIENCE_SECONDS, SKU, Answer, Checks, Cluster, Site, arguments, call, http, order_of, run, running, until
-from upgrade_history import SETTINGS, VOLUMES, History
+from upgrade_history import JOURNALS, SETTINGS, VOLUMES, History
 
 LOAD = ("bench", "mix", "--check", "--skus=4", "--connections=18")
 # A release that can change orders has more steps, and the load must outlast them.
@@ -228,6 +228,8 @@ class Upgrade:
         if self.uses_chains:
             self.chain_takes_late_payments()
             self.joined_calls_buy()
+        if self.level >= JOURNALS:
+            self.remedies_work()
         wrong = [
             (node, path, now)
             for node in NODES
@@ -253,6 +255,21 @@ class Upgrade:
             confirms = [{"id": result["order"]["id"], "payment": f"joined-{node}"} for result in held]
             self.send(NODES[node % len(NODES)], "api", "POST", "/v1/orders/confirms", {"confirms": confirms})
             self.changed |= {f"/v1/orders/{paid['id']}": {"status": "confirmed", "payment": paid["payment"]} for paid in confirms}
+
+    def remedies_work(self) -> None:
+        """Uses the features of level 13 on a new SKU, by the commands of the program that has started last."""
+        gig, export = f"gig-{secrets.token_hex(4)}", self.cluster.dir / "orders.csv"
+        self.send(1, "admin", "POST", "/v1/skus", {"sku": gig, "stock": 5})
+        export.write_text(f"Order,Status,Email,SKU,Quantity,Transaction ID\n1,paid,ann@example.com,{gig},2,pay-{gig}\n")
+        self.cluster.run("order", "import", str(export), "--source", gig, "--stock", "left", "--apply")
+        order = {"buyer": "bob", "lines": [{"sku": gig, "quantity": 1}], "confirm": True}
+        self.send(2, "admin", "POST", f"/v1/skus/{gig}/pause")
+        got = [outcome(self.send(2, "api", "POST", "/v1/orders", order))]
+        self.send(3, "admin", "POST", f"/v1/skus/{gig}/resume")
+        got.append(outcome(self.send(3, "api", "POST", "/v1/orders", order)))
+        refunds = len(self.cluster.ask("sku", "call-off", gig, "--apply")["refunds"])
+        self.checks.that(got == [f"closed {gig}", "confirmed"] and refunds == 2, f"in and after a pause: {got}; {refunds} refunds")
+        self.changed[f"/v1/skus/{gig}/audit"] = {"stock": 7, "confirmed": 0, "conserved": True}
 
     def level_is_refused(self) -> None:
         for node in (node for node in NODES if self.builds[node] == "new"):

@@ -14,8 +14,8 @@ from stage import Stage, press, staged
 from venue import SMALL_HALL, legend, sell_file, written
 
 RELEASE_0_2, RELEASE_0_3 = "d2a2593", "5fd77aa"
-# The releases whose page is a bundle: 0.4.0 and 0.5.0.
-BUNDLED = ("c2ccf60", "c5c77d5")
+# The releases whose page is a bundle: 0.4.0 and later.
+BUNDLED = ("c2ccf60", "c5c77d5", "d247f4d")
 
 
 def released(release: str, path: str) -> str:

@@ -4,9 +4,10 @@
 //! `killed` by SIGKILL, each with a JSON file that says what it holds. Those of 0.2.0 are at level 4, with lines, throw-away access keys,
 //! an order with deeply nested metadata, and a backup. Those of 0.3.0 are at level 10, and add sales, seats, payments and a retired SKU.
 //! Those of 0.4.0 are at level 11, with packed history, and add replaced orders, a house seat and a picture. Those of 0.5.0 are at level
-//! 12.
+//! 12, and those of 0.6.0 at level 13.
 
 mod going_on;
+mod journals;
 mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,6 +43,7 @@ const SECOND: Release = ("d2a2593", 4);
 const THIRD: Release = ("5fd77aa", 10);
 const FOURTH: Release = ("c2ccf60", 11);
 const FIFTH: Release = ("c5c77d5", 12);
+const SIXTH: Release = ("d247f4d", 13);
 
 /// Stands for the [`nested`] arrays, which a `Value` cannot read inside a list.
 const NESTED: &str = r#""nested arrays""#;

@@ -7,7 +7,7 @@ use holdfast_tests::turn::Turn;
 
 use super::going_on::sell_on;
 use super::{
-    FIFTH, Written, clock_of, ensure_verified, ensure_whole, is_restored_whole, opens_whole_and_sells_on, spawn_all, start, unpack,
+    FIFTH, Release, Written, clock_of, ensure_verified, ensure_whole, is_restored_whole, opens_whole_and_sells_on, spawn_all, start, unpack,
 };
 
 #[tokio::test(flavor = "multi_thread")]
@@ -32,7 +32,11 @@ async fn a_continuous_backup_is_restored_whole() -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_that_is_killed_after_its_level_was_raised_opens_whole_and_sells_on() -> Result<()> {
-    let (turn, room) = (Turn::share().await?, unpack(FIFTH).await?);
+    opens_whole_after_a_raise_and_a_kill(FIFTH).await
+}
+
+pub(super) async fn opens_whole_after_a_raise_and_a_kill(release: Release) -> Result<()> {
+    let (turn, room) = (Turn::share().await?, unpack(release).await?);
     let (written, dir) = (Written::read(room.path(), "clean")?, room.path().join("clean"));
     // Taken before the first start, so that the clocks do not go back at the second.
     let clock = clock_of(&dir)?;
