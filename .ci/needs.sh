@@ -10,6 +10,14 @@ mkdir -p "$kept"
 # Every release as VERSION=COMMIT, oldest first.
 readonly RELEASES=(0.1.0=6df38a6 0.2.0=d2a2593 0.3.0=5fd77aa 0.4.0=c2ccf60 0.5.0=c5c77d5 0.6.0=d247f4d)
 readonly NEWEST_RELEASE=${RELEASES[-1]%=*}
+[ "${LONG_FROM:-}" != newest ] || LONG_FROM=$NEWEST_RELEASE
+# LONG_PROFILE=optimized is for development: it builds again incrementally. `programs` is the folder of the build.
+programs=$target/${LONG_PROFILE:-release}
+case ${LONG_PROFILE:-release} in
+release) readonly BUILD=(cargo build --locked --release) ;;
+optimized) readonly BUILD=(cargo optimized) ;;
+*) echo "error: LONG_PROFILE is release or optimized" >&2 && exit 2 ;;
+esac
 # The exit code of a benchmark that missed only a bound of speed.
 readonly ONLY_SLOW=3
 
@@ -51,20 +59,20 @@ needs_crate() {
 # would give the program the features of the tests. Once in a run, because Cargo would wait for any other build in that folder.
 build() {
     [ ! -e "$shared/built" ] && [ ! -e "$shared/built$*" ] || return 0
-    step cargo build --locked --release -p holdfast-node -p holdfast-bench -p holdfast-sim "$@"
+    step "${BUILD[@]}" -p holdfast-node -p holdfast-bench -p holdfast-sim "$@"
     touch "$shared/built$*"
 }
 
 # Sets `program`.
 needs_program() {
     [ -n "${LONG_PROGRAM:-}" ] || build --bin holdfast
-    program=$(realpath -e "${LONG_PROGRAM:-$target/release/holdfast}")
+    program=$(realpath -e "${LONG_PROGRAM:-$programs/holdfast}")
 }
 
 # Sets `program`, and `bench` to the folder of the benchmarks.
 needs_benchmarks() {
     [ -n "${LONG_BENCHMARKS:-}" ] || build
-    bench=$(realpath -e "${LONG_BENCHMARKS:-$target/release}")
+    bench=$(realpath -e "${LONG_BENCHMARKS:-$programs}")
     needs_program
 }
 

@@ -82,7 +82,7 @@ files_of() {
     if [ ${#paths[@]} = 0 ]; then
         [[ $1 = *simulation/* ]] || unused+=(':!simulation')
         [[ $1 = *fuzz/* ]] || unused+=(':!fuzz')
-        [[ $1 =~ cargo\ (test|run|quick)|--workspace|holdfast-tests|needs_benchmarks|release/sim ]] || unused+=(':!*tests/*.rs')
+        [[ $1 =~ cargo\ (test|run|quick)|--workspace|holdfast-tests|needs_benchmarks ]] || unused+=(':!*tests/*.rs')
         git ls-files --stage -- . ':!*.md' ':!docs' ':!.github' ':!.ci' ':!tests/*.py' ':!tests/*.ts' ':!sdk/*/*' "${unused[@]}"
         git ls-files --stage -- 'tests/tests/*.py' .ci/requirements.txt
         mapfile -t scripts < <(grep -oE 'tests/[a-z_]+/[a-z_0-9]+\.py' <<<"$1" | sort -u)

@@ -67,6 +67,7 @@ pub use log::record::{Completion, LogBounds, LogRecord, Renewal};
 pub use log::store::LogStore;
 pub use log::writer::LOG_TIME;
 pub use orders::engine::is_failed_sync;
+pub use orders::format::form::use_full_sizes;
 pub use orders::format::log_position::{LogPosition, Missing};
 pub use orders::handle::annotations::Annotations;
 pub use orders::handle::changes::Changes;

@@ -156,20 +156,23 @@ pub const PACKING: Packing = if cfg!(feature = "simulation") {
         patrol_bytes: 1 << 20,
     }
 } else {
-    Packing {
-        pack_bytes: PACK_BYTES,
-        round_bytes: 64 << 10,
-        round_ms: 60_000,
-        set_keys: 1 << 19,
-        set_page_bytes: 64 << 20,
-        slice_keys: 1 << 13,
-        volume_bytes: 512 << 20,
-        volume_keys: 4_000_000,
-        merged_bytes: 128 << 20,
-        record_bytes: 32 << 10,
-        checkpoint_bytes: 4 << 20,
-        patrol_bytes: 1 << 20,
-    }
+    FULL_PACKING
+};
+
+/// The sizes of the program `holdfast`, [however it was built](crate::use_full_sizes).
+pub const FULL_PACKING: Packing = Packing {
+    pack_bytes: PACK_BYTES,
+    round_bytes: 64 << 10,
+    round_ms: 60_000,
+    set_keys: 1 << 19,
+    set_page_bytes: 64 << 20,
+    slice_keys: 1 << 13,
+    volume_bytes: 512 << 20,
+    volume_keys: 4_000_000,
+    merged_bytes: 128 << 20,
+    record_bytes: 32 << 10,
+    checkpoint_bytes: 4 << 20,
+    patrol_bytes: 1 << 20,
 };
 
 /// While this many closed databases of the order log wait to be sealed into volumes, the current one keeps growing instead of being closed.

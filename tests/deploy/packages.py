@@ -11,11 +11,16 @@ def sells(site: Site, *program: object) -> None:
     assert site.ask("buy", "demo", "--buyer", "ann", "--confirm")["status"] == "confirmed"
 
 
+def has_test_hooks(program: Path) -> bool:
+    return b"a test crashes this node here" in program.read_bytes()
+
+
 def tarball_works(site: Site, tarball: Path) -> None:
     run("tar", "-xzf", tarball, "-C", site.dir, "--strip-components=1")
     assert "spreadsheet" in run("man", "-M", site.dir / "share/man", "holdfast-sku-import")
     complete = 'source "$0"; COMP_WORDS=(holdfast sku im); COMP_CWORD=2; _holdfast holdfast im sku; echo "${COMPREPLY[@]}"'
     assert run("bash", "-c", complete, site.dir / "share/bash-completion/completions/holdfast") == "import"
+    assert not has_test_hooks(site.dir / "bin/holdfast")
     sells(site, site.dir / "bin/holdfast")
     print(f"ok: {tarball.name} has man pages and completions, and sells")
 

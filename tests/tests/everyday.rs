@@ -3,8 +3,11 @@
 use anyhow::{Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::ask;
+use holdfast_tests::http::{self, Call};
+use holdfast_tests::limits::AGREED_WITHIN;
 use holdfast_tests::operator::{self, Audit};
 use holdfast_tests::sale::{Sale, SalePlan};
+use holdfast_tests::wait;
 use serde_json::{Value, json};
 
 use crate::sales::Operator;
@@ -103,8 +106,11 @@ async fn without_the_level_only_the_older_command_calls_an_event_off() -> Result
     let mut cluster = Cluster::shared(crate::options().founded_at(12)).await?;
     Operator(&cluster, "").run_all(&["sku create gig --stock 9 --late-confirm", "buy gig --buyer ann --confirm"]).await?;
     cluster.stop(3).await?;
-    // A member counts as up for a second after its last report.
-    tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+    wait::until("the leader to miss only node 3", AGREED_WITHIN, async || {
+        let status = http::call(cluster.admin(1), &Call::get("/v1/cluster")).await.ok()?.expect(200).ok()?;
+        status["members"].as_array()?.iter().all(|member| member["alive"] == (member["id"] != 3)).then_some(())
+    })
+    .await?;
     let shop = Operator(&cluster, "");
     shop.is_refused("sku call-off gig --apply", "start node 3, then repeat it. `holdfast order cancel --sku gig` works").await?;
     assert_eq!(shop.run("order cancel --sku gig --apply").await?["orders"][0]["action"], "cancelled");

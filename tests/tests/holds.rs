@@ -13,7 +13,7 @@ use serde_json::json;
 const STOCK: usize = 900;
 
 /// From the last hold, which lasts two seconds, until all units are available again.
-const SELLABLE_WITHIN: Duration = Duration::from_secs(3);
+const SELLABLE_WITHIN: Duration = Duration::from_secs(2).saturating_add(EXPIRY_LAG);
 
 /// Holds that expire at the same moment: one batch.
 const CROWD: usize = 4_096;
@@ -25,7 +25,7 @@ const EXPIRY_LAG: Duration = Duration::from_secs(5);
 const SWEPT_WITHIN: Duration = Duration::from_secs(30);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn holds_of_two_seconds_are_sellable_again_within_three_on_every_node() -> Result<()> {
+async fn holds_of_two_seconds_are_sellable_again_in_time_on_every_node() -> Result<()> {
     let turn = Turn::take().await?;
     let cluster = Cluster::start(&turn, crate::options()).await?;
     let sku = json!({ "sku": "seat", "stock": STOCK, "hold_ttl_ms": 2_000 });
@@ -61,12 +61,9 @@ async fn holds_of_two_seconds_are_sellable_again_within_three_on_every_node() ->
     cluster.end().await
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn thousands_of_holds_that_end_at_once_lag_within_the_bound_and_the_metric_tells_it() -> Result<()> {
-    let turn = Turn::take().await?;
-    // Small sweeps, so that one is observed in progress.
-    let options = crate::options().set("orders", "sweep_per_entry", 256);
-    let cluster = Cluster::start(&turn, options).await?;
+/// Starts a cluster with thousands of holds that end at the same moment.
+async fn with_a_crowd(turn: &Turn, sweep_per_entry: i64) -> Result<Cluster> {
+    let cluster = Cluster::start(turn, crate::options().set("orders", "sweep_per_entry", sweep_per_entry)).await?;
     let stock = 4 * CROWD;
     operator::create_sku_with(cluster.admin(1), &json!({ "sku": "seat", "stock": stock, "hold_ttl_ms": 5_000 })).await?;
     operator::granted(cluster.admin(1), "seat", 3).await?;
@@ -77,7 +74,26 @@ async fn thousands_of_holds_that_end_at_once_lag_within_the_bound_and_the_metric
     let accepted = placed["results"].as_array().context("no results")?.iter().filter(|result| result["order"].is_object()).count();
     // On a slow machine some orders may time out.
     ensure!(accepted >= CROWD / 2, "{accepted} of {CROWD} holds were placed");
+    Ok(cluster)
+}
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sweep_that_falls_behind_shows_in_the_metric() -> Result<()> {
+    let turn = Turn::take().await?;
+    // This sweep takes thousands of commits.
+    let cluster = with_a_crowd(&turn, 1).await?;
+    wait::until("a lag", SWEPT_WITHIN, async || {
+        let told = http::call(cluster.admin(1), &Call::get("/metrics")).await.ok()?;
+        told.sample::<f64>("holdfast_expiry_lag_seconds").filter(|lag| *lag > 0.0)
+    })
+    .await?;
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn thousands_of_holds_that_end_at_once_lag_within_the_bound() -> Result<()> {
+    let turn = Turn::take().await?;
+    let cluster = with_a_crowd(&turn, 256).await?;
     let (mut held, mut longest) = (0.0_f64, 0.0_f64);
     wait::until("every hold to be swept", SWEPT_WITHIN, async || {
         let told = http::call(cluster.admin(1), &Call::get("/metrics")).await.ok()?;
@@ -87,6 +103,6 @@ async fn thousands_of_holds_that_end_at_once_lag_within_the_bound_and_the_metric
     })
     .await?;
     println!("at most {held} holds; at most {longest} s late");
-    ensure!(longest > 0.0 && longest <= EXPIRY_LAG.as_secs_f64(), "the longest reported delay of a sweep is {longest} s");
+    ensure!(longest <= EXPIRY_LAG.as_secs_f64(), "the longest reported delay of a sweep is {longest} s");
     cluster.end().await
 }

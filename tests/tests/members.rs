@@ -1,6 +1,6 @@
 //! Members come and go while the cluster sells, by the commands that operators use.
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use holdfast_tests::cluster::{Cluster, left_with};
 use holdfast_tests::command_line;
 use holdfast_tests::limits::{LEADER_WITHIN, STOPPED_WITHIN};
@@ -9,11 +9,25 @@ use holdfast_tests::{checks, operator, wait};
 
 const STOCK: usize = 6_000;
 const EXIT_REMOVED: i32 = 4;
+const TRANSFERS: usize = 5;
 
 async fn done(cluster: &Cluster, by: u64, line: &str) -> Result<String> {
     let said = command_line::enter(cluster, by, "", line).await?;
     ensure!(said.code == Some(0), "{line}: {said:?}");
     Ok(said.stdout)
+}
+
+/// Hands the leadership to a follower, and returns its id. A target that lags is refused, and one that syncs too late may lose the election.
+async fn transfer(cluster: &Cluster) -> Result<u64> {
+    for _ in 0..TRANSFERS {
+        let next = cluster.follower().await?;
+        let said = command_line::enter(cluster, 1, "", &format!("leader transfer {next}")).await?;
+        if said.code == Some(0) && said.stdout == format!("node {next} leads\n") {
+            return Ok(next);
+        }
+        ensure!(["no-next-leader", "lost the election"].iter().any(|reason| said.stderr.contains(reason)), "{said:?}");
+    }
+    bail!("none of {TRANSFERS} transfers succeeded")
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -52,8 +66,7 @@ async fn a_sale_goes_on_while_a_node_joins_and_two_are_removed_with_the_leader()
 #[tokio::test(flavor = "multi_thread")]
 async fn a_leader_hands_over_when_asked_or_drained_and_before_it_stops_and_a_lost_disk_is_replaced() -> Result<()> {
     let mut cluster = Cluster::shared(crate::options()).await?;
-    let next = cluster.follower().await?;
-    ensure!(done(&cluster, 1, &format!("leader transfer {next}")).await? == format!("node {next} leads\n"));
+    let next = transfer(&cluster).await?;
     ensure!(cluster.leader().await? == next, "another node leads than the command said");
 
     done(&cluster, 1, &format!("member drain {next}")).await?;

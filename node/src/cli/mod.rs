@@ -60,6 +60,7 @@ const UNOPTIMIZED: &str = "this program is not optimized, and several times slow
 
 /// Runs the program with the arguments of this process.
 pub fn main() -> ExitCode {
+    holdfast_storage::use_full_sizes();
     run(Disk::default(), (env!("HOLDFAST_OPT_LEVEL") == "0").then_some(UNOPTIMIZED))
 }
 

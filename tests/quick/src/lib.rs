@@ -24,20 +24,19 @@ pub enum Tier {
 /// Which tests are quick, by the beginnings of their full names.
 #[derive(Debug)]
 pub struct Definition {
-    /// Quick, besides the unit tests.
+    /// Quick.
     included: &'static [&'static str],
     /// Not quick after all, grouped by the reason.
     excepted: &'static [(&'static str, &'static [&'static str])],
-    /// Packages of which nothing is built.
-    unbuilt: &'static [&'static str],
+    /// The packages that have quick tests.
+    packages: &'static [&'static str],
 }
 
 impl Definition {
     /// The tier of a program's test.
     pub fn tier(&self, program: &str, test: &str) -> Tier {
         let name = format!("{program}::{test}");
-        let is_built = !self.unbuilt.iter().any(|package| package.replace('-', "_") == program);
-        let is_included = (program.starts_with(UNIT_TESTS) && is_built) || self.included.iter().any(|start| name.starts_with(start));
+        let is_included = self.included.iter().any(|start| name.starts_with(start));
         if is_included && !self.exceptions().any(|start| name.starts_with(start)) { Tier::Quick } else { Tier::Rest }
     }
 
@@ -48,11 +47,12 @@ impl Definition {
         })
     }
 
-    /// The options with which `cargo test --workspace` builds only the programs that have quick tests.
+    /// The options with which `cargo test` builds only the programs that have quick tests.
     pub fn cargo_targets(&self) -> Vec<&'static str> {
-        let programs: BTreeSet<&str> = self.included.iter().filter_map(|start| start.split("::").next()).collect();
-        let unbuilt = self.unbuilt.iter().flat_map(|package| ["--exclude", package]);
-        unbuilt.chain(["--lib"]).chain(programs.into_iter().flat_map(|program| ["--test", program])).collect()
+        let programs: BTreeSet<&str> =
+            self.included.iter().filter_map(|start| start.split("::").next()).filter(|program| !program.starts_with(UNIT_TESTS)).collect();
+        let packages = self.packages.iter().flat_map(|package| ["-p", package]);
+        packages.chain(["--lib"]).chain(programs.into_iter().flat_map(|program| ["--test", program])).collect()
     }
 
     /// Tells a user what the quick tier does not run.
@@ -67,8 +67,7 @@ impl Definition {
         for (reason, names) in self.excepted {
             group(&format!("tests that {reason}:"), names);
         }
-        group("the tests in documentation, and these crates", self.unbuilt);
-        group("all integration and system tests, except these, which ran", self.included);
+        group("all other tests, except these, which ran", self.included);
         text
     }
 
@@ -82,13 +81,13 @@ mod tests {
     use super::*;
 
     const SOME: Definition = Definition {
-        included: &["model::", "system::kill::", "system::join::one"],
+        included: &["holdfast_a::", "model::", "system::kill::", "system::join::one"],
         excepted: &[("are slow", &["holdfast_a::long", "model::deep::"])],
-        unbuilt: &["holdfast-b"],
+        packages: &["holdfast-a"],
     };
 
     #[test]
-    fn unit_tests_are_quick_unless_excepted_and_others_only_if_included() {
+    fn a_test_is_quick_if_it_is_included_and_not_excepted() {
         for (program, test) in [("holdfast_a", "new"), ("model", "new"), ("system", "kill::new"), ("system", "join::one")] {
             assert_eq!(SOME.tier(program, test), Tier::Quick, "{program}::{test}");
         }
@@ -107,6 +106,6 @@ mod tests {
 
     #[test]
     fn each_program_with_a_quick_test_is_built() {
-        assert_eq!(SOME.cargo_targets().join(" "), "--exclude holdfast-b --lib --test model --test system");
+        assert_eq!(SOME.cargo_targets().join(" "), "-p holdfast-a --lib --test model --test system");
     }
 }

@@ -28,7 +28,7 @@ fn main() -> ExitCode {
 fn run_quick(options: &[&str]) -> Result<bool> {
     let mut cargo = cargo_test("--run-quick")?;
     if !options.iter().any(|option| option.starts_with("--profile") || *option == "--release") {
-        // That of `cargo run`, whose dependencies are built already.
+        // That of `cargo demo`, whose libraries are built already.
         cargo.args(["--profile", "dev"]).env("RUST_TEST_THREADS", unoptimized_threads().to_string());
     }
     let passed = cargo.args(QUICK.cargo_targets()).args(options).status()?.success();
@@ -43,14 +43,14 @@ fn unoptimized_threads() -> usize {
 }
 
 fn run_rest(options: &[&str]) -> Result<bool> {
-    Ok(cargo_test("--run-rest")?.arg("--tests").args(options).status()?.success())
+    Ok(cargo_test("--run-rest")?.args(["--workspace", "--tests"]).args(options).status()?.success())
 }
 
-/// `cargo test` for the whole workspace, with this program and `role` as the runner.
+/// `cargo test` with this program and `role` as the runner.
 fn cargo_test(role: &str) -> Result<Command> {
     let own = env::current_exe()?.to_string_lossy().replace('\\', r"\\").replace('"', r#"\""#);
     let mut cargo = Command::new(env::var_os("CARGO").ok_or("start this program with `cargo quick`")?);
-    cargo.args(["test", "--locked", "--workspace", "--config", &format!(r#"target.'cfg(unix)'.runner=["{own}", "{role}"]"#)]);
+    cargo.args(["test", "--locked", "--config", &format!(r#"target.'cfg(unix)'.runner=["{own}", "{role}"]"#)]);
     // `cargo run` has set these. The build script of ring watches them, so all that uses ring would be compiled again.
     for (name, _) in env::vars_os() {
         if name.to_str().is_some_and(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {

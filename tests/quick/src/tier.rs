@@ -2,9 +2,12 @@
 
 use crate::Definition;
 
-/// All unit tests and the `included` ones, without the `excepted` ones.
+/// The `included` tests, without the `excepted` ones.
 pub const QUICK: Definition = Definition {
     included: &[
+        "holdfast_inventory::",
+        "holdfast_raft::",
+        "holdfast_storage::",
         "inventory::",
         "protocol::nothing_is_ever_wrong_in_fresh_seeds",
         "protocol::three_",
@@ -22,32 +25,18 @@ pub const QUICK: Definition = Definition {
         // The directories of the first release, and a backup of each later one.
         "system::released_data::a_backup_",
         "system::released_data::a_cluster_of_a_released_version_that_was_killed",
+        "system::released_data::journals::a_continuous_backup",
         "system::released_data::the_backup_",
         "system::released_data::volumes::a_continuous_backup",
     ],
     excepted: &[
-        (
-            "judge a time",
-            &[
-                "holdfast_node_listen::tests::badly::",
-                "holdfast_node_listen::tests::dismissed::",
-                "holdfast_node_listen::tests::fast::",
-                "holdfast_node_listen::tests::room::",
-                "holdfast_node_listen::tests::tls::",
-                "holdfast_storage::cpu_time::",
-                "holdfast_storage::disk::watchdog::",
-            ],
-        ),
-        ("test the tools of the other tests", &["holdfast_harness::", "holdfast_tests::"]),
+        ("judge a time", &["holdfast_storage::cpu_time::", "holdfast_storage::disk::watchdog::"]),
         (
             "take long without optimization",
             &[
                 "holdfast_inventory::line::shuffle::tests::each_tenth_of_a_million",
                 "holdfast_inventory::state::tables::gradual_map::tests::clones_and_what",
                 "holdfast_inventory::membership_reconciler::way_out_tests::",
-                "holdfast_node_cli::sku::import::tests::a_wide_row_or_a_long_cell",
-                "holdfast_node_http::tests::refunds::long_chains_end_a_page_early",
-                "holdfast_node_http::tests::searching::a_search_says_how_far",
                 "holdfast_storage::log::damage_tests::",
                 "holdfast_storage::orders::read::marked_pages::tests::a_walk_finds_each_page_once",
                 "holdfast_storage::orders::sealing_tests::a_power_cut",
@@ -71,5 +60,5 @@ pub const QUICK: Definition = Definition {
             ],
         ),
     ],
-    unbuilt: &["holdfast-bench", "holdfast-node-export"],
+    packages: &["holdfast-inventory", "holdfast-raft", "holdfast-sim", "holdfast-storage", "holdfast-tests"],
 };

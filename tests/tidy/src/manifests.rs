@@ -1,5 +1,8 @@
 //! What the manifests promise: shared lints, shared versions, one registry.
 
+use std::collections::BTreeSet;
+use std::process::Command;
+
 use toml::{Table, Value};
 
 use crate::repository::{Page, none, pages, pages_ending};
@@ -25,7 +28,7 @@ fn every_dependency_has_its_version_from_the_workspace() {
 
 #[test]
 fn only_tests_turn_planted_bugs_and_abort_points_on() {
-    const OF_TESTS: [&str; 2] = ["planted-bugs", "abort-points"];
+    const OF_TESTS: [&str; 3] = ["planted-bugs", "abort-points", "test-hooks"];
     let planting = packages().into_iter().chain([("Cargo.toml".to_owned(), table(&root()))]).filter_map(|(path, mut manifest)| {
         manifest.remove("dev-dependencies");
         if let Some(Value::Table(features)) = manifest.get_mut("features") {
@@ -44,11 +47,40 @@ fn the_workspace_forbids_unsafe_code_and_runs_the_product() {
 }
 
 #[test]
-fn a_release_optimizes_every_package_fully() {
-    let root = table(&root());
-    for profile in ["release", "shipped"].iter().filter_map(|name| root["profile"].get(name)) {
-        assert!(profile.get("package").is_none() && profile.get("opt-level").is_none(), "{profile}");
-    }
+fn a_release_optimizes_all_that_sells_or_measures_for_speed() {
+    /// The server has these only for its configuration and for OpenAPI.
+    const COLD: [&str; 2] = ["toml", "utoipa"];
+    let profiles = &table(&root())["profile"];
+    assert!(
+        ["release", "shipped"].iter().all(|name| profiles[name].get("opt-level").is_none()) && profiles["shipped"].get("package").is_none()
+    );
+    let hot = resolved("-p holdfast-node-server -p holdfast-client --edges normal");
+    let small = profiles["release"]["package"].as_table().unwrap().keys().filter(|name| !COLD.contains(&name.as_str()));
+    none(&small.filter(|name| hot.iter().any(|line| line.starts_with(&format!("{name} ")))).cloned().collect::<Vec<_>>());
+}
+
+#[test]
+fn an_installed_program_has_no_feature_of_the_tests() {
+    let with_hooks = |options| {
+        let has_hook = |line: &String| ["planted-bugs", "abort-points", "fuzzing", "test-util"].iter().any(|hook| line.contains(hook));
+        resolved(options).into_iter().filter(has_hook).collect::<Vec<_>>()
+    };
+    none(&with_hooks("--edges no-dev"));
+    assert!(!with_hooks("--edges no-dev --features test-hooks").is_empty());
+}
+
+#[test]
+fn the_tests_compile_no_library_of_the_demo_again() {
+    none(&resolved("--edges no-dev --features test-hooks").difference(&resolved("--workspace")).cloned().collect::<Vec<_>>());
+}
+
+/// Each package that Cargo builds with these options: its name, its version and its features.
+fn resolved(options: &str) -> BTreeSet<String> {
+    let mut cargo = Command::new(env!("CARGO"));
+    cargo.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
+    let tree = cargo.args(["tree", "--locked", "--prefix=none", "--format={p} {f}"]).args(options.split(' ')).output().unwrap();
+    assert!(tree.status.success(), "{}", String::from_utf8_lossy(&tree.stderr));
+    String::from_utf8(tree.stdout).unwrap().lines().map(|line| line.trim_end_matches("(*)").trim().to_owned()).collect()
 }
 
 #[test]

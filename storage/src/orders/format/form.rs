@@ -7,7 +7,14 @@ use std::time::Duration;
 use holdfast_inventory::DiskId;
 use serde::{Deserialize, Serialize};
 
-use crate::limits::{PACKING, Packing};
+use crate::limits::{FULL_PACKING, PACKING, Packing};
+
+static USES_FULL_SIZES: AtomicBool = AtomicBool::new(false);
+
+/// Gives all order logs that this process opens from now on their full sizes, although the build may have the tests' small ones.
+pub fn use_full_sizes() {
+    USES_FULL_SIZES.store(true, Ordering::Relaxed);
+}
 
 /// Whether a log may write packs, volumes and journals, and of which sizes. Clones share the permissions.
 #[derive(Clone, Debug)]
@@ -46,7 +53,7 @@ impl Owner {
 
 impl Default for Form {
     fn default() -> Self {
-        Self::of(PACKING)
+        Self::of(if USES_FULL_SIZES.load(Ordering::Relaxed) { FULL_PACKING } else { PACKING })
     }
 }
 
