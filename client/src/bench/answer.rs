@@ -1,8 +1,11 @@
 //! Parses HTTP/1.1 responses that have a `Content-Length`, without copying.
 
+use std::time::Duration;
+
 use holdfast_api::{ProblemType, URN_PREFIX, headers};
 
 use super::limits::{MAX_ANSWER_BYTES, MAX_HEADERS};
+use super::tally::Verdict;
 
 /// A complete answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,7 +57,7 @@ pub(super) fn parse(bytes: &[u8]) -> Parsed<'_> {
     }
 }
 
-impl Answer<'_> {
+impl<'a> Answer<'a> {
     /// Whether the request succeeded.
     pub(super) fn is_success(&self) -> bool {
         matches!(self.status, 200 | 201)
@@ -63,6 +66,31 @@ impl Answer<'_> {
     /// The problem type in the body; `None` if there is no known type, or if the HTTP status does not belong to that type.
     pub(super) fn problem(&self) -> Option<ProblemType> {
         problem_in(self.body).filter(|kind| kind.status() == self.status)
+    }
+
+    /// The first `retry_after_ms` in the body.
+    pub(super) fn retry_after(&self) -> Option<Duration> {
+        let (_, rest) = str::from_utf8(self.body).ok()?.split_once(r#""retry_after_ms":"#)?;
+        rest.split([',', '}']).next()?.parse().ok().map(Duration::from_millis)
+    }
+
+    /// The results of a batch in their order, each with its order's id if it has one. Instead of parsing the JSON, this searches for
+    /// `{"order":{` and `{"problem":{`, with which only results begin in the responses to the generator.
+    pub(super) fn results(&self) -> impl Iterator<Item = (Verdict, Option<&'a str>)> + use<'a> {
+        let mut objects = str::from_utf8(self.body).unwrap_or_default().split('{');
+        // Neighbours mostly have the same problem, so its type is looked up once.
+        let mut last = ("", Verdict::Error);
+        std::iter::from_fn(move || {
+            let is_order = objects.find(|object| matches!(*object, r#""order":"# | r#""problem":"#))? == r#""order":"#;
+            let (value, _) = objects.next()?.strip_prefix(if is_order { r#""id":""# } else { r#""type":""# })?.split_once('"')?;
+            if is_order {
+                return Some((Verdict::Success { replayed: false }, Some(value)));
+            }
+            if value != last.0 {
+                last = (value, ProblemType::from_urn(value).map_or(Verdict::Error, Verdict::of_problem));
+            }
+            Some((last.1, None))
+        })
     }
 
     /// The order's id. The JSON of an order starts with it.
@@ -74,7 +102,7 @@ impl Answer<'_> {
 }
 
 /// The first problem type in `json`.
-pub(super) fn problem_in(json: &[u8]) -> Option<ProblemType> {
+fn problem_in(json: &[u8]) -> Option<ProblemType> {
     let text = std::str::from_utf8(json).ok()?;
     let urn = &text[text.find(URN_PREFIX)?..];
     ProblemType::from_urn(&urn[..urn.find('"')?])

@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead as _, ReadBuf};
 use tokio::time::{Sleep, sleep, sleep_until};
 
 use super::answer::{Parsed, parse};
-use super::limits::{ANSWER_WITHIN, CONNECT_PAUSE, MAX_ANSWER_BYTES};
+use super::limits::{ANSWER_WITHIN, MAX_ANSWER_BYTES};
 use super::link::{Incoming, Outgoing, connect};
 use super::worker::Worker;
 
@@ -44,12 +44,12 @@ pub(super) async fn run(worker: Rc<Worker>, connection: usize, read: Incoming) {
 }
 
 async fn reconnect(worker: &Worker, connection: usize) -> Option<(Incoming, Outgoing)> {
-    while !worker.is_over(Instant::now()) {
+    while let Some(pause) = worker.connect_pause() {
         if let Ok(stream) = connect(&worker.connections[connection].target).await {
             return Some(stream);
         }
         worker.count_connect_failure();
-        sleep(CONNECT_PAUSE).await;
+        sleep(pause).await;
     }
     None
 }

@@ -108,3 +108,17 @@ pub const REMEMBERED_ORDERS: usize = 1_024;
 pub const BUYER_PATIENCE: Duration = Duration::from_secs(30);
 /// In the `line` benchmark, the length of two pauses: from the last join to the draw, and from the draw to the opening.
 pub const LINE_PAUSE: Duration = Duration::from_secs(3);
+/// Default number of connections for the holds of a crowd in the `overload` benchmark. Its confirms get as many.
+pub const CROWD_CONNECTIONS: usize = 2_048;
+/// Default number of buyers with which that benchmark measures the capacity for joined calls. They fill two log entries.
+pub(super) const CROWD_JOINED_BUYERS: usize = 4_096;
+/// Default time for which a hold of a crowd waits for a free connection.
+pub(super) const CROWD_PATIENCE: Duration = Duration::from_millis(500);
+/// Replaces `CONNECT_PAUSE` for a crowd. Its thousands of connections to a dead node would otherwise keep the generator busy.
+pub(super) const CROWD_CONNECT_PAUSE: Duration = Duration::from_secs(1);
+/// No attempt of a crowd's confirm begins later than this after the confirm was due.
+pub(super) const CONFIRM_WITHIN: Duration = Duration::from_secs(10);
+/// Longest backoff of such a confirm, unless the node asks for a longer one.
+pub(super) const LONGEST_RETRY_PAUSE: Duration = Duration::from_secs(1);
+/// The cluster has recovered from a crowd when it sells this fraction of its capacity in one second.
+pub(super) const RECOVERED_SHARE: f64 = 0.85;

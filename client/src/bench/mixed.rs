@@ -169,7 +169,7 @@ impl Work for Mixed {
                 let consistency = if self.recorder.is_some() { "?consistency=linearizable" } else { "" };
                 request::bare(out, host, "GET", &(paths::fill(paths::AVAILABILITY, &self.skus[*sku]) + consistency));
             }
-            Request::Batch { .. } | Request::Confirms { .. } => {}
+            Request::Batch { .. } | Request::Confirms { .. } | Request::Paid(_) => {}
         }
         request
     }
@@ -189,7 +189,7 @@ impl Work for Mixed {
                 tally.note(Kind::Read, outcome.verdict(), outcome.times);
                 self.recorder.iter().for_each(|recorder| recorder.look(&self.skus[sku], outcome));
             }
-            Request::Batch { .. } | Request::Confirms { .. } => {}
+            Request::Batch { .. } | Request::Confirms { .. } | Request::Paid(_) => {}
         }
     }
 }

@@ -13,6 +13,7 @@
 //! | `run`, `settings`, `error`, `limits` | a run from its caller's view |
 //! | `ladder`, `rate`, `flash`, `mix`, `batch` | one benchmark each |
 //! | `purchase`, `joined`, `lean` | whole purchases: as single requests, joined by the client, and joined by the generator itself |
+//! | `overload` | purchases made against purchases offered, with confirms judged apart from holds |
 //! | `line` | the same sale with direct orders and with a waiting line |
 //! | `session`, `measure`, `load` | the cluster and the run's SKUs; one measurement over all threads |
 //! | `thread`, `worker`, `connection`, `pacer`, `schedule` | one thread: its connections, and which sends when |
@@ -44,6 +45,7 @@ mod measure;
 mod mix;
 mod mixed;
 mod outcome;
+pub mod overload;
 mod pacer;
 pub mod purchase;
 mod rate;

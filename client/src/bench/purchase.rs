@@ -170,7 +170,7 @@ impl Work for Purchases {
                 tally.note(Kind::Step, outcome.verdict(), outcome.times);
                 self.recorder.iter().for_each(|recorder| recorder.step(&order, step, outcome));
             }
-            Request::Batch { .. } | Request::Confirms { .. } | Request::Read { .. } | Request::Look { .. } => {}
+            Request::Batch { .. } | Request::Confirms { .. } | Request::Paid(_) | Request::Read { .. } | Request::Look { .. } => {}
         }
     }
 }

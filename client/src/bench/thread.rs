@@ -71,26 +71,16 @@ pub(super) fn run<F: Future<Output = Option<ThreadResult>>>(
 }
 
 /// Sends the requests of `work` over connections of its own.
-pub(super) async fn send(setup: ThreadSetup, work: Box<dyn Work>) -> Option<ThreadResult> {
-    let ThreadSetup { number, threads, targets, pace, signals, ready, mut go } = setup;
-    let worker = Rc::new(Worker::new(targets, work, signals));
-    let mut pacer = match begin(&worker).await {
-        Ok(pacer) => pacer,
-        Err(error) => {
-            ready.send(Err(error)).await.ok();
-            return None;
-        }
-    };
-    ready.send(Ok(())).await.ok()?;
-    let window = (*go.wait_for(Option::is_some).await.ok()?)?;
-    pacer.sleep(window.start.saturating_duration_since(Instant::now())).await.ok();
+pub(super) async fn send(mut setup: ThreadSetup, work: Box<dyn Work>) -> Option<ThreadResult> {
+    let ThreadSetup { number, threads, pace, .. } = setup;
+    let worker = Rc::new(Worker::new(std::mem::take(&mut setup.targets), work, Arc::clone(&setup.signals)));
+    let (mut pacer, window) = prepare(&mut setup, std::slice::from_ref(&worker)).await?;
     let before = machine::thread_use();
     let source = match pace {
         Pace::Closed => Source::Closed,
         Pace::Open { per_second, count } => Source::Open(Schedule::new(window.start, per_second, count, number, threads)),
     };
     worker.begin(window, source);
-    (0..worker.connections.len()).for_each(|connection| worker.send_next(connection));
     keep_time(&worker, &mut pacer).await.ok();
     let sending = machine::thread_use().since(before);
     wait_for_answers(&worker).await;
@@ -98,13 +88,30 @@ pub(super) async fn send(setup: ThreadSetup, work: Box<dyn Work>) -> Option<Thre
     Some(ThreadResult { tally: worker.finish()?, cost })
 }
 
+/// Connects the workers, reports that to `ready`, and waits for the start of the measurement.
+pub(super) async fn prepare(setup: &mut ThreadSetup, workers: &[Rc<Worker>]) -> Option<(Pacer, Window)> {
+    let mut pacer = match begin(workers).await {
+        Ok(pacer) => pacer,
+        Err(error) => {
+            setup.ready.send(Err(error)).await.ok();
+            return None;
+        }
+    };
+    setup.ready.send(Ok(())).await.ok()?;
+    let window = (*setup.go.wait_for(Option::is_some).await.ok()?)?;
+    pacer.sleep(window.start.saturating_duration_since(Instant::now())).await.ok();
+    Some((pacer, window))
+}
+
 /// Opens all connections.
-async fn begin(worker: &Rc<Worker>) -> io::Result<Pacer> {
-    for (number, place) in worker.connections.iter().enumerate() {
-        let stream = link::connect(&place.target).await;
-        let (read, write) = stream.map_err(|error| io::Error::other(format!("no connection to {}: {error}", place.target.host)))?;
-        worker.connected(number, write);
-        tokio::task::spawn_local(connection::run(Rc::clone(worker), number, read));
+async fn begin(workers: &[Rc<Worker>]) -> io::Result<Pacer> {
+    for worker in workers {
+        for (number, place) in worker.connections.iter().enumerate() {
+            let stream = link::connect(&place.target).await;
+            let (read, write) = stream.map_err(|error| io::Error::other(format!("no connection to {}: {error}", place.target.host)))?;
+            worker.connected(number, write);
+            tokio::task::spawn_local(connection::run(Rc::clone(worker), number, read));
+        }
     }
     Pacer::new()
 }

@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use super::answer::Answer;
 use super::outcome::Outcome;
+use super::overload::confirms::Paid;
 use super::recorder::Recorder;
 use super::request::{self, Names};
 use super::tally::{Kind, Tally, Verdict};
@@ -19,6 +20,8 @@ pub(super) enum Request {
     Batch { first: u64, count: u64 },
     /// `count` joined confirms.
     Confirms { count: u64 },
+    /// Confirms that are repeated if they fail.
+    Paid(Paid),
     /// A confirm or release.
     Step { order: Box<str>, step: Step },
     /// A read of an order.
@@ -29,6 +32,11 @@ pub(super) enum Request {
 
 /// Creates the requests of a load and counts their outcomes.
 pub(super) trait Work: Send {
+    /// For a load that paces itself: when its next request was due, if one is due by `now`. The caller must then call `next`.
+    fn take_due(&mut self, now: Instant) -> Option<Instant> {
+        Some(now)
+    }
+
     /// Writes the next request into `out`, which is empty.
     fn next(&mut self, now: Instant, host: &str, out: &mut Vec<u8>) -> Request;
 
@@ -106,29 +114,27 @@ impl Work for Batches {
     }
 }
 
-/// Counts the results of a request with `count` calls, and passes the id of each returned order to `on_order`. Instead of parsing the JSON,
-/// it searches for `{"id":"`, with which only orders begin in these responses.
+/// Counts the results of a request with `count` calls, and passes the id of each returned order to `on_order`.
 pub(super) fn count_batch(kind: Kind, count: u64, outcome: &Outcome<'_>, tally: &mut Tally, mut on_order: impl FnMut(&str)) {
     tally.note_latency(kind, outcome.verdict(), outcome.times);
     let Some(answer) = outcome.answer.filter(Answer::is_success) else {
         return tally.count(kind, outcome.verdict(), count, outcome.times.ended);
     };
-    let (text, mut accepted) = (str::from_utf8(answer.body).unwrap_or_default(), 0);
-    for (id, _) in text.split('{').filter_map(|object| object.strip_prefix(r#""id":""#)?.split_once('"')) {
-        on_order(id);
-        accepted += 1;
-    }
-    tally.count(kind, Verdict::Success { replayed: false }, accepted, outcome.times.ended);
-    let mut problems = 0;
-    // If all orders were accepted there are no problems to count.
-    if accepted < count {
-        for piece in text.split(r#"{"problem":{"#).skip(1) {
-            let verdict = super::answer::problem_in(piece.as_bytes()).map_or(Verdict::Error, Verdict::of_problem);
-            tally.count(kind, verdict, 1, outcome.times.ended);
-            problems += 1;
+    let mut results = answer.results();
+    // Equal neighbours are counted together.
+    let (mut last, mut equal) = (Verdict::Error, 0);
+    for _ in 0..count {
+        let (verdict, id) = results.next().unwrap_or((Verdict::Error, None));
+        if let Some(id) = id {
+            on_order(id);
         }
+        if verdict != last {
+            tally.count(kind, last, equal, outcome.times.ended);
+            (last, equal) = (verdict, 0);
+        }
+        equal += 1;
     }
-    tally.count(kind, Verdict::Error, count.saturating_sub(accepted + problems), outcome.times.ended);
+    tally.count(kind, last, equal, outcome.times.ended);
 }
 
 #[cfg(test)]

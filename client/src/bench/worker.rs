@@ -8,9 +8,9 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
-use super::limits::{LATE_SEND, READ_BYTES};
+use super::limits::{CONNECT_PAUSE, CROWD_CONNECT_PAUSE, LATE_SEND, READ_BYTES};
 use super::link::Outgoing;
 use super::outcome::Outcome;
 use super::recorder::Recorder;
@@ -26,6 +26,8 @@ pub(super) enum Source {
     Closed,
     /// At its scheduled time.
     Open(Schedule),
+    /// When [`Work::take_due`] says so, even after the end of the window.
+    Work,
 }
 
 /// State shared by the threads of a measurement.
@@ -93,6 +95,13 @@ impl Worker {
         if self.running.set(running).is_err() {
             tracing::error!("a worker began twice");
         }
+        // A connection that was lost before the start is idle already, or still connects.
+        self.idle.borrow_mut().clear();
+        for (connection, place) in self.connections.iter().enumerate() {
+            if place.write.borrow().is_some() {
+                self.send_next(connection);
+            }
+        }
     }
 
     pub(super) fn in_flight(&self) -> usize {
@@ -102,6 +111,14 @@ impl Worker {
     /// Whether no more requests may be sent.
     pub(super) fn is_over(&self, now: Instant) -> bool {
         self.should_stop() || self.running.get().is_some_and(|running| now >= running.window.until)
+    }
+
+    /// The pause after a failed attempt to connect; `None` if no connection is needed any more.
+    pub(super) fn connect_pause(&self) -> Option<Duration> {
+        if self.running.get().is_some_and(|running| matches!(*running.source.borrow(), Source::Work)) {
+            return Some(CROWD_CONNECT_PAUSE);
+        }
+        (!self.is_over(Instant::now())).then_some(CONNECT_PAUSE)
     }
 
     /// Stores a new connection.
@@ -151,7 +168,7 @@ impl Worker {
     /// When the next request is due; `None` if that is whenever a connection is free.
     pub(super) fn due(&self) -> Option<Instant> {
         match &*self.running.get()?.source.borrow() {
-            Source::Closed => None,
+            Source::Closed | Source::Work => None,
             Source::Open(schedule) => schedule.due(),
         }
     }
@@ -188,11 +205,12 @@ impl Worker {
             // Allow a delay of `LATE_SEND`, so that a request due just before `end` is still sent. Requests due after `end` are never
             // taken.
             Source::Open(schedule) if !self.should_stop() && now < end + LATE_SEND => schedule.take(now, end),
-            Source::Open(_) => None,
+            Source::Work if !self.should_stop() => self.work.borrow_mut().take_due(now),
+            Source::Open(_) | Source::Work => None,
         }
     }
 
-    fn should_stop(&self) -> bool {
+    pub(super) fn should_stop(&self) -> bool {
         self.signals.stop.load(Ordering::Relaxed) || self.signals.recorder.as_ref().is_some_and(|recorder| recorder.is_full())
     }
 

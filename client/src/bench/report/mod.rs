@@ -1,5 +1,6 @@
 //! The report of a run: the same figures as JSON, tables and an HTML page.
 
+mod curve;
 mod page;
 mod plot;
 mod point;
@@ -9,13 +10,14 @@ use holdfast_api::ClusterStatus;
 use serde::Serialize;
 
 use super::target::Target;
+pub use curve::{Curve, CurvePoint};
 pub use point::{Flash, Latency, Little, Nodes, Point, Quantiles};
 pub use table::Table;
 
 /// The results of a run.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// `ladder`, `rate`, `flash`, `mix`, `batch` or `purchase`.
+    /// `ladder`, `rate`, `flash`, `mix`, `batch`, `purchase` or `overload`.
     pub mode: &'static str,
     /// Version of the generator.
     pub version: &'static str,
@@ -108,6 +110,6 @@ impl Report {
 
     /// A single HTML page with plots. It loads nothing else.
     pub fn page(&self) -> String {
-        page::of(self)
+        page::of(self, &self.tables())
     }
 }

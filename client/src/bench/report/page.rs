@@ -13,14 +13,14 @@ svg .title{font-size:14px;font-weight:600}svg .grid{stroke:#ddd;fill:none}svg .x
 .bad{color:#b00020;font-weight:600}.wide{overflow-x:auto}";
 
 /// The page of a report.
-pub(super) fn of(report: &Report) -> String {
+pub(super) fn of(report: &Report, tables: &[(&str, Table)]) -> String {
     let mut page = String::new();
     // Writing to a string cannot fail.
-    write_page(&mut page, report).unwrap_or_default();
+    write_page(&mut page, report, tables).unwrap_or_default();
     page
 }
 
-fn write_page(page: &mut String, report: &Report) -> std::fmt::Result {
+fn write_page(page: &mut String, report: &Report, tables: &[(&str, Table)]) -> std::fmt::Result {
     let cluster = &report.cluster;
     let title = format!("holdfast bench {}", report.mode);
     writeln!(
@@ -60,9 +60,9 @@ fn write_page(page: &mut String, report: &Report) -> std::fmt::Result {
     for plot in plots(report) {
         page.push_str(&plot.svg().unwrap_or_default());
     }
-    for (title, table) in report.tables() {
+    for (title, table) in tables {
         writeln!(page, "<h2>{title}</h2>")?;
-        write_table(page, &table)?;
+        write_table(page, table)?;
     }
     if !report.notes.is_empty() {
         writeln!(page, "<h2>notes</h2>\n<ul>")?;
@@ -104,6 +104,17 @@ fn plots(report: &Report) -> Vec<Plot> {
             let lines: [(_, Value); 2] =
                 [("acknowledged", |point| Some(point.acknowledged_per_second)), ("offered", |point| point.offered_per_second)];
             vec![latencies(points, x, offered), rates(points, x, offered, &lines)]
+        }
+        "overload" => {
+            let crowds: Vec<Point> = points.iter().filter(|point| point.offered_per_second.is_some()).cloned().collect();
+            let x = ("offered purchases/s", Scale::Even);
+            let offered = |point: &Point| point.offered_per_second.unwrap_or(0.0);
+            let confirms: [(_, Value); 2] =
+                [("p50", |point| Some(point.latency.steps?.p50_ms)), ("p99", |point| Some(point.latency.steps?.p99_ms))];
+            vec![
+                rates(&crowds, x, offered, &[("purchases", |point| Some(point.acknowledged_per_second))]),
+                Plot { title: "Latency of confirms", x, y: ("ms", Scale::Factors), lines: lines(&crowds, offered, &confirms) },
+            ]
         }
         "batch" => {
             let x = ("orders in a batch", Scale::Factors);

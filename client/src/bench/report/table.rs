@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{Point, Report};
+use super::{Curve, CurvePoint, Point, Report};
 use crate::bench::serial::Serial;
 
 /// A header and rows of the same length.
@@ -34,6 +34,9 @@ const NODES_CPU: Column = ("NODES CPU US", |point| match point.nodes.map(|nodes|
     Some(None) => dash(),
     None => "unknown".to_owned(),
 });
+const MEMORY: Column = ("MEMORY MIB", |point| {
+    point.nodes.and_then(|nodes| nodes.peak_memory_bytes).map_or_else(|| "unknown".into(), |b| (b >> 20).to_string())
+});
 const LAG: Column = ("LAG P99 MS", |point| point.generator.lag_p99_ms.map_or_else(dash, |late| format!("{late:.2}")));
 const LIMIT: Column = ("LIMITED BY", |point| if point.generator.limit.is_some() { "generator".into() } else { dash() });
 
@@ -44,9 +47,7 @@ const FLASH: [Column; 9] = [
     ("GOODPUT/S", |point| point.flash.map_or_else(dash, |flash| whole(flash.goodput_per_second))),
     ("ACCEPTED P99 MS", |point| point.latency.acknowledged.map_or_else(dash, |q| figure(q.p99_ms))),
     ("REFUSED P99 MS", |point| point.latency.refused.map_or_else(dash, |q| figure(q.p99_ms))),
-    ("MEMORY MIB", |point| {
-        point.nodes.and_then(|nodes| nodes.peak_memory_bytes).map_or_else(|| "unknown".into(), |b| (b >> 20).to_string())
-    }),
+    MEMORY,
     ("RECOVERED AFTER S", |point| {
         point.flash.and_then(|flash| flash.recovered_after_s).map_or_else(|| "not seen".into(), |s| format!("{s:.2}"))
     }),
@@ -95,6 +96,37 @@ pub(super) fn of(report: &Report) -> Vec<(&'static str, Table)> {
         tables.push(("serial parts", table(&SERIAL, &report.points)));
     }
     tables
+}
+
+/// Builds the tables of the `overload` benchmark.
+pub(super) fn of_curve(curve: &Curve) -> Vec<(&'static str, Table)> {
+    let points = &curve.report.points;
+    let append = |table: &mut Table, name, cell: fn(&CurvePoint) -> String| {
+        table.head.push(name);
+        table.rows.iter_mut().zip(&curve.curve).for_each(|(row, point)| row.push(cell(point)));
+    };
+    let mut purchases = table(&[WHAT, OFFERED, ("PURCHASES/S", ACKNOWLEDGED.1)], points);
+    append(&mut purchases, "OF CAPACITY", |point| format!("{:.2}", point.share_of_capacity));
+    if curve.curve.iter().any(|point| !point.purchases_after.is_empty()) {
+        append(&mut purchases, "RECOVERED WITHIN S", |point| match point.recovered_within_s {
+            Some(seconds) => seconds.to_string(),
+            None if point.purchases_after.is_empty() => dash(),
+            None => "not seen".to_owned(),
+        });
+    }
+    if curve.curve.iter().any(|point| point.sold_out_after_s.is_some()) {
+        append(&mut purchases, "SOLD OUT AFTER S", |point| point.sold_out_after_s.map_or_else(dash, figure));
+        append(&mut purchases, "ANSWERED AFTER S", |point| point.answered_after_s.map_or_else(dash, figure));
+    }
+    let [_, acknowledged, _, _, steps, _, refused, unknown, errors, unsent] = OUTCOMES;
+    let holds = table(&[("HOLDS", WHAT.1), acknowledged, P50, P99, refused, unknown, errors, unsent], points);
+    let p50: Column = (P50.0, |point| point.latency.steps.map_or_else(dash, |q| figure(q.p50_ms)));
+    let p99: Column = (P99.0, |point| point.latency.steps.map_or_else(dash, |q| figure(q.p99_ms)));
+    let mut confirms = table(&[("CONFIRMS", WHAT.1), ("CONFIRMED", steps.1), p50, p99], points);
+    append(&mut confirms, "FIRST ATTEMPT FAILED", |point| by_name(&point.first_confirm_problems));
+    append(&mut confirms, "FAILED", |point| by_name(&point.failed_confirms));
+    let costs = table(&[("COSTS", WHAT.1), CLIENT_CPU, NODES_CPU, MEMORY, LIMIT], points);
+    vec![("purchases", purchases), ("holds", holds), ("confirms", confirms), ("costs", costs)]
 }
 
 fn table(columns: &[Column], points: &[Point]) -> Table {

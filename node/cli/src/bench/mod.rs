@@ -2,6 +2,7 @@
 
 mod line;
 mod numbers;
+mod overload;
 mod progress;
 mod purchase;
 
@@ -12,11 +13,14 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use holdfast_client::api::limits::MAX_STOCK;
 use holdfast_client::bench::limits::{AMPLE_STOCK, LADDER_TOP, MAX_FLASH_REQUESTS};
+use holdfast_client::bench::report::Table;
 use holdfast_client::bench::{self, BenchError, Mix, Mode, Report, Settings, Shares};
 use holdfast_node_process::stop;
+use serde::Serialize;
 use tokio::sync::watch;
 
 use self::numbers::{connections, exponent, percents, pids, rate, rates, seconds, sizes, skus, threads};
+use self::overload::OverloadArgs;
 use self::progress::Progress;
 use self::purchase::PurchaseArgs;
 use crate::endpoints::Endpoints;
@@ -40,8 +44,13 @@ enum Action {
     /// Measure whole purchases: a hold with UUIDs, a reference and metadata, then a confirm with a payment id. Size a cluster by this rate.
     ///
     /// The SKU has a limit per buyer. Use --seconds 2m or more: a short run ends before the nodes have written its orders to history. The
-    /// other `bench` commands send orders without these fields, which cost much less.
+    /// other `bench` commands, except `overload`, send orders without these fields, which cost much less.
     Purchase(PurchaseArgs),
+    /// Measure purchases made against purchases offered, below and above the cluster's capacity.
+    ///
+    /// Each crowd arrives at a fixed rate, whatever the answers are. A hold is sent once. Its confirm uses other connections, and is
+    /// repeated for up to 10 s. The buyers use the key in `HOLDFAST_SHOP_KEY` if it is set. --check is not supported.
+    Overload(OverloadArgs),
     /// Find the plateau, the highest throughput: doubles the connections until two doublings gain less than 3 %.
     Ladder(LadderArgs),
     /// Measure latency at fixed request rates, counted from the time when each request was due.
@@ -173,6 +182,7 @@ enum Load {
     Orders(Mode),
     Purchases(bench::purchase::Plan),
     Joined(bench::joined::Plan),
+    Overload(bench::overload::Plan),
 }
 
 impl BenchArgs {
@@ -211,16 +221,33 @@ pub(crate) async fn run(args: BenchArgs) -> Result<(), Failure> {
         Load::Orders(mode) => bench::run(&settings, &mode, &progress, is_stopping).await,
         Load::Purchases(plan) => bench::purchase::run(&settings, plan, &progress, is_stopping).await,
         Load::Joined(plan) => bench::joined::run(&settings, &plan, &progress, is_stopping).await,
+        Load::Overload(plan) => {
+            let curve = bench::overload::run(&settings, &plan, &progress, is_stopping).await;
+            progress.clear();
+            let curve = curve?;
+            return publish(&common, &curve.report, &curve, &curve.tables(), || curve.page());
+        }
     };
     progress.clear();
     let report = report?;
+    publish(&common, &report, &report, &report.tables(), || report.page())
+}
+
+/// Prints the results as `json` or as `tables`, and writes the HTML page if it was asked for. Fails if the report has violations.
+fn publish(
+    common: &Common,
+    report: &Report,
+    json: &impl Serialize,
+    tables: &[(&str, Table)],
+    page: impl FnOnce() -> String,
+) -> Result<(), Failure> {
     if common.endpoints.json {
-        output::json(&report)?;
+        output::json(json)?;
     } else {
-        show(&report)?;
+        show(report, tables)?;
     }
     if let Some(file) = &common.report {
-        std::fs::write(file, report.page()).map_err(|error| unwritten(file, &error))?;
+        std::fs::write(file, page()).map_err(|error| unwritten(file, &error))?;
     }
     match report.violations.first() {
         None => Ok(()),
@@ -232,12 +259,12 @@ fn unwritten(file: &Path, error: &io::Error) -> Failure {
     Failure::Failed(format!("cannot write the report to {}: {error}", file.display()))
 }
 
-fn show(report: &Report) -> Result<(), Failure> {
+fn show(report: &Report, tables: &[(&str, Table)]) -> Result<(), Failure> {
     if let Some(plateau) = report.plateau {
         let at = plateau.connections.map(|connections| format!(" with {connections} connections")).unwrap_or_default();
         output::line(&format!("plateau: {:.0} orders/s{at}", plateau.per_second))?;
     }
-    for (_, table) in report.tables() {
+    for (_, table) in tables {
         output::line(&format!("\n{table}"))?;
     }
     if let Some(check) = &report.check {
@@ -255,6 +282,7 @@ impl Action {
     fn common(&self) -> &Common {
         match self {
             Self::Purchase(args) => &args.common,
+            Self::Overload(args) => &args.common,
             Self::Ladder(args) => &args.common,
             Self::Rate(args) => &args.common,
             Self::Flash(args) => &args.common,
@@ -266,6 +294,7 @@ impl Action {
     fn load(self) -> Result<Load, Failure> {
         Ok(Load::Orders(match self {
             Self::Purchase(args) => return Ok(args.load()),
+            Self::Overload(args) => return Ok(Load::Overload(args.plan())),
             Self::Ladder(args) => Mode::Ladder { most: args.connections },
             Self::Rate(args) => Mode::Rate { plateau: args.plateau, percents: list::all(&args.at), connections: args.connections },
             Self::Flash(args) => Mode::Flash {
