@@ -18,7 +18,9 @@ use holdfast_storage::{DataDir, Disk, OpenMode};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep};
 
-use crate::limits::{API_PORT, CLEAN_EVERY_MS, DOWN_FOR_MINUTES, EPOCH, LOOK_EVERY, PEER_PORT, REMEMBERED_MS, STOP_WITHIN};
+use crate::limits::{
+    API_PORT, BURST_BATCH_REQUESTS, CLEAN_EVERY_MS, DOWN_FOR_MINUTES, EPOCH, LOOK_EVERY, PEER_PORT, REMEMBERED_MS, STOP_WITHIN,
+};
 use crate::plan::RunPlan;
 use crate::process::{Process, Ration};
 use crate::scenario::Scenario;
@@ -111,6 +113,9 @@ impl Cluster {
         let twins = nodes.clone().filter(|_| plan.scenario.is_some_and(Scenario::has_twins)).map(twin);
         let mut config = config(plan);
         config.access.secret_file = secrets::access_file(seed);
+        if plan.has_burst(seed) {
+            config.orders.max_batch_requests = BURST_BATCH_REQUESTS;
+        }
         Rc::new(Self {
             members: nodes.map(|node| (node, machine(node))).collect(),
             twins: twins.map(|twin| (twin, machine(twin))).collect(),

@@ -169,3 +169,9 @@ pub(crate) const MAJORITY_SELLS_WITHIN: Duration = Duration::from_secs(10);
 
 /// What a kernel buffers for each direction of a connection.
 pub(crate) const SOCKET_BUFFER_BYTES: usize = 256 << 10;
+
+/// Most buyers who come at once in a burst. At least a quarter as many do.
+pub(crate) const BURST_BUYERS: u32 = 300;
+
+/// `orders.max_batch_requests` of a run with a burst. A node admits about two batches of new orders.
+pub(crate) const BURST_BATCH_REQUESTS: u32 = 2;

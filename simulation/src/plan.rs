@@ -42,6 +42,10 @@ pub const SCENARIOS_FROM: u64 = 7_000_000_000;
 /// 31 have, but none that once found a bug, and none of the first [`SEARCHED_SEEDS`].
 pub const MISHAPS_FROM: u64 = 8_000_000_000;
 
+/// The million seeds from this one on all have a burst of buyers, unless their disks or links are slow throughout or their time skips. Of the
+/// first million about six in 37 have, but none that once found a bug, and none of the first [`SEARCHED_SEEDS`].
+pub const BURSTS_FROM: u64 = 9_000_000_000;
+
 /// The tests search so many seeds of a range for a planted bug.
 pub const SEARCHED_SEEDS: u64 = 200;
 
@@ -300,6 +304,14 @@ impl RunPlan {
     /// Whether sales go wrong too, and staff enter orders. The remainders are those of no seed that once found a bug.
     pub(crate) fn has_mishaps(&self, seed: u64) -> bool {
         !self.skips_time() && (is_among(seed, MISHAPS_FROM) || is_among(seed, 0) && seed >= SEARCHED_SEEDS && matches!(seed % 31, 8..=13))
+    }
+
+    /// Whether more buyers come at once than the nodes admit. The remainders are those of no seed that once found a bug.
+    pub(crate) fn has_burst(&self, seed: u64) -> bool {
+        // These runs bound the time of single orders.
+        let is_timed = self.slowness.is_some() || self.half_broken.is_some() || self.scenario.is_some();
+        let is_drawn = is_among(seed, BURSTS_FROM) || is_among(seed, 0) && seed >= SEARCHED_SEEDS && matches!(seed % 37, 6..=11);
+        is_drawn && !is_timed && !self.skips_time()
     }
 
     /// Hours that pass between two attempts of a key would let it order twice.

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use anyhow::{Context, Error, Result};
-use futures_util::future::{join_all, try_join_all, try_join3};
+use futures_util::future::{join_all, try_join, try_join_all, try_join3};
 use holdfast_client::api::Change;
 use holdfast_workload::closing::{self, Feed, THE_END};
 use holdfast_workload::life::{self, Memory};
@@ -18,8 +18,8 @@ use tokio::time::{Instant, sleep};
 use crate::cluster::{Cluster, host};
 use crate::directory::Directory;
 use crate::limits::{
-    ATTEMPT_WITHIN, BRIEF_HOLD_MS, DOWN_FOR_MINUTES, HASTE, KEYS_END, LIVE_AGAIN_WITHIN, LOOK_EVERY, PROBE_WITHIN, QUIET_WITHIN,
-    SCENARIO_WITHIN, TICKET_HOLD_MS,
+    ATTEMPT_WITHIN, BRIEF_HOLD_MS, BURST_BUYERS, DOWN_FOR_MINUTES, HASTE, KEYS_END, LIVE_AGAIN_WITHIN, LOOK_EVERY, PROBE_WITHIN,
+    QUIET_WITHIN, SCENARIO_WITHIN, TICKET_HOLD_MS,
 };
 use crate::operator::Operator;
 use crate::plan::RunPlan;
@@ -80,7 +80,7 @@ impl Shopkeeper {
             (known.is_troubled, known.calm_at) = (false, trace::now());
             members
         };
-        let buyers = try_join_all((0..self.plan.buyers).map(|_| self.let_a_buyer_come()));
+        let buyers = try_join(try_join_all((0..self.plan.buyers).map(|_| self.let_a_buyer_come())), self.let_a_burst_come());
         let demands =
             try_join3(failover::demand(self), Box::pin(failover::demand_around_half_broken(self)), Box::pin(scenario::play(self)));
         let (members, ..) = tokio::try_join!(changes, buyers, demands, try_join_all(workloads.iter_mut().map(Workload::play)))?;
@@ -168,6 +168,21 @@ impl Shopkeeper {
             }
         };
         tokio::task::spawn_local(come).await.context("a buyer panicked")
+    }
+
+    /// Starts many buyers at one moment in the first half of the sale, if the seed has a burst. Each acts once.
+    async fn let_a_burst_come(&self) -> Result<()> {
+        if !self.plan.has_burst(self.seed) {
+            return Ok(());
+        }
+        sleep(self.plan.load * self.actor.number(0..50_u32) / 100).await;
+        let buyers: u32 = self.actor.number(BURST_BUYERS / 4..=BURST_BUYERS);
+        trace::log(format_args!("{buyers} buyers come at once"));
+        let come = |_| {
+            let buyer = self.actor.fork();
+            tokio::task::spawn_local(async move { life::live(&buyer, &mut Memory::default(), None).await })
+        };
+        try_join_all((0..buyers).map(come)).await.map(drop).context("a buyer of the burst panicked")
     }
 
     /// Checks that these nodes acknowledge a new order soon after the healing, or any node if none is given.

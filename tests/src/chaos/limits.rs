@@ -21,6 +21,12 @@ pub const BURST_PER_SECOND: RangeInclusive<u32> = 14_000..=70_000;
 /// Most buyers of a burst that wait for an answer. Each has a connection to every node.
 pub const BURST_BUYERS: u64 = 2_000;
 
+/// One in so many rounds has small batches, if it has bursts.
+pub const SMALL_BATCHES_EVERY_ROUNDS: u64 = 3;
+
+/// Their `orders.max_batch_requests`. A node admits about two batches of new orders, and a burst has too few buyers to fill default ones.
+pub const SMALL_BATCH_REQUESTS: i64 = 64;
+
 /// The length of the rush before a power cut.
 pub const RUSH_MS: RangeInclusive<u64> = 1_000..=2_000;
 

@@ -7,7 +7,7 @@ use super::fault::FaultKind::{
     self, F21, F27, F28, F29, F30, F31, F32, F33, F34, F35, F36, F37, F38, F39, F40, F41, F42, F43, F45, F49, F50, F51,
 };
 use super::faults;
-use super::limits::{APART_EVERY_ROUNDS, PLAIN_EVERY_ROUNDS};
+use super::limits::{APART_EVERY_ROUNDS, PLAIN_EVERY_ROUNDS, SMALL_BATCHES_EVERY_ROUNDS};
 use super::machine::Machine;
 
 /// The routines of four rounds in a row. Keys, lines and sales raise the level, so the odd rounds, which begin at level 0, begin without them.
@@ -93,6 +93,11 @@ impl RoundPlan {
     /// Whether the cluster has a secret, and so encrypts the traffic between its nodes.
     pub fn has_secret(&self) -> bool {
         has_secret(self.number)
+    }
+
+    /// Whether batches are so small that a burst exceeds what the nodes admit.
+    pub fn has_small_batches(&self) -> bool {
+        self.has(FaultKind::F25) && self.number.is_multiple_of(SMALL_BATCHES_EVERY_ROUNDS)
     }
 
     /// Whether the cluster is founded at level 0, as the released builds found theirs.

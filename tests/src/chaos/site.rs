@@ -11,7 +11,7 @@ use tempfile::TempDir;
 use tokio::process::Command;
 
 use super::fault::FaultKind;
-use super::limits::{CLEAN_EVERY_MS, HOSTS, PAST, REMEMBERED_MS, VERIFIED_WITHIN};
+use super::limits::{CLEAN_EVERY_MS, HOSTS, PAST, REMEMBERED_MS, SMALL_BATCH_REQUESTS, VERIFIED_WITHIN};
 use super::links::Links;
 use super::plan::RoundPlan;
 use super::protection::Protection;
@@ -69,6 +69,9 @@ impl Site {
                 options = options.set("orders", key, i64::try_from(REMEMBERED_MS)?);
             }
             options = options.set("raft", "clean_every_ms", i64::try_from(CLEAN_EVERY_MS)?);
+        }
+        if plan.has_small_batches() {
+            options = options.set("orders", "max_batch_requests", SMALL_BATCH_REQUESTS);
         }
         if !plan.has_secret() {
             options = options.without_secret();
