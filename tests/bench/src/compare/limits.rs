@@ -134,18 +134,6 @@ pub const FILL_SECONDS: u32 = 2;
 /// SKUs that are created side by side.
 pub const CREATED_AT_ONCE: usize = 64;
 
-/// Hundredths of one core that three overloaded nodes have together.
-pub const HELD_PER_CENT: u64 = 20;
-
-/// How many times their plateau is offered.
-pub const OVERLOAD: u32 = 10;
-
-/// Connections that are tried for that plateau.
-pub const HELD_LADDER: [u32; 3] = [64, 256, 1024];
-
-/// Connections of a flood.
-pub const FLOOD_CONNECTIONS: usize = 1000;
-
 /// Connections of the service before Redis.
 pub const REDIS_CONNECTIONS: usize = 8;
 

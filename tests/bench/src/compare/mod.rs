@@ -16,7 +16,7 @@
 //! | `peer`, `recommended`, `etcd`, `etcd_members`, `stack`, `postgresql` | each system in its best form: the product, and the others |
 //! | `syncs`, `disk` | the disk alone; the disk with slower syncs |
 //! | `purchases` | whole purchases: single, paid later, joined, through the SDKs, for minutes |
-//! | `overload`, `held_back` | ten times more than can be served |
+//! | `held_back` | nodes that are slowed on purpose |
 //! | `growth`, `space` | millions of orders |
 //! | `builds` | two builds, in turn |
 //! | `sides`, `prepared` | keys, sales, seats and reads, in turn; the requests of both sides |
@@ -37,7 +37,6 @@ pub mod growth;
 pub mod held_back;
 pub mod holdfast;
 pub mod limits;
-pub mod overload;
 pub mod part;
 pub mod peer;
 pub mod postgresql;

@@ -35,8 +35,6 @@ pub enum Part {
     Sdks,
     /// Purchases for --rounds × --seconds without a pause: the last round ÷ the first, memory, and the nodes' warnings. Not in a usual run.
     Sustained,
-    /// Ten times more orders than can be served. Not in a usual run.
-    Overload,
     /// Millions of orders, many SKUs, a restart. Not in a usual run.
     Growth,
     /// Single orders ÷ those of the build of --against. Not in a usual run.

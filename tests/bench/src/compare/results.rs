@@ -285,10 +285,10 @@ mod tests {
 
     #[test]
     fn a_program_is_told_what_stands_below_the_table_too() {
-        let parts_not_run = vec![(Part::Overload, "no control groups".to_owned())];
+        let parts_not_run = vec![(Part::Growth, "no wrk".to_owned())];
         let results = Results { parts_not_run, remarks: vec!["a remark".into()], broken: Some("in round 2".into()), ..results() };
         let told = results.json(&[Part::Orders]);
-        assert_eq!(told["parts_not_run"], json!({ "Overload": "no control groups" }));
+        assert_eq!(told["parts_not_run"], json!({ "Growth": "no wrk" }));
         assert_eq!((&told["remarks"], &told["broken"]), (&json!(["a remark"]), &json!("in round 2")));
     }
 

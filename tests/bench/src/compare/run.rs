@@ -13,7 +13,6 @@ use super::disk::{self, Disk};
 use super::etcd::Etcd;
 use super::extra::Extra;
 use super::growth::Growth;
-use super::held_back::HeldBack;
 use super::holdfast::Holdfast;
 use super::limits::BATCH_ORDERS;
 use super::part::Part;
@@ -24,7 +23,7 @@ use super::recommended::Recommended;
 use super::results::Results;
 use super::row::{BARE, CONNECTIONS, Target, USUAL_CONNECTIONS};
 use super::stack::Redis;
-use super::{builds, crowds, floor, overload, purchases, refusals, sides, syncs, wrk};
+use super::{builds, crowds, floor, purchases, refusals, sides, syncs, wrk};
 use crate::start::Verdict;
 
 /// A comparison, as it was asked for.
@@ -147,11 +146,6 @@ impl Run<'_> {
     async fn long_one(&mut self, part: Part) -> Result<Vec<Extra>> {
         let (asked, turn) = (self.asked, &self.turn);
         let rows = match part {
-            Part::Overload if let Some(reason) = HeldBack::why_not() => {
-                self.results.parts_not_run.push((part, reason.clone()));
-                skip::not_run(&reason).map(|()| Vec::new())
-            }
-            Part::Overload => overload::measure(turn, &asked.holdfast, asked.rounds, asked.seconds).await,
             Part::Purchases => purchases::compared(asked, turn).await,
             Part::PaidLater => purchases::paid_later(asked, turn).await,
             Part::Joined => purchases::joined::measure(asked, turn).await,
