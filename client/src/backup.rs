@@ -10,6 +10,7 @@ use crate::call::{Call, give_up, read_problem};
 use crate::endpoints::Listener;
 use crate::events::{OpenError, read_refusal};
 use crate::fate::{Effect, Fate};
+use crate::flow::Traffic;
 use crate::limits::BACKUP_SILENCE;
 use crate::pace::Pace;
 use crate::transport::Fault;
@@ -57,7 +58,7 @@ impl Client {
         call.request.method = http::Method::POST;
         call.request.authorization.clone_from(&self.authorization);
         let endpoints = self.shared.endpoints(Listener::Admin);
-        let mut pace = Pace::start(&self.shared.config, &self.shared.budget);
+        let mut pace = Pace::start(&self.shared.config, self.shared.flow(Traffic::Other));
         // If all attempts fail, report a node's error response, which says more than a later timeout at another node.
         let mut answered = None;
         loop {

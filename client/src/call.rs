@@ -14,8 +14,9 @@ use crate::cluster_clock::millis;
 use crate::copies::{Recheck, refuses_every_copy};
 use crate::endpoints::{Authority, Listener};
 use crate::fate::{Effect, Fate};
-use crate::join::Slot;
-use crate::pace::Pace;
+use crate::flow::Traffic;
+use crate::join::{Kind, Slot};
+use crate::pace::{Pace, SharedRetries};
 use crate::reasons::Reasons;
 use crate::subject::foreign_field;
 use crate::successes::Identity;
@@ -27,6 +28,7 @@ use crate::{Client, ClientError, puzzle};
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     pub(crate) listener: Listener,
+    pub(crate) traffic: Traffic,
     pub(crate) effect: Effect,
     pub(crate) key: Option<String>,
     pub(crate) request: NodeRequest,
@@ -52,26 +54,31 @@ pub(crate) struct Attempt {
     pub(crate) answer: Result<Reply, Fault>,
 }
 
-/// The first attempt of a call.
-pub(crate) enum First {
+/// The next attempt of a call.
+pub(crate) enum Next {
     /// Not sent yet. The `Slot`, if any, is a permit that is held until the attempt ends. While all slots are taken, new calls wait and are
     /// joined.
     Unsent(Option<Slot>),
     /// Already sent in a joined request. The `Fate` says whether attempts from before that request may still take effect.
-    Made(Fate, Box<Attempt>),
+    Made(Fate, Box<Attempt>, Option<SharedRetries>),
 }
 
 impl Call {
     /// A call that only reads.
     pub(crate) fn read(listener: Listener, target: String) -> Self {
         let request = NodeRequest { method: Method::GET, target, headers: Vec::new(), authorization: None, body: None };
-        Self { listener, effect: Effect::None, key: None, request, wait: Duration::ZERO, identity: None }
+        Self { listener, traffic: Traffic::Other, effect: Effect::None, key: None, request, wait: Duration::ZERO, identity: None }
     }
 
     /// A call that changes something.
     pub(crate) fn write(listener: Listener, effect: Effect, target: String) -> Self {
         let request = NodeRequest { method: Method::POST, target, headers: Vec::new(), authorization: None, body: None };
-        Self { listener, effect, key: None, request, wait: Duration::ZERO, identity: None }
+        Self { listener, traffic: Traffic::Other, effect, key: None, request, wait: Duration::ZERO, identity: None }
+    }
+
+    /// The same call in another class.
+    pub(crate) fn of(self, traffic: Traffic) -> Self {
+        Self { traffic, ..self }
     }
 
     /// The same call with a JSON body.
@@ -111,28 +118,34 @@ impl Client {
     /// Retries `call` until a response is final. On entry, `fate` has the unanswered attempts of earlier calls with the same idempotency
     /// key. On return, or if the future is dropped, it also has this call's unanswered attempts.
     pub(crate) async fn reply(&self, call: &Call, fate: &mut Fate) -> Result<Reply, ClientError> {
-        self.reply_from(First::Unsent(None), call, Pace::start(&self.shared.config, &self.shared.budget).longer(call.wait), fate).await
+        let pace = Pace::start(&self.shared.config, self.shared.flow(call.traffic)).longer(call.wait);
+        self.reply_from(Next::Unsent(None), call, None, pace, fate).await
     }
 
-    /// Like [`reply`](Self::reply), but starts with `next`, a first attempt that may have been sent already in a joined request.
-    pub(crate) async fn reply_from(&self, mut next: First, call: &Call, mut pace: Pace<'_>, fate: &mut Fate) -> Result<Reply, ClientError> {
+    /// Like [`reply`](Self::reply), but starts with `next`, a first attempt that may have been sent already in a joined request. With
+    /// `item`, which is the call as a part of such a request, retries are joined too.
+    pub(crate) async fn reply_from(
+        &self,
+        mut next: Next,
+        call: &Call,
+        mut item: Option<(Kind, Vec<u8>)>,
+        mut pace: Pace<'_>,
+        fate: &mut Fate,
+    ) -> Result<Reply, ClientError> {
         let (successes, identity, mut call) = (&self.shared.successes, self.identity(call), Cow::Borrowed(call));
         let (mut succeeded_at, mut reasons, mut recheck) = (None, Reasons::default(), Recheck::default());
         // Whether all unanswered attempts are known to have this call's body. Attempts of an earlier call or another process may have the
         // same idempotency key with another body.
-        let mut are_alike = if let First::Made(before, _) = &next { before.is_settled() } else { fate.is_settled() };
+        let mut are_alike = if let Next::Made(before, ..) = &next { before.is_settled() } else { fate.is_settled() };
         loop {
-            let (before, attempt) = match std::mem::replace(&mut next, First::Unsent(None)) {
-                First::Made(before, attempt) => (before, *attempt),
-                First::Unsent(slot) => {
-                    let (before, repeated) = (*fate, recheck.deadline(*fate));
-                    let attempt =
-                        self.attempt(&call, pace.turn_deadline(), repeated, |_, until| fate.note_sent(call.effect, until)).await?;
-                    drop(slot);
-                    pace.shared_retries.take_if(|_| attempt.answer.as_ref().ok().is_none_or(|reply| reply.status.is_server_error()));
-                    (before, attempt)
+            let (before, attempt, shared) = match next {
+                Next::Made(before, attempt, shared) => (before, *attempt, shared),
+                Next::Unsent(_slot) => {
+                    let has_succeeded = succeeded_at.or_else(|| successes.index_of(identity?)).is_some();
+                    (*fate, self.attempt_alone(&call, &pace, recheck.deadline(*fate), has_succeeded, fate).await?, None)
                 }
             };
+            pace.regroup(shared, attempt.answer.as_ref().is_ok_and(|reply| !reply.status.is_server_error()));
             succeeded_at = succeeded_at.max(identity.and_then(|identity| successes.index_of(identity)));
             let (mut wait, problem, detail) = match attempt.answer {
                 Ok(reply) if reply.status.is_success() => {
@@ -184,26 +197,64 @@ impl Client {
                 let headers = &mut call.to_mut().request.headers;
                 headers.retain(|(name, _)| *name != headers::HOLDFAST_SOLUTION);
                 headers.push((headers::HOLDFAST_SOLUTION, solution));
-                (wait, recheck) = (None, Recheck::default());
+                // A joined request cannot carry this header.
+                (wait, recheck, item) = (None, Recheck::default(), None);
             }
             if !pace.pause_before(wait, recheck.deadline(*fate).is_some()).await {
                 return Err(give_up(&call, *fate, succeeded_at, problem, reasons.into_detail()));
             }
+            // A recheck goes alone, because it repeats its own deadline.
+            next = match item.as_ref().filter(|_| recheck.deadline(*fate).is_none()) {
+                Some((kind, item)) => self.rejoin(*kind, item, &pace, fate).await,
+                None => Next::Unsent(None),
+            };
         }
+    }
+
+    /// Sends `call` in a request of its own. Fails as unavailable if it is a new order that has waited too long in a rush. An order that
+    /// may have had an effect goes on, to find that out.
+    async fn attempt_alone(
+        &self,
+        call: &Call,
+        pace: &Pace<'_>,
+        repeated_deadline: Option<u64>,
+        has_succeeded: bool,
+        fate: &mut Fate,
+    ) -> Result<Attempt, ClientError> {
+        let rush_deadline = (fate.is_settled() && !has_succeeded).then(|| pace.rush_deadline());
+        let displaced = || {
+            let refusal = self.shared.flow(call.traffic).rush_after(rush_deadline?)?;
+            Some(ClientError::Unavailable { detail: refusal.to_string(), problem: Some(Box::new(refusal)) })
+        };
+        if let Some(error) = displaced() {
+            return Err(error);
+        }
+        // Check again after the wait for a permit.
+        let mut error = None;
+        let sending = |_: &mut _, until| {
+            error = displaced();
+            if error.is_none() {
+                fate.note_sent(call.effect, until);
+            }
+            error.is_none()
+        };
+        let attempt = self.attempt(call, pace.turn_deadline(), repeated_deadline, sending).await;
+        error.map_or(attempt, Err)
     }
 
     /// Sends `call` once, to the current node. If that node does not serve, the next attempt goes to another one. Before anything is sent,
     /// calls `sending` with the request and the time until which it may be applied. `repeated_deadline`, if given, is used as that time.
+    /// Nothing is sent if `sending` returns false.
     pub(crate) async fn attempt(
         &self,
         call: &Call,
         turn_deadline: Instant,
         repeated_deadline: Option<u64>,
-        mut sending: impl FnMut(&mut NodeRequest, Option<u64>),
+        mut sending: impl FnMut(&mut NodeRequest, Option<u64>) -> bool,
     ) -> Result<Attempt, ClientError> {
         // Wait for one of the `max_in_flight` permits before choosing the node and starting the timeout. Long polls take no permit, so that
         // they cannot block orders.
-        let turn = if call.wait.is_zero() { self.shared.transport.turn(turn_deadline).await.map(Some) } else { Ok(None) };
+        let turn = if call.wait.is_zero() { self.shared.transport.turn(call.traffic, turn_deadline).await.map(Some) } else { Ok(None) };
         let deadline = Instant::now() + self.shared.config.attempt_timeout + call.wait;
         let endpoints = self.shared.endpoints(call.listener);
         let Some((node_index, node)) = endpoints.current() else {
@@ -224,10 +275,16 @@ impl Client {
         if let Some(ms) = apply_before {
             request.headers.push((headers::APPLY_BEFORE, ms.to_string()));
         }
-        sending(&mut request, apply_before);
+        if !sending(&mut request, apply_before) {
+            return Ok(Attempt { node_index, apply_before: None, answer: Err(Fault::NotSent("it was not sent".into())) });
+        }
         let answer = self.shared.transport.send(node, &request, deadline).await;
+        // A joined request, whose `call` has no body, counts as served by its results.
+        if call.request.body.is_some() && answer.as_ref().is_ok_and(|reply| !reply.status.is_server_error()) {
+            self.shared.flow(call.traffic).note_served();
+        }
         match &answer {
-            Ok(reply) => self.learn_from(call.listener, node_index, reply),
+            Ok(reply) => self.learn_from(call.listener, call.traffic, node_index, reply),
             Err(_) => endpoints.leave(node_index, Instant::now() >= deadline),
         }
         Ok(Attempt { node_index, apply_before, answer })
@@ -255,9 +312,10 @@ impl Client {
         Ok(self.shared.clock.now_ms().map(|now| now.saturating_add(millis(self.shared.config.attempt_timeout))))
     }
 
-    /// Updates cluster time from an answer of the node at `node_index`, and switches to another node after a server error.
-    pub(crate) fn learn_from(&self, listener: Listener, node_index: usize, reply: &Reply) {
-        let refusal = (reply.status == 503).then(|| read_problem(reply).kind()).flatten();
+    /// Updates cluster time and the flow from an answer of the node at `node_index`, and switches to another node after a server error.
+    pub(crate) fn learn_from(&self, listener: Listener, traffic: Traffic, node_index: usize, reply: &Reply) {
+        let problem = (reply.status == 503).then(|| read_problem(reply));
+        let refusal = problem.as_ref().and_then(Problem::kind);
         if reply.status.is_server_error() {
             // Avoid a drained node for a while. Slow nodes are avoided too, so a drained node, which refuses quickly, could otherwise get
             // every retry.
@@ -266,8 +324,11 @@ impl Client {
         if let Some(ms) = reply.stamp_ms() {
             self.shared.clock.learn_stamp(ms);
         }
-        if refusal == Some(ProblemType::Overloaded) {
-            self.shared.clock.doubt();
+        match problem.filter(|_| refusal == Some(ProblemType::Overloaded)) {
+            // The node may have taken the request for too old.
+            Some(problem) if problem.rule.as_deref() != Some("delay") => self.shared.clock.doubt(),
+            Some(problem) if traffic == Traffic::NewOrders => self.shared.flow(traffic).note_shed(problem),
+            _ => {}
         }
     }
 }

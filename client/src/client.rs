@@ -7,9 +7,9 @@ use http::HeaderValue;
 
 use crate::cluster_clock::ClusterClock;
 use crate::endpoints::{Endpoints, Listener};
+use crate::flow::{Flow, Traffic};
 use crate::join::Joiner;
 use crate::open_steps::OpenSteps;
-use crate::pace::RetryBudget;
 use crate::successes::Successes;
 use crate::transport::Transport;
 use crate::{ClientConfig, ClientError, Trust};
@@ -33,7 +33,7 @@ pub(crate) struct Shared {
     pub(crate) config: ClientConfig,
     pub(crate) transport: Transport,
     pub(crate) clock: ClusterClock,
-    pub(crate) budget: RetryBudget,
+    flows: [Flow; 3],
     pub(crate) successes: Successes,
     pub(crate) open_steps: OpenSteps,
     api: Endpoints,
@@ -56,7 +56,7 @@ impl Client {
             open_steps: OpenSteps::default(),
             transport: Transport::new(&config, trust.settings()?),
             clock: ClusterClock::default(),
-            budget: RetryBudget::new(&config),
+            flows: std::array::from_fn(|_| Flow::new(&config)),
             api,
             admin,
             config,
@@ -90,6 +90,10 @@ fn authorization(credential: &Credential) -> Result<HeaderValue, ClientError> {
 }
 
 impl Shared {
+    pub(crate) fn flow(&self, traffic: Traffic) -> &Flow {
+        &self.flows[traffic as usize]
+    }
+
     pub(crate) fn endpoints(&self, listener: Listener) -> &Endpoints {
         match listener {
             Listener::Api => &self.api,

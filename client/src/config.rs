@@ -24,17 +24,22 @@ pub struct ClientConfig {
     pub connect_timeout: Duration,
     /// How long a call keeps retrying: no attempt starts after this time. The last attempt still gets its whole `attempt_timeout`, because
     /// cutting it short would leave its outcome unknown.
+    ///
+    /// While the cluster sheds load, a new order gets only a fifth of this time, but at least 2 s, if further orders keep arriving. If none
+    /// arrive, it gets up to a minute more.
     pub retry_for: Duration,
     /// Longest backoff before the first retry. Doubles for each further one.
     pub pause_first: Duration,
     /// Longest backoff before any retry, unless the node asks for a longer one.
     pub pause_longest: Duration,
-    /// Size of the retry budget that all calls share. Each retry takes one from the budget, and new calls refill it.
+    /// Size of each retry budget. New orders share one, steps of existing orders another, and all other calls a third. Each retry takes one
+    /// from its budget, and new calls refill it.
     pub retry_burst: u32,
-    /// How many retries every hundred new calls add to the shared retry budget.
+    /// How many retries every hundred new calls add to their retry budget.
     pub retries_per_hundred_calls: u32,
     /// Most attempts in flight at once, over all calls. Further ones wait for up to `retry_for`, and their `attempt_timeout` begins
-    /// afterwards. Change feeds, and long polls for a place in a line, do not count.
+    /// afterwards. Change feeds, and long polls for a place in a line, do not count. A quarter is reserved for confirms and the other steps
+    /// of existing orders.
     pub max_in_flight: usize,
 }
 

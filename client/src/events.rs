@@ -13,6 +13,7 @@ use holdfast_api::{EventId, EventQuery, FeedEvent, headers, paths};
 use crate::call::{Call, give_up, read_body, read_problem};
 use crate::endpoints::{Authority, Listener};
 use crate::fate::Fate;
+use crate::flow::Traffic;
 use crate::limits::FEED_SILENCE;
 use crate::orders::with_query;
 use crate::pace::Pace;
@@ -168,7 +169,7 @@ impl EventStream {
         if let Some(last) = self.last.or(self.start) {
             call = call.with_header(headers::LAST_EVENT_ID, last.to_string());
         }
-        let mut pace = Pace::start(&shared.config, &shared.budget);
+        let mut pace = Pace::start(&shared.config, shared.flow(Traffic::Other));
         loop {
             let (wait, problem, detail) = match self.open(&call, pace.attempt_deadline()).await? {
                 Ok((connection, cluster_id)) => {

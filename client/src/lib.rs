@@ -110,6 +110,7 @@
 //! | `client`, `orders`, `place`, `place_many`, `sales`, `mishaps`, `seats`, `cluster`, `settings`, `endings`, `access`, `events` | the calls |
 //! | `compat` | released methods that have a successor |
 //! | `call`, `verdict`, `copies`, `subject`, `fate`, `open_steps`, `successes`, `pace`, `puzzle` | one call over many attempts: judge an answer, track open attempts, pause |
+//! | `flow` | retry budgets, and what new orders do while the cluster sheds load |
 //! | `join` | concurrent calls in one request |
 //! | `transport`, `trust`, `endpoints`, `cluster_clock` | one attempt: connection, certificate, node, time |
 //! | `sse` | parser of the change feed |
@@ -133,6 +134,7 @@ mod endpoints;
 mod error;
 mod events;
 mod fate;
+mod flow;
 mod holdfast;
 mod join;
 mod json;

@@ -53,6 +53,17 @@ pub(crate) const POLL_PAUSE: Duration = Duration::from_millis(100);
 /// The puzzle solver yields to other tasks after this many hashes.
 pub(crate) const PUZZLE_ROUND: u64 = 512;
 
+/// This part of `max_in_flight` is reserved for the steps of existing orders.
+pub(crate) const STEPS_PART: usize = 4;
+/// A refusal for overload counts as shedding if the cluster has served a new order within this time.
+pub(crate) const SERVING_TIME: Duration = Duration::from_secs(1);
+/// The cluster counts as shedding for this long after such a refusal.
+pub(crate) const SHEDDING_TIME: Duration = Duration::from_secs(2);
+/// In a rush a new order gets this part of `retry_for`, but at least `SHEDDING_TIME`.
+pub(crate) const RUSH_PART: u32 = 5;
+/// Most time that a call gains while the cluster works off a burst.
+pub(crate) const MAX_BURST_TIME: Duration = Duration::from_mins(1);
+
 /// With this many requests in flight, further calls wait and are joined. Orders and confirms count separately.
 pub(crate) const JOIN_SLOTS: usize = 2;
 /// A request that is unanswered for this long no longer counts towards `JOIN_SLOTS`.

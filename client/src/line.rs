@@ -8,6 +8,7 @@ use http::Method;
 use crate::call::Call;
 use crate::endpoints::Listener;
 use crate::fate::Effect;
+use crate::flow::Traffic;
 use crate::limits::LONGEST_POLL;
 use crate::orders::with_query;
 use crate::{Client, ClientError};
@@ -43,7 +44,8 @@ impl Client {
 
     /// Joins a line. After [`ClientError::Unknown`] call again: a buyer who has a place gets that place.
     pub async fn take_place(&self, sku: &str, place: &NewPlace) -> Result<LinePlace, ClientError> {
-        self.answer(&Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::LINE, sku)).with_body(place)?).await
+        self.answer(&Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::LINE, sku)).of(Traffic::NewOrders).with_body(place)?)
+            .await
     }
 
     /// A place's current state. While it is waiting, the node delays its answer for up to `wait`, or [`LONGEST_POLL`] if that is shorter.

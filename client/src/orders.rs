@@ -5,6 +5,7 @@ use holdfast_api::{CancelOrder, ConfirmOrder, OrderInfo, OrderPage, OrderSearch,
 use crate::call::Call;
 use crate::endpoints::Listener;
 use crate::fate::{Effect, Fate};
+use crate::flow::Traffic;
 use crate::join::{self, Kind};
 use crate::{Client, ClientError, IdempotencyKey};
 
@@ -37,7 +38,10 @@ impl Client {
             if *body == ConfirmOrder::default() { Ok(call) } else { call.with_body(body) }
         };
         let is_own = |order: &OrderInfo| order.id == id && order.payment == body.payment;
-        Ok(self.order_call(identity, || join::item(Kind::Confirm, id, body), single, is_own, &mut Fate::Settled).await?.order)
+        Ok(self
+            .order_call(Kind::Confirm, identity, || join::item(Kind::Confirm, id, body), single, is_own, &mut Fate::Settled)
+            .await?
+            .order)
     }
 
     /// Gives up a held order: its units go back on sale. See [`Client::confirm_info`].
@@ -118,7 +122,7 @@ impl Client {
 }
 
 fn step(pattern: &str, id: &str) -> Call {
-    Call::write(Listener::Api, Effect::Bounded, paths::fill(pattern, id))
+    Call::write(Listener::Api, Effect::Bounded, paths::fill(pattern, id)).of(Traffic::Steps)
 }
 
 fn keyed_step(pattern: &str, id: &str, key: &IdempotencyKey) -> Call {

@@ -6,67 +6,68 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::ClientConfig;
+use crate::flow::Flow;
+use crate::limits::{MAX_BURST_TIME, RUSH_PART, SHEDDING_TIME};
 
-/// The points that one retry takes from the retry budget. Each new call adds `retries_per_hundred_calls` points.
-const RETRY_COST: u64 = 100;
-
-/// The retry budget that all calls of a client share. It keeps retries from flooding a cluster in trouble.
-#[derive(Debug)]
-pub(crate) struct RetryBudget {
-    left: Mutex<u64>,
-    most: u64,
-    per_call: u64,
-}
-
-impl RetryBudget {
-    pub(crate) fn new(config: &ClientConfig) -> Self {
-        let most = u64::from(config.retry_burst) * RETRY_COST;
-        Self { left: Mutex::new(most), most, per_call: u64::from(config.retries_per_hundred_calls) }
-    }
-
-    /// Credits the budget for one new call, up to the budget's maximum.
-    pub(crate) fn earn(&self) {
-        let mut left = self.left.lock().unwrap_or_else(PoisonError::into_inner);
-        *left = left.saturating_add(self.per_call).min(self.most);
-    }
-
-    /// Pays for one retry, if the budget allows it.
-    pub(crate) fn try_spend(&self) -> bool {
-        let mut left = self.left.lock().unwrap_or_else(PoisonError::into_inner);
-        match left.checked_sub(RETRY_COST) {
-            Some(rest) => {
-                *left = rest;
-                true
-            }
-            None => false,
-        }
-    }
-}
-
-/// The number of retries that the retry budget has paid for, shared by all calls that were joined into one request.
+/// Shared by all calls that were joined into one request.
 ///
-/// The calls' first retries together cost as much as one retry, and so do their second retries, and so on. If each call paid for itself,
+/// The calls' next retries together cost as much as one retry, and so do the retries after those, and so on. If each call paid for itself,
 /// one failed request with many calls could use up the whole budget.
-pub(crate) type SharedRetries = Arc<Mutex<u32>>;
+#[derive(Clone, Debug)]
+pub(crate) struct SharedRetries {
+    /// The number of retries that the budget has paid for.
+    granted: Arc<Mutex<u32>>,
+    /// The random part of the calls' next backoff. It is the same for all, so that they can share a request again.
+    jitter: f64,
+}
+
+impl SharedRetries {
+    pub(crate) fn new() -> Self {
+        Self { granted: Arc::default(), jitter: rand::random() }
+    }
+}
 
 /// The timing of one call: the latest time at which an attempt may start, and the number of retries so far.
 #[derive(Debug)]
 pub(crate) struct Pace<'a> {
     config: &'a ClientConfig,
-    budget: &'a RetryBudget,
+    flow: &'a Flow,
+    began: Instant,
     last_begin: Instant,
     retries: u32,
-    /// Set if this call was joined with others into one request, so that they share the cost of their retries. If the call is later sent
-    /// alone and gets no response or a server error, this is cleared and the call pays for its own retries.
-    pub(crate) shared_retries: Option<SharedRetries>,
-    /// The number of this call's retries that were charged to the budget.
+    /// Set if this call shares the cost of its retries with others.
+    shared_retries: Option<SharedRetries>,
+    /// The number of this call's retries that were charged to `shared_retries`.
     paid: u32,
 }
 
 impl<'a> Pace<'a> {
-    pub(crate) fn start(config: &'a ClientConfig, budget: &'a RetryBudget) -> Self {
-        budget.earn();
-        Self { config, budget, last_begin: Instant::now() + config.retry_for, retries: 0, shared_retries: None, paid: 0 }
+    pub(crate) fn start(config: &'a ClientConfig, flow: &'a Flow) -> Self {
+        flow.note_call();
+        let began = Instant::now();
+        Self { config, flow, began, last_begin: began + config.retry_for, retries: 0, shared_retries: None, paid: 0 }
+    }
+
+    /// The time from which a rush displaces this call, unless it may have had an effect.
+    pub(crate) fn rush_deadline(&self) -> Instant {
+        self.began + (self.config.retry_for / RUSH_PART).max(SHEDDING_TIME)
+    }
+
+    /// Takes over the `shared` retries of the call's last request. Each request that finds a node in trouble costs one retry, whatever its
+    /// calls have paid before.
+    pub(crate) fn regroup(&mut self, shared: Option<SharedRetries>, was_served: bool) {
+        if !was_served || self.shared_retries.is_none() {
+            (self.shared_retries, self.paid) = (shared, 0);
+        }
+    }
+
+    /// Restarts the time for retries if the cluster is working off a burst, and returns whether it is.
+    pub(crate) fn extend_in_burst(&mut self) -> bool {
+        let is_burst = self.flow.is_burst();
+        if is_burst {
+            self.last_begin = Instant::now().min(self.began + MAX_BURST_TIME) + self.config.retry_for;
+        }
+        is_burst
     }
 
     /// Extends the time in which retries may start. A long poll needs that, because it can fail after the usual time limit has passed.
@@ -90,7 +91,7 @@ impl<'a> Pace<'a> {
         self.last_begin.saturating_duration_since(Instant::now())
     }
 
-    /// Waits before the next attempt: `wait`, plus a random part of the backoff, so that calls that failed together do not return
+    /// Waits before the next attempt: `wait`, plus a random part of the backoff, so that requests that failed together do not return
     /// together. Returns false at once if the call's time or the retry budget is used up.
     pub(crate) async fn pause(&mut self, wait: Option<Duration>) -> bool {
         self.pause_before(wait, false).await
@@ -102,8 +103,10 @@ impl<'a> Pace<'a> {
     /// Rechecks are free because behind some proxies every refusal needs one, even in a healthy cluster.
     pub(crate) async fn pause_before(&mut self, wait: Option<Duration>, is_recheck: bool) -> bool {
         let most = self.config.pause_first.saturating_mul(1 << self.retries.min(20)).min(self.config.pause_longest);
-        let until = Instant::now() + wait.unwrap_or_default().min(self.left()) + most.mul_f64(rand::random::<f64>());
-        if until >= self.last_begin || !(is_recheck || self.pay()) {
+        let is_burst = self.extend_in_burst();
+        let jitter = self.shared_retries.as_ref().filter(|_| self.paid == 0).map_or_else(rand::random, |shared| shared.jitter);
+        let until = Instant::now() + wait.unwrap_or_default().min(self.left()) + most.mul_f64(jitter);
+        if until >= self.last_begin || !(is_recheck || is_burst || self.pay()) {
             return false;
         }
         self.retries += 1;
@@ -113,9 +116,9 @@ impl<'a> Pace<'a> {
 
     fn pay(&mut self) -> bool {
         self.paid += 1;
-        let Some(shared) = &self.shared_retries else { return self.budget.try_spend() };
-        let mut granted = shared.lock().unwrap_or_else(PoisonError::into_inner);
-        if *granted < self.paid && self.budget.try_spend() {
+        let Some(shared) = &self.shared_retries else { return self.flow.try_spend() };
+        let mut granted = shared.granted.lock().unwrap_or_else(PoisonError::into_inner);
+        if *granted < self.paid && self.flow.try_spend() {
             *granted += 1;
         }
         *granted >= self.paid
@@ -126,22 +129,11 @@ impl<'a> Pace<'a> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn the_budget_runs_dry_and_calls_earn_it_back() {
-        let budget = RetryBudget::new(&ClientConfig { retry_burst: 2, retries_per_hundred_calls: 50, ..ClientConfig::default() });
-        assert!(budget.try_spend() && budget.try_spend());
-        assert!(!budget.try_spend());
-        budget.earn();
-        assert!(!budget.try_spend(), "half a retry is none");
-        budget.earn();
-        assert!(budget.try_spend());
-    }
-
     #[tokio::test(start_paused = true)]
     async fn a_pause_lasts_as_asked_and_never_past_the_deadline() {
         let config = ClientConfig::default();
-        let budget = RetryBudget::new(&config);
-        let mut pace = Pace::start(&config, &budget);
+        let flow = Flow::new(&config);
+        let mut pace = Pace::start(&config, &flow);
         let begun = Instant::now();
         assert!(pace.pause(Some(Duration::from_secs(3))).await);
         assert!(begun.elapsed() >= Duration::from_secs(3));
@@ -154,8 +146,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn pauses_grow_to_a_bound() {
         let config = ClientConfig { retry_for: Duration::from_secs(1_000), ..ClientConfig::default() };
-        let budget = RetryBudget::new(&config);
-        let mut pace = Pace::start(&config, &budget);
+        let flow = Flow::new(&config);
+        let mut pace = Pace::start(&config, &flow);
         for retry in 0..100_u32 {
             let before = Instant::now();
             assert!(pace.pause(None).await);

@@ -5,6 +5,7 @@ use holdfast_api::{LineInfo, OrderInfo, headers, paths};
 use crate::call::Call;
 use crate::endpoints::Listener;
 use crate::fate::Effect;
+use crate::flow::Traffic;
 use crate::join::{self, Kind};
 use crate::{Client, ClientError, OrderDraft};
 
@@ -33,13 +34,13 @@ impl Client {
             let mut call =
                 Call::write(if is_for_admin { Listener::Admin } else { Listener::Api }, Effect::Bounded, paths::ORDERS.to_owned());
             call.key = Some(draft.key.as_str().to_owned());
-            call.with_header(headers::IDEMPOTENCY_KEY, draft.key.header()).with_body(&draft.order)
+            call.of(Traffic::NewOrders).with_header(headers::IDEMPOTENCY_KEY, draft.key.header()).with_body(&draft.order)
         };
         let (buyer, reference, lines) = (&*draft.order.buyer, draft.order.reference.as_deref(), &draft.order.lines);
         let is_own = |order: &OrderInfo| {
             let is_asked = |line: &LineInfo| lines.iter().any(|asked| asked.sku == line.sku);
             order.buyer == buyer && order.reference.as_deref() == reference && order.lines.iter().all(is_asked)
         };
-        self.order_call(identity, item, single, is_own, &mut draft.fate).await
+        self.order_call(Kind::Order, identity, item, single, is_own, &mut draft.fate).await
     }
 }

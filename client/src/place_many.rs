@@ -9,6 +9,7 @@ use crate::call::{Attempt, Call, check_subject, give_up, read_body, read_problem
 use crate::copies::Recheck;
 use crate::endpoints::Listener;
 use crate::fate::{Effect, Fate};
+use crate::flow::Traffic;
 use crate::open_steps::{OpenSteps, Recalled};
 use crate::pace::Pace;
 use crate::successes::Successes;
@@ -53,11 +54,17 @@ impl Client {
             let detail = format!("a batch has 1 to {MAX_BATCH_ORDERS} orders, not {}", drafts.len());
             return Err(ClientError::Usage { detail });
         }
-        let mut pace = Pace::start(&self.shared.config, &self.shared.budget);
+        let mut pace = Pace::start(&self.shared.config, self.shared.flow(Traffic::NewOrders));
         let mut batch = Batch::new(drafts, &self.shared.open_steps, &self.shared.successes);
         loop {
             let call = batch.call()?;
-            let attempt = self.attempt(&call, pace.turn_deadline(), batch.repeated_deadline(), |_, until| batch.note_sent(until)).await?;
+            let repeated = batch.repeated_deadline();
+            let sending = |_: &mut _, until| {
+                batch.note_sent(until);
+                true
+            };
+            let attempt = self.attempt(&call, pace.turn_deadline(), repeated, sending).await?;
+            pace.extend_in_burst();
             batch.take(&call, attempt, pace.left());
             if batch.is_done() || !pace.pause_before(batch.wait, batch.repeated_deadline().is_some()).await {
                 return Ok(batch.finish(&call));
@@ -89,7 +96,9 @@ impl<'a> Batch<'a> {
         self.open().for_each(|(draft, state)| state.before = draft.fate);
         let open = self.drafts.iter().zip(&self.states).filter(|(_, state)| state.result.is_none());
         let orders = open.map(|(draft, _)| draft.keyed_body()).collect();
-        Call::write(Listener::Api, Effect::Bounded, paths::ORDERS_BATCH.to_owned()).with_body(&NewOrders::new(orders))
+        Call::write(Listener::Api, Effect::Bounded, paths::ORDERS_BATCH.to_owned())
+            .of(Traffic::NewOrders)
+            .with_body(&NewOrders::new(orders))
     }
 
     /// Returns the deadline to reuse in the next attempt, or `None` if that attempt needs a new deadline.

@@ -15,7 +15,8 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::ClientConfig;
 use crate::endpoints::Authority;
-use crate::limits::{IDLE_CONNECTIONS, IDLE_KEPT, MAX_ANSWER_BYTES, MAX_RESERVED_BYTES};
+use crate::flow::Traffic;
+use crate::limits::{IDLE_CONNECTIONS, IDLE_KEPT, MAX_ANSWER_BYTES, MAX_RESERVED_BYTES, STEPS_PART};
 use crate::trust::explained;
 
 /// An HTTP request without a host, so that each attempt can send it to a different node.
@@ -52,6 +53,8 @@ pub(crate) enum Fault {
 pub(crate) struct Transport {
     connections: Connections<HttpsConnector<HttpConnector>, Full<Bytes>>,
     in_flight: Semaphore,
+    /// Every attempt except a step of an existing order first needs one of these permits, of which there are fewer.
+    unreserved: Semaphore,
 }
 
 impl Transport {
@@ -65,12 +68,17 @@ impl Transport {
             .pool_idle_timeout(IDLE_KEPT)
             .pool_max_idle_per_host(IDLE_CONNECTIONS)
             .build(HttpsConnector::from((connector, tls)));
-        Self { connections, in_flight: Semaphore::new(config.max_in_flight.clamp(1, Semaphore::MAX_PERMITS)) }
+        let most = config.max_in_flight.clamp(1, Semaphore::MAX_PERMITS);
+        Self { connections, in_flight: Semaphore::new(most), unreserved: Semaphore::new(most - most / STEPS_PART) }
     }
 
     /// Waits until another attempt may be in flight, first come first served.
-    pub(crate) async fn turn(&self, deadline: Instant) -> Result<SemaphorePermit<'_>, Fault> {
-        let turn = timeout_at(deadline, self.in_flight.acquire()).await.ok().and_then(Result::ok);
+    pub(crate) async fn turn(&self, traffic: Traffic, deadline: Instant) -> Result<[Option<SemaphorePermit<'_>>; 2], Fault> {
+        let permits = async {
+            let unreserved = if traffic == Traffic::Steps { None } else { self.unreserved.acquire().await.ok() };
+            [unreserved, self.in_flight.acquire().await.ok()]
+        };
+        let turn = timeout_at(deadline, permits).await.ok();
         turn.ok_or_else(|| Fault::NotSent("too many requests of this client are in flight".into()))
     }
 

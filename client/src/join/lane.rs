@@ -39,13 +39,28 @@ struct SlotState {
 /// The calls of one request.
 #[derive(Debug)]
 pub(super) struct Group {
-    /// Each call's JSON, and the channel for its outcome.
-    pub(super) calls: Vec<(Vec<u8>, oneshot::Sender<Outcome>)>,
+    pub(super) calls: Vec<Queued>,
     pub(super) bytes: usize,
-    /// Until when the oldest call may wait for one of the `max_in_flight` permits.
-    pub(super) turn_deadline: Instant,
     /// Whether the joined request was sent, and its deadline. Set just before sending, and shared with the waiting calls.
     pub(super) sent: Arc<Mutex<Fate>>,
+}
+
+/// One call of a group.
+#[derive(Debug)]
+pub(super) struct Queued {
+    /// Its JSON.
+    pub(super) item: Vec<u8>,
+    pub(super) caller: oneshot::Sender<Outcome>,
+    pub(super) deadlines: Deadlines,
+}
+
+/// How long a call may wait. A group mixes new calls and retries, so each has its own times.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Deadlines {
+    /// For one of the `max_in_flight` permits.
+    pub(super) turn: Instant,
+    /// In a rush. `None` if the call has an open attempt.
+    pub(super) rush: Option<Instant>,
 }
 
 /// Whether a new call is sent alone or waits to be joined.
@@ -77,7 +92,7 @@ pub(super) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Joiner {
-    pub(super) fn enter(self: &Arc<Self>, client: &Client, kind: Kind, item: Vec<u8>, turn_deadline: Instant) -> Entry {
+    pub(super) fn enter(self: &Arc<Self>, client: &Client, kind: Kind, item: Vec<u8>, deadlines: Deadlines) -> Entry {
         let gather = self.gather.load(Ordering::Relaxed);
         let mut state = locked(&self.lane(kind).state);
         if state.is_paused() || item.len() >= MAX_JOINED_BYTES {
@@ -90,10 +105,10 @@ impl Joiner {
             return Entry::Alone(Some(slot));
         }
         let too_long = state.waiting.take_if(|group| group.bytes + item.len() >= MAX_JOINED_BYTES);
-        let group = state.waiting.get_or_insert_with(|| Group { calls: Vec::new(), bytes: 0, turn_deadline, sent: Arc::default() });
+        let group = state.waiting.get_or_insert_with(|| Group { calls: Vec::new(), bytes: 0, sent: Arc::default() });
         let (sender, receiver) = oneshot::channel();
         group.bytes += item.len() + ",".len();
-        group.calls.push((item, sender));
+        group.calls.push(Queued { item, caller: sender, deadlines });
         let entry = Entry::Waits(receiver, Arc::clone(&group.sent));
         let full = state.waiting.take_if(|group| group.calls.len() >= if gather == 0 { MAX_JOINED_CALLS } else { gather });
         let needs_dispatcher = gather == 0 && state.waiting.is_some() && !std::mem::replace(&mut state.has_dispatcher, true);
@@ -142,10 +157,10 @@ impl Dispatcher {
                 Err(free_at) => drop(timeout_at(free_at, self.joiner.lane(self.kind).changed.notified()).await),
             }
         };
-        group.calls.retain(|(_, caller)| !caller.is_closed());
+        group.calls.retain(|call| !call.caller.is_closed());
         if group.calls.len() > 1 {
             client.send_joined(self.kind, group, Some(slot)).await;
-        } else if let Some((_, caller)) = group.calls.pop() {
+        } else if let Some(Queued { caller, .. }) = group.calls.pop() {
             drop(caller.send(Outcome::Alone(Some(slot))));
         }
     }

@@ -1,7 +1,7 @@
 //! Joins concurrent orders, and concurrent confirms, into one request.
 //!
-//! Only a call's first attempt is joined. The call gets the response that a single request would have got, and handles it in its ordinary
-//! retry loop. Retries are sent alone, because a retry that rechecks a refusal must reuse its own `Apply-Before` deadline.
+//! Each call gets the response that a single request would have got, and handles it in its ordinary retry loop. Retries are joined again,
+//! unless they recheck a refusal or carry the solution of a puzzle.
 
 mod lane;
 mod request;
@@ -12,18 +12,20 @@ use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use holdfast_api::{OrderInfo, headers};
-use http::{HeaderValue, StatusCode};
+use http::{HeaderMap, HeaderValue, StatusCode};
 use tokio::sync::oneshot;
 use tokio::time::timeout_at;
 
 pub(crate) use self::lane::Slot;
-use self::lane::{Entry, Lane, locked};
+use self::lane::{Deadlines, Entry, Lane, locked};
 pub(crate) use self::request::item;
-use crate::call::{Attempt, Call, First, check_subject, read_body, read_json};
+use crate::call::{Attempt, Call, Next, check_subject, read_body, read_json};
 use crate::fate::{Effect, Fate};
+use crate::flow::Traffic;
 use crate::limits::JOIN_SLOT_TIME;
 use crate::pace::{Pace, SharedRetries};
 use crate::successes::Identity;
+use crate::transport::Reply;
 use crate::{Client, ClientError, PlacedInfo};
 
 /// What can be joined.
@@ -47,7 +49,7 @@ pub(crate) struct Joiner {
 enum Outcome {
     /// The call must be sent in its own request. A joined attempt, if there was one, may have taken effect.
     Alone(Option<Slot>),
-    /// The call must be sent in its own request. The joined attempt had no effect.
+    /// The call must be sent in its own request. The joined attempt had no effect, or left the call out.
     Rejected,
     /// The call succeeded. `json` is the order. `plain` is the parsed order, if the fast parser in `results` could read it.
     Order { json: Bytes, plain: Option<Box<OrderInfo>>, replayed: bool },
@@ -61,6 +63,37 @@ struct Waiting<'a> {
     outcome: oneshot::Receiver<Outcome>,
     sent: Arc<Mutex<Fate>>,
     fate: &'a mut Fate,
+}
+
+impl Kind {
+    fn traffic(self) -> Traffic {
+        match self {
+            Self::Order => Traffic::NewOrders,
+            Self::Confirm => Traffic::Steps,
+        }
+    }
+}
+
+impl Outcome {
+    /// Converts the outcome for the retry loop. `before` is the call's `fate` from before it waited.
+    fn into_next(self, before: Fate, fate: &mut Fate) -> Next {
+        match self {
+            Self::Alone(slot) => Next::Unsent(slot),
+            Self::Rejected => {
+                *fate = before;
+                Next::Unsent(None)
+            }
+            Self::Failed(attempt, shared) => Next::Made(before, attempt, Some(shared)),
+            Self::Order { json, replayed, .. } => {
+                let mut reply = Reply { status: StatusCode::OK, headers: HeaderMap::new(), body: json };
+                if replayed {
+                    reply.headers.insert(headers::IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));
+                }
+                // Node and deadline matter only after a failure.
+                Next::Made(before, Box::new(Attempt { node_index: 0, apply_before: None, answer: Ok(reply) }), None)
+            }
+        }
+    }
 }
 
 impl Joiner {
@@ -84,7 +117,7 @@ impl Client {
         self
     }
 
-    /// For tests: holds the next request back until it has `calls` calls, and sends every first attempt as a joined request.
+    /// For tests: holds the next request back until it has `calls` calls, and sends even one call as a joined request.
     #[doc(hidden)]
     pub fn gather(&self, calls: usize) {
         if let Some(joiner) = &self.joiner {
@@ -97,15 +130,16 @@ impl Client {
     /// slower `check_subject` is skipped.
     pub(crate) async fn order_call(
         &self,
+        kind: Kind,
         identity: Identity,
-        item: impl FnOnce() -> Option<(Kind, Vec<u8>)>,
+        item: impl Fn() -> Option<Vec<u8>>,
         single: impl FnOnce() -> Result<Call, ClientError>,
         is_own: impl Fn(&OrderInfo) -> bool,
         fate: &mut Fate,
     ) -> Result<PlacedInfo, ClientError> {
         let tracked = self.shared.open_steps.track(identity, fate);
-        let (mut pace, before) = (Pace::start(&self.shared.config, &self.shared.budget), *tracked.fate);
-        let first = match self.join(item, &pace, tracked.fate).await {
+        let (pace, before) = (Pace::start(&self.shared.config, self.shared.flow(kind.traffic())), *tracked.fate);
+        let first = match self.join(kind, &item, &pace, tracked.fate).await {
             Outcome::Order { json, plain, replayed } => {
                 let order = plain.map_or_else(|| read_json(StatusCode::OK, &json), |order| Ok(*order));
                 if !order.as_ref().is_ok_and(is_own) {
@@ -116,28 +150,29 @@ impl Client {
                 self.shared.successes.note(identity, order.index);
                 return Ok(PlacedInfo { order, replayed });
             }
-            Outcome::Alone(slot) => First::Unsent(slot),
-            Outcome::Rejected => {
-                *tracked.fate = before;
-                First::Unsent(None)
-            }
-            Outcome::Failed(attempt, shared_retries) => {
-                pace.shared_retries = Some(shared_retries);
-                First::Made(before, attempt)
-            }
+            other => other.into_next(before, tracked.fate),
         };
         // Box the future of the retry loop, so that calls that never need it do not reserve its memory.
-        let alone = async { self.reply_from(first, &Call { identity: Some(identity), ..single()? }, pace, tracked.fate).await };
-        let reply = Box::pin(alone).await?;
+        let retrying = async {
+            self.reply_from(first, &Call { identity: Some(identity), ..single()? }, item().map(|item| (kind, item)), pace, tracked.fate)
+                .await
+        };
+        let reply = Box::pin(retrying).await?;
         Ok(PlacedInfo { order: read_body(&reply)?, replayed: reply.header(headers::IDEMPOTENCY_REPLAYED) == Some("true") })
     }
 
-    async fn join(&self, item: impl FnOnce() -> Option<(Kind, Vec<u8>)>, pace: &Pace<'_>, fate: &mut Fate) -> Outcome {
-        let Some((joiner, (kind, item))) = self.joiner.as_ref().filter(|_| self.join_calls).and_then(|joiner| Some((joiner, item()?)))
-        else {
+    /// Makes a retry in a joined request, if possible.
+    pub(crate) async fn rejoin(&self, kind: Kind, item: &[u8], pace: &Pace<'_>, fate: &mut Fate) -> Next {
+        let before = *fate;
+        self.join(kind, || Some(item.to_vec()), pace, fate).await.into_next(before, fate)
+    }
+
+    async fn join(&self, kind: Kind, item: impl FnOnce() -> Option<Vec<u8>>, pace: &Pace<'_>, fate: &mut Fate) -> Outcome {
+        let Some((joiner, item)) = self.joiner.as_ref().filter(|_| self.join_calls).and_then(|joiner| Some((joiner, item()?))) else {
             return Outcome::Alone(None);
         };
-        let mut waiting = match joiner.enter(self, kind, item, pace.turn_deadline()) {
+        let deadlines = Deadlines { turn: pace.turn_deadline(), rush: fate.is_settled().then(|| pace.rush_deadline()) };
+        let mut waiting = match joiner.enter(self, kind, item, deadlines) {
             Entry::Alone(slot) => return Outcome::Alone(slot),
             Entry::Waits(outcome, sent) => Waiting { outcome, sent, fate },
         };

@@ -8,7 +8,7 @@ use holdfast_client::{Client, ClientConfig, ClientError, IdempotencyKey, OrderDr
 use tokio::task::JoinSet;
 
 use crate::draft;
-use crate::joined::{name, result, results, singles};
+use crate::joined::{name, result, results, singles, wrapped};
 use crate::script::{Node, Seen, Step, answer, order, time};
 
 /// Starts a node that accepts every call, and uses an order's idempotency key as its id. It never answers the idempotency key `hung`.
@@ -129,11 +129,16 @@ async fn an_upgraded_node_gets_joined_calls_again() {
 
 #[tokio::test]
 async fn the_calls_of_a_lost_request_pay_for_one_retry_together() {
-    let node = Node::answering(|seen| if singles(seen).is_some() { Step::Lose } else { answer(201, &order(seen.key())) }, time()).await;
+    let node = losing_five(|call| answer(201, &order(call.key()))).await;
     let client = Client::new(ClientConfig { retry_burst: 1, retries_per_hundred_calls: 0, ..ClientConfig::with_api([&node.url]) }).unwrap();
     client.gather(5);
     place_all(&client, 5, draft).await;
-    assert_eq!(sizes(&node), [0, 0, 0, 0, 0, 5]);
+    assert_eq!(sizes(&node), [1, 1, 1, 1, 1, 5]);
+}
+
+/// Starts a node that loses the request of five calls, and answers the joined retry of each with `step`.
+async fn losing_five(step: fn(&Seen) -> Step) -> Node {
+    Node::answering(move |seen| if let [call] = &singles(seen).unwrap()[..] { wrapped(step(call)) } else { Step::Lose }, time()).await
 }
 
 fn problem(kind: ProblemType) -> Step {
@@ -150,22 +155,23 @@ fn frugal(node: &Node, retry_burst: u32) -> Client {
 
 #[tokio::test]
 async fn the_calls_of_a_request_pay_together_for_each_round_of_retries() {
-    for (kind, refused_alone, retries) in [(ProblemType::Draining, 0, 1), (ProblemType::RateLimited, 1, 2)] {
+    // The retries go in five requests. Each of those pays for itself if it finds the node in trouble.
+    for (kind, refusals, retries) in [(ProblemType::Draining, 1, 1), (ProblemType::RateLimited, 2, 2), (ProblemType::Draining, 2, 6)] {
         let counts: [AtomicUsize; 5] = Default::default();
-        let script = move |seen: &Seen| match singles(seen) {
-            Some(calls) => results(&vec![result(&problem(kind)).unwrap(); calls.len()], Vec::new()),
-            None if counts[seen.key()[1..].parse::<usize>().unwrap()].fetch_add(1, Ordering::Relaxed) < refused_alone => problem(kind),
-            None => answer(201, &order(seen.key())),
+        let own = move |call: &Seen| {
+            let is_refused = counts[call.key()[1..].parse::<usize>().unwrap()].fetch_add(1, Ordering::Relaxed) < refusals;
+            result(&if is_refused { problem(kind) } else { answer(201, &order(call.key())) }).unwrap()
         };
+        let script = move |seen: &Seen| results(&singles(seen).unwrap().iter().map(&own).collect::<Vec<_>>(), Vec::new());
         let node = Node::answering(script, time()).await;
         place_all(&frugal(&node, retries), 5, draft).await;
-        assert_eq!(node.seen().len(), 1 + 5 * (1 + refused_alone));
+        assert_eq!(node.seen().len(), 1 + 5 * refusals);
     }
 }
 
 #[tokio::test]
 async fn a_malformed_call_is_refused_at_once_after_its_request_was_lost() {
-    let node = Node::answering(|seen| if singles(seen).is_some() { Step::Lose } else { problem(ProblemType::Malformed) }, time()).await;
+    let node = losing_five(|_| problem(ProblemType::Malformed)).await;
     let client = frugal(&node, 1);
     let confirm = |number: usize| {
         let client = client.clone();

@@ -17,6 +17,7 @@ mod operators;
 #[cfg(feature = "oracle")]
 mod oracle;
 mod orders;
+mod overload;
 mod sales;
 mod scenarios;
 mod script;

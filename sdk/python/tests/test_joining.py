@@ -16,7 +16,6 @@ from holdfast import (
     HoldfastError,
     OutcomeUnknownError,
     RefusedError,
-    UnavailableError,
     UsageError,
     sign_buyer_token,
 )
@@ -114,28 +113,32 @@ def test_a_failed_request_costs_one_retry(nodes: Nodes, kind: Kind, setback: str
 
     node = nodes.start(after(answers := threading.Event()), after(answers), setback, echo)
     asyncio.run(run())
-    assert node.sizes == [1, 1, 20] + [1] * 20
+    assert node.sizes[:3] == [1, 1, 20] and sum(node.sizes[3:]) == 20
 
 
 @both_clients
 @pytest.mark.usefixtures("lasting_slots")
-@pytest.mark.parametrize(("setback", "successes"), [("limited for 300 ms", 20), ("no leader", 1)])
-def test_joined_calls_share_their_later_retries_unless_a_node_is_in_trouble(nodes: Nodes, kind: Kind, setback: str, successes: int) -> None:
-    def twice(exchange: Exchange) -> None:
-        is_third = not exchange.items and sum(seen.name == exchange.whole.name for seen in list(node.seen)) == 3
-        exchange.act(echo if is_third else setback)
+@pytest.mark.parametrize(("setback", "retry_burst"), [("limited for 300 ms", 2), ("no leader", 4)])
+def test_retries_join_and_pay_for_each_request_to_a_node_in_trouble(nodes: Nodes, kind: Kind, setback: str, retry_burst: int) -> None:
+    def second(exchange: Exchange) -> None:
+        have_regrouped.wait(30)
+        exchange.act(setback)
 
     async def run() -> None:
-        shop = Shop(kind, node, retry_burst=2)
+        shop = Shop(kind, node, retry_burst=retry_burst)
         await shop.fill_slots()
         shop.create(*range(20))
         await shop.waiting(20)
         answers.set()
-        ends = await asyncio.gather(*shop.calls.values(), return_exceptions=True)
-        assert sum(not isinstance(end, UnavailableError) for end in ends) == 2 + successes
+        await shop.sent(24)
+        await shop.waiting(18)
+        have_regrouped.set()
+        await shop.each_gets_its_own()
 
-    node = nodes.start(after(answers := threading.Event()), after(answers), twice)
+    answers, have_regrouped = threading.Event(), threading.Event()
+    node = nodes.start(after(answers), after(answers), setback, second, second, second, echo)
     asyncio.run(run())
+    assert node.sizes[:5] == [1, 1, 20, 1, 1] and 18 in node.sizes
 
 
 @both_clients

@@ -25,7 +25,7 @@ export async function placeAll(
   options: CallOptions,
   trace: Trace,
 ): Promise<(Order | HoldfastError)[]> {
-  const pace = caller.pace({ signal: options.signal });
+  const pace = caller.pace({ name: "createOrders", signal: options.signal });
   const entries: Entry[] = orders.map((order) => ({
     order,
     fate: caller.fates.enter(orderIdentity(order.buyer, order.idempotency_key), order.idempotency_key, order),

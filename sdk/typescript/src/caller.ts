@@ -6,12 +6,13 @@ import { wasDeliveredOnce } from "./copies.js";
 import { dispatch, nodesDispatcher } from "./dispatch.js";
 import { codeOf, HoldfastError, ProtocolError, UsageError } from "./errors.js";
 import { type Fate, Fates, repeatedDeadline, type Setback, setbackOf } from "./fate.js";
+import { Flow, type Traffic, trafficOf } from "./flow.js";
 import type { Joiner } from "./joiner.js";
 import { Key } from "./key.js";
-import { MAX_ATTEMPTS, MAX_PUZZLE_BITS } from "./limits.js";
+import { MAX_PUZZLE_BITS } from "./limits.js";
 import { Nodes } from "./nodes.js";
 import { type CallOptions, type HoldfastOptions, only, whole } from "./options.js";
-import { abortable, Pace, RetryBudget, type SharedRetries } from "./pace.js";
+import { abortable, Pace, type SharedRetries } from "./pace.js";
 import { search } from "./puzzle.js";
 import { type Parts, prepare, type Request, waitMsOf } from "./request.js";
 import { CALLS_CAN_VANISH, canShareFetch } from "./runtime.js";
@@ -19,7 +20,6 @@ import { foreignField } from "./subject.js";
 import { type Trace, traced } from "./trace.js";
 import { Fault, type Fetcher, hasFields, isFeed, isObject, Reply, send } from "./transport.js";
 import { type Trust, trust } from "./trust.js";
-import { Turns } from "./turns.js";
 
 /** An attempt that got an answer, with the deadline under which the fates have it. */
 export interface Answered {
@@ -29,33 +29,37 @@ export interface Answered {
 
 export type Attempt = (Answered | Setback) & { retries?: SharedRetries };
 
-/** Gives a joined request its body and its fates at the last moment, or calls it off. */
-type Fill = () => Setback | undefined;
+/** The calls of a joined request. Each function may call the request off. */
+interface Group {
+  /** Ends those whose turn has come too late. `queuedAt` is set if the request has waited for it. */
+  sift(queuedAt: number | undefined): Setback | undefined;
+  /** Gives the request its body and its fates at the last moment. */
+  fill(): Setback | undefined;
+}
 
 const NO_TURN: Setback = { detail: "too many requests of this client are in flight", waitMs: Infinity };
 
 export class Caller {
   readonly fates = new Fates();
   readonly #clock = new ClusterClock();
-  readonly #turns = new Turns(CALLS_CAN_VANISH ? Infinity : MAX_ATTEMPTS);
   readonly #api: Nodes;
   readonly #admin: Nodes;
   readonly #key: Key;
-  readonly #budget: RetryBudget;
+  readonly #flows: Record<Traffic, Flow>;
   readonly #attemptTimeoutMs: number;
   readonly #retryForMs: number;
   readonly #maxPuzzleBits: number;
   readonly #fetch: Fetcher | undefined;
   readonly #trust: Trust | undefined;
   readonly #joinCalls: boolean;
-  #servedAt = -Infinity;
 
   constructor(options: HoldfastOptions) {
     only(options, "api", "admin", "key", "attemptTimeoutMs", "retryForMs", "retryBurst", "maxPuzzleBits", "joinCalls", "fetch");
     this.#api = new Nodes("api", options.api);
     this.#admin = new Nodes("admin", options.admin);
     if (this.#api.isEmpty && this.#admin.isEmpty) throw new UsageError('Name at least one node, like { api: "http://127.0.0.1:7110" }.');
-    this.#budget = new RetryBudget(whole("retryBurst", options.retryBurst ?? 500, 0));
+    const retryBurst = whole("retryBurst", options.retryBurst ?? 500, 0);
+    this.#flows = { newOrders: new Flow(retryBurst), steps: new Flow(retryBurst), other: new Flow(retryBurst) };
     this.#attemptTimeoutMs = whole("attemptTimeoutMs", options.attemptTimeoutMs ?? 2000, 1);
     this.#retryForMs = whole("retryForMs", options.retryForMs ?? 10_000, 0);
     this.#key = new Key(options.key, Math.max(this.#attemptTimeoutMs, this.#retryForMs));
@@ -80,7 +84,7 @@ export class Caller {
     return (await this.reply(prepare(name, parts, options))).body as Shapes[Name]["answer"];
   }
 
-  /** Repeats the request until it succeeds. The joiner sends its first attempt. */
+  /** Repeats the request until it succeeds. */
   reply(request: Request, joiner?: Joiner): Promise<Reply> {
     return traced(request.name, (trace) => this.#repeat(request, joiner, trace));
   }
@@ -88,11 +92,12 @@ export class Caller {
   async #repeat(request: Request, joiner: Joiner | undefined, trace: Trace): Promise<Reply> {
     const pace = this.pace(request);
     const fate = this.fates.enter(request.operation.bounded ? request.identity : undefined, request.idempotencyKey, request.body);
-    let retries: SharedRetries | undefined;
     try {
       trace.address(request, this.avoidsUndici);
-      for (let first = joiner; ; first = undefined) {
-        const next = await (first ? first.attempt(request, fate, pace) : this.inTurn(request, [fate], pace));
+      for (;;) {
+        // A recheck repeats its own deadline, and a solution is a header.
+        const joins = joiner && !fate.rechecked && !request.headers["holdfast-solution"];
+        const next = await (joins ? joiner.attempt(request, fate, pace) : this.inTurn(request, [fate], pace));
         const attempt = typeof next === "function" ? await next() : next;
         if ("reply" in attempt) trace.note(attempt.reply);
         if ("reply" in attempt && attempt.reply.response.ok) return accept(attempt.reply, request, fate, trace);
@@ -103,19 +108,17 @@ export class Caller {
           request.headers["holdfast-solution"] = solution;
           fate.rechecked = undefined;
         }
-        retries ??= attempt.retries;
-        // A call whose own request finds a node in trouble pays for itself, as if it had never been joined.
-        const shared = attempt.retries ?? (isServed(attempt) ? retries : undefined);
+        pace.regroup(attempt.retries, isServed(attempt));
         const waitMs = solution === undefined ? setback.waitMs : 0;
-        if (!(await pace.pause(waitMs, !!fate.rechecked, shared))) throw trace.explained(fate.giveUp(setback));
+        if (!(await pace.pause(waitMs, !!fate.rechecked))) throw trace.explained(fate.giveUp(setback));
       }
     } finally {
       this.fates.leave(fate);
     }
   }
 
-  pace(request: Pick<Request, "waitUntil" | "signal">): Pace {
-    return new Pace(this.#retryForMs + waitMsOf(request), this.#budget, request.signal);
+  pace(request: Pick<Request, "name" | "waitUntil" | "signal">): Pace {
+    return new Pace(this.#retryForMs + waitMsOf(request), this.#flows[trafficOf(request.name)], request.signal);
   }
 
   nodes(request: Request): Nodes {
@@ -123,44 +126,53 @@ export class Caller {
   }
 
   /** The attempt gets its node, its deadline and its time-out only after the wait. */
-  async inTurn(request: Request, fates: Fate[], pace: Pace, fill?: Fill): Promise<Attempt> {
+  async inTurn(request: Request, fates: Fate[], pace: Pace, group?: Group): Promise<Attempt> {
     // Reads that a node delays must not hold orders up.
     if (waitMsOf(request) > 0) return this.#attempt(request, fates);
     request.signal?.throwIfAborted();
-    if (!this.#turns.tryTake() && !(await this.#awaitTurn(pace, request.signal))) return NO_TURN;
+    const { flow } = pace;
+    const queuedAt = flow.turns.tryTake() ? undefined : performance.now();
+    if (queuedAt !== undefined && !(await flow.turns.take(Math.max(pace.leftMs, this.#attemptTimeoutMs) + pace.creditMs, request.signal))) {
+      request.signal?.throwIfAborted();
+      return NO_TURN;
+    }
     try {
-      const attempt = await this.#attempt(request, fates, !fill, fill);
-      if (isServed(attempt)) this.#servedAt = performance.now();
+      // A batch of `createMany` is never displaced.
+      const end = group ? group.sift(queuedAt) : this.overdue(pace, request.name === "createOrders" ? undefined : fates[0], queuedAt);
+      const attempt = end ?? (await this.#attempt(request, fates, !group, group));
+      // The joiner looks at the results of its request.
+      if (!group && isServed(attempt)) flow.servedAt = performance.now();
       return attempt;
     } finally {
-      this.#turns.release();
+      flow.turns.release();
     }
   }
 
-  /** Leaves a node that could not serve, and doubts the clock if the node may have taken the request for too old. */
+  /** The end of a call whose turn has come too late. */
+  overdue(pace: Pace, fate: Fate | undefined, queuedAt: number | undefined): Setback | undefined {
+    const displaced = fate && pace.displaced(fate);
+    if (displaced || queuedAt === undefined) return displaced;
+    const waitedMs = performance.now() - queuedAt;
+    // Also a call without time for retries may wait.
+    const patienceMs = Math.max(pace.leftMs + waitedMs, this.#attemptTimeoutMs);
+    // Only the wait since a node last served counts: a burst goes on, and an outage ends all calls in time.
+    return waitedMs > patienceMs + pace.extend(pace.flow.servedAt - queuedAt) ? NO_TURN : undefined;
+  }
+
+  /** Leaves a node that could not serve, notes shedding, and doubts the clock if the node may have taken the request for too old. */
   heed(request: Request, replies: Reply[]): void {
     const failed = replies.filter(({ response }) => response.status >= 500);
     // Otherwise the client would stay at a drained node once the others have been slow, and spend all its retries there.
     const isDrained = failed.some(({ problem }) => codeOf(problem) === "draining");
     if (failed[0]) this.nodes(request).leave(failed[0].node, isDrained);
-    if (failed.some(({ response, problem }) => response.status === 503 && codeOf(problem) === "overloaded")) this.#clock.doubt();
-  }
-
-  async #awaitTurn(pace: Pace, signal: AbortSignal | undefined): Promise<boolean> {
-    // Also a call without time for retries may wait.
-    const [began, patienceMs] = [performance.now(), Math.max(pace.leftMs, this.#attemptTimeoutMs)];
-    if (!(await this.#turns.take(patienceMs + pace.creditMs, signal))) {
-      signal?.throwIfAborted();
-      return false;
-    }
-    // Only the wait since a node last served counts: a burst goes on, and an outage ends all calls in time.
-    const isLate = performance.now() - began > patienceMs + pace.extend(this.#servedAt - began);
-    if (isLate) this.#turns.release();
-    return !isLate;
+    const overloaded = failed.filter(({ response, problem }) => response.status === 503 && codeOf(problem) === "overloaded");
+    const shed = overloaded.find(({ problem }) => problem.rule === "delay");
+    if (shed && trafficOf(request.name) === "newOrders") this.#flows.newOrders.noteShed(setbackOf(shed.problem, shed));
+    if (overloaded.some(({ problem }) => problem.rule !== "delay")) this.#clock.doubt();
   }
 
   /** Sends the request to the current node, and once more if that refuses a token that can be renewed. */
-  async #attempt(request: Request, fates: Fate[], mayRenew = true, fill?: Fill): Promise<Attempt> {
+  async #attempt(request: Request, fates: Fate[], mayRenew = true, group?: Group): Promise<Attempt> {
     const node = this.nodes(request).current();
     // A call with a token of its own leaves the client's key alone.
     const key = request.headers.authorization ? undefined : this.#key.header();
@@ -174,7 +186,7 @@ export class Caller {
     let untilMs = request.operation.method === "GET" ? 0 : Infinity;
     if (request.operation.bounded) {
       // Without the time nothing is sent: nobody would know how long it may take effect.
-      const setback = (this.#clock.isStale && (await this.#learnTime(node, request.signal))) || fill?.();
+      const setback = (this.#clock.isStale && (await this.#learnTime(node, request.signal))) || group?.fill();
       if (setback) return setback;
       untilMs = repeatedDeadline(fates) || this.#clock.nowMs() + this.#attemptTimeoutMs;
       headers["apply-before"] = String(untilMs);

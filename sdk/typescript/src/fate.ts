@@ -41,6 +41,10 @@ export class Fate {
     return this.#open.reduce((latest, ms) => Math.max(latest, ms), 0);
   }
 
+  get hadNoEffect(): boolean {
+    return this.untilMs === 0 && this.succeededAt === 0;
+  }
+
   /** Notes an attempt before it is sent, so that an aborted call cannot forget it. */
   note(untilMs: number): void {
     this.#open.push(untilMs);
@@ -109,7 +113,7 @@ export class Fate {
   /** The error of a call that has run out of time or retries. */
   giveUp({ detail, problem, retryAfterMs, cause }: Setback): UnavailableError | OutcomeUnknownError {
     const caused = cause === undefined ? {} : { cause };
-    if (this.untilMs === 0 && this.succeededAt === 0) return new UnavailableError(detail, { ...caused, problem, retryAfterMs });
+    if (this.hadNoEffect) return new UnavailableError(detail, { ...caused, problem, retryAfterMs });
     const untilMs = this.untilMs === Infinity ? undefined : this.untilMs || undefined;
     return new OutcomeUnknownError(detail, { ...caused, idempotencyKey: this.idempotencyKey, untilMs });
   }

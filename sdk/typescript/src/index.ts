@@ -5,10 +5,10 @@
 //
 // client, orders, lines, skus, plans, feed  the calls
 // request, caller, batch, fate, pace        one call over many attempts
-// joiner, joined                            the first attempts of concurrent calls in one request
+// joiner, joined                            the attempts of concurrent calls in one request
 // transport, dispatch, trust                one attempt: through `fetch`, or more cheaply in Node
 // nodes, clock, key                         its node, its deadline and its credential
-// turns, subject                            when it may start, and whether its answer is its own
+// flow, turns, subject                      when it may start, and whether its answer is its own
 // runtime, trace                            what differs between runtimes; spans and request ids
 // tokens, webhooks, puzzle, crypto          what needs no node
 // types, contract                           generated

@@ -1,6 +1,6 @@
-// Sends the first attempts of concurrent calls of one kind in one request. sdk/README.md has the rules.
+// Sends the attempts of concurrent calls of one kind in one request. sdk/README.md has the rules.
 //
-// It hands each call what a request of its own would have got. The call judges that, and retries alone.
+// It hands each call what a request of its own would have got. The call judges that, and comes back for a retry.
 //
 // A slot is freed in the async context of some other buyer's call, so nothing is sent from there. A call that goes alone sends its request
 // itself. A joined request is sent by its oldest call, which first leaves its context as far as the runtime allows.
@@ -9,9 +9,10 @@ import type { Attempt, Caller } from "./caller.js";
 import { wasDeliveredOnce } from "./copies.js";
 import { utf8 } from "./crypto.js";
 import type { Fate, Setback } from "./fate.js";
+import type { Flow } from "./flow.js";
 import { joinedBody, joinedRequest, type Kind, split } from "./joined.js";
 import { JOIN_PAUSE_MS, JOIN_SLOT_MS, JOIN_SLOTS, MAX_JOINED_BYTES, MAX_JOINED_CALLS } from "./limits.js";
-import { abortable, type Pace } from "./pace.js";
+import { abortable, type Pace, SharedRetries } from "./pace.js";
 import type { Request } from "./request.js";
 import { withoutStores } from "./runtime.js";
 import { outsideTraces } from "./trace.js";
@@ -103,7 +104,7 @@ export class Joiner {
     const isAlone = calls.length === 1 && !this.#gathered;
     try {
       if (isAlone) await inContextOf(oldest, async () => oldest.resolve(await this.#alone(oldest)));
-      else await inContextOf(oldest, () => withoutStores(() => outsideTraces(() => this.#together(calls, oldest.pace))));
+      else await inContextOf(oldest, () => withoutStores(() => outsideTraces(() => this.#together(calls))));
     } catch (error) {
       for (const call of calls) call.reject(error);
     }
@@ -113,10 +114,19 @@ export class Joiner {
     return this.#caller.inTurn(request, [fate], pace);
   }
 
-  /** @param pace That of the oldest call. It bounds the wait for a turn. */
-  async #together(calls: Call[], pace: Pace): Promise<void> {
+  async #together(calls: Call[]): Promise<void> {
     const request = joinedRequest(this.#kind, whenAllAreCancelled(calls));
-    const [fates, creditMs] = [[] as Fate[], pace.creditMs];
+    const fates: Fate[] = [];
+    // A retry that is almost out of time must not end the wait of the others.
+    const { pace } = calls.reduce((most, call) => (call.pace.latestStart > most.pace.latestStart ? call : most));
+    const sift = (queuedAt: number | undefined) => {
+      calls = calls.filter((call) => {
+        const end = this.#caller.overdue(call.pace, call.fate, queuedAt);
+        if (end) call.resolve(end);
+        return !end;
+      });
+      return calls.length === 0 ? NOT_SENT : undefined;
+    };
     let isCalledOff = !this.#isOn;
     // The request may wait for a turn, the key and the time. A call that is cancelled until then is not in it.
     const fill = () => {
@@ -128,16 +138,14 @@ export class Joiner {
       for (const { fate } of calls) fates.push(fate);
       return undefined;
     };
-    const attempt = isCalledOff ? NOT_SENT : await this.#caller.inTurn(request, fates, pace, fill);
-    const gainedMs = creditMs - pace.creditMs;
-    for (const call of calls) if (call.pace !== pace) call.pace.extend(gainedMs);
-    if (!isCalledOff && this.#share(attempt, calls, request)) return;
+    const attempt = isCalledOff ? NOT_SENT : await this.#caller.inTurn(request, fates, pace, { sift, fill });
+    if (!isCalledOff && this.#share(attempt, calls, request, pace.flow)) return;
     for (const call of calls.filter(isWanted)) call.resolve(() => this.#alone(call));
   }
 
   /** Hands the outcome to the calls. False if they must go alone: an older node or a proxy does not take joined requests. */
-  #share(attempt: Attempt, calls: Call[], request: Request): boolean {
-    const retries = { paid: 0 };
+  #share(attempt: Attempt, calls: Call[], request: Request, flow: Flow): boolean {
+    const retries = new SharedRetries();
     if (!("reply" in attempt) || attempt.reply.response.status >= 500) {
       const shared = { ...attempt, retries };
       for (const call of calls) call.resolve(shared);
@@ -148,6 +156,7 @@ export class Joiner {
     const parts = status === 429 ? calls.map(() => reply) : split(reply, calls.length);
     if (parts) {
       for (const [position, part] of parts.entries()) calls[position]?.resolve({ reply: part, untilMs, retries });
+      if (parts.some(({ response }) => response.status < 500)) flow.servedAt = performance.now();
       this.#caller.heed(request, parts);
       return true;
     }

@@ -6,7 +6,7 @@ export const MAX_ANSWER_BYTES = 16 << 20;
 export const MAX_EVENT_LENGTH = 1 << 20;
 export const MAX_BATCH_ORDERS = 8192;
 export const MAX_SKU_BYTES = 128;
-/** Most attempts in flight. Further ones wait their turn. With more, the TLS handshakes of a busy process time out. */
+/** Most attempts in flight for each class of calls. Further ones wait. With more, the TLS handshakes of a busy process time out. */
 export const MAX_ATTEMPTS = 32;
 /** Requests of creates in flight, and as many of confirms, from which further calls wait and join. */
 export const JOIN_SLOTS = 2;
@@ -21,6 +21,12 @@ export const MAX_JOINED_ID_LENGTH = 255;
 export const JOIN_PAUSE_MS = 10_000;
 /** Most time that a call gains by waiting behind calls that nodes serve. */
 export const MAX_QUEUED_MS = 60_000;
+/** A refusal for overload counts as shedding if the cluster has served a new order within this time. */
+export const SERVING_MS = 1000;
+/** The cluster counts as shedding for this time after such a refusal. */
+export const SHEDDING_MS = 2000;
+/** In a rush a new order gets this part of its time for retries, but at least SHEDDING_MS. */
+export const RUSH_PART = 5;
 /** With HOLDFAST_CA an unused connection is closed after this time, as by Node's `fetch`. */
 export const IDLE_CONNECTION_MS = 4000;
 /** Most requests with an unknown outcome that a client remembers. Beyond that it forgets the oldest. */

@@ -12,9 +12,9 @@ export interface HoldfastOptions {
   key?: string | (() => string | Promise<string>);
   /** Longest time for one attempt, and how long it may take effect. Default: 2,000. */
   attemptTimeoutMs?: number;
-  /** No attempt starts later than this after its call, unless it had to wait its turn in a burst. Default: 10,000. */
+  /** No attempt starts later than this after its call, unless it waits in a burst. A rush ends new orders sooner. Default: 10,000. */
   retryForMs?: number;
-  /** Retries that all calls together may use before new calls have earned more. Default: 500. */
+  /** Retries before new calls must earn more. New orders, steps of orders, and other calls each have so many. Default: 500. */
   retryBurst?: number;
   /** The hardest puzzle that the client solves to pass a rate limit. Default: 0, none. */
   maxPuzzleBits?: number;

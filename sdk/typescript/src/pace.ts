@@ -1,55 +1,45 @@
 // Pauses between the attempts of a call, and their limits: the call's time and the client's budget of retries.
 
-import { CALLS_PER_RETRY, FIRST_PAUSE_MS, LONGEST_PAUSE_MS, MAX_QUEUED_MS } from "./limits.js";
-
-/** Shared by all calls of a client. It keeps retries from flooding a cluster in trouble. */
-export class RetryBudget {
-  readonly #most: number;
-  #left: number;
-
-  constructor(burst: number) {
-    this.#most = burst * CALLS_PER_RETRY;
-    this.#left = this.#most;
-  }
-
-  earn(): void {
-    this.#left = Math.min(this.#left + 1, this.#most);
-  }
-
-  trySpend(): boolean {
-    if (this.#left < CALLS_PER_RETRY) return false;
-    this.#left -= CALLS_PER_RETRY;
-    return true;
-  }
-}
+import type { Fate, Setback } from "./fate.js";
+import type { Flow } from "./flow.js";
+import { FIRST_PAUSE_MS, LONGEST_PAUSE_MS, MAX_QUEUED_MS, RUSH_PART, SHEDDING_MS } from "./limits.js";
 
 /**
- * The calls of a joined request pay for their first retries together, then for their second ones, and so on. Alone, at most MAX_ATTEMPTS
+ * The calls of a joined request pay for their next retries together, then for those after them, and so on. Alone, at most MAX_ATTEMPTS
  * of them would have met a fault at once, and they would have reached a rate limit more slowly.
  */
-export interface SharedRetries {
-  paid: number;
+export class SharedRetries {
+  paid = 0;
+  /** Of their next backoff, so that they can share a request again. */
+  readonly jitter = Math.random();
 }
 
 /** The timing of one call. */
 export class Pace {
   creditMs = MAX_QUEUED_MS;
+  readonly #began = performance.now();
   #lastStart: number;
   #longestMs = FIRST_PAUSE_MS;
+  #shared: SharedRetries | undefined;
   #sharedRetries = 0;
 
   constructor(
-    retryForMs: number,
-    private readonly budget: RetryBudget,
+    private readonly retryForMs: number,
+    readonly flow: Flow,
     private readonly signal: AbortSignal | undefined,
   ) {
-    this.#lastStart = performance.now() + retryForMs;
-    budget.earn();
+    this.#lastStart = this.#began + retryForMs;
+    flow.noteCall(this.#began);
   }
 
   /** Time in which another attempt may start. */
   get leftMs(): number {
     return this.#lastStart - performance.now();
+  }
+
+  /** When the last attempt may start, if the call gets all its credit. */
+  get latestStart(): number {
+    return this.#lastStart + this.creditMs;
   }
 
   /** Gives the call more time, from its credit. Returns how much. */
@@ -60,21 +50,37 @@ export class Pace {
     return granted;
   }
 
-  /** Waits `waitMs` and a random time, so that calls that failed together return apart. False, at once, if time or budget are used up. */
-  async pause(waitMs: number, isRecheck = false, shared?: SharedRetries): Promise<boolean> {
-    const ms = waitMs + this.#longestMs * Math.random();
+  /** The end of a new order that has waited too long in a rush. One that may have had an effect goes on, to find that out. */
+  displaced(fate: Fate): Setback | undefined {
+    const isOld = this.flow.rushedAt - this.#began > Math.max(this.retryForMs / RUSH_PART, SHEDDING_MS);
+    return isOld && fate.hadNoEffect ? this.flow.refusal : undefined;
+  }
+
+  /** Each request that finds a node in trouble costs one retry, whatever its calls have paid before. `shared` is that of the request. */
+  regroup(shared: SharedRetries | undefined, wasServed: boolean): void {
+    if (wasServed && this.#shared) return;
+    this.#shared = shared;
+    this.#sharedRetries = 0;
+  }
+
+  /** Waits `waitMs` and a random time, so that requests that failed together return apart. False, at once, without time or budget. */
+  async pause(waitMs: number, isRecheck = false): Promise<boolean> {
+    const { isBurst } = this.flow;
+    if (isBurst) this.extend(this.retryForMs - this.leftMs);
+    const ms = waitMs + this.#longestMs * (this.#shared && this.#sharedRetries === 0 ? this.#shared.jitter : Math.random());
     if (ms >= this.leftMs) return false;
     // Behind some proxies every refusal of a healthy cluster needs a recheck.
-    if (!isRecheck && !this.#pay(shared)) return false;
+    if (!isRecheck && !isBurst && !this.#pay()) return false;
     this.#longestMs = Math.min(2 * this.#longestMs, LONGEST_PAUSE_MS);
     await sleep(ms, this.signal);
     return true;
   }
 
-  #pay(shared: SharedRetries | undefined): boolean {
-    if (!shared) return this.budget.trySpend();
+  #pay(): boolean {
+    const shared = this.#shared;
+    if (!shared) return this.flow.trySpend();
     this.#sharedRetries += 1;
-    if (shared.paid < this.#sharedRetries && this.budget.trySpend()) shared.paid += 1;
+    if (shared.paid < this.#sharedRetries && this.flow.trySpend()) shared.paid += 1;
     return shared.paid >= this.#sharedRetries;
   }
 }

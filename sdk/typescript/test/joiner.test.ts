@@ -199,7 +199,19 @@ it("so do results that ask for a retry, and each further round of refusals that 
   }
 });
 
-it("a joined call whose own request fails pays for its retry", async (test) => {
+it("retries share requests again, and each request that fails costs one retry", async (test) => {
+  const rounds = new Map<unknown, number>();
+  const api = await serve(test, (calls, response) => {
+    const keys = calls.map(({ headers }) => headers["idempotency-key"]);
+    for (const key of keys) rounds.set(key, (rounds.get(key) ?? 0) + 1);
+    if (keys.some((key) => (rounds.get(key) ?? 0) <= 3)) act("no leader", response);
+    else succeed(calls, response);
+  });
+  const { orders } = new Holdfast({ api, retryBurst: 60, ...PATIENT });
+  await Promise.all(Array.from({ length: 200 }, () => orders.create(ORDER)));
+});
+
+it("calls that are repeated in separate requests pay for each that fails", async (test) => {
   const { orders } = new Holdfast({ api: await stepping(test, ["no leader", "no leader"]), retryBurst: 6, ...PATIENT });
   Orders.gather(orders, 20);
   const ends = await Promise.allSettled(Array.from({ length: 20 }, () => orders.create(ORDER)));

@@ -13,7 +13,7 @@ from typing import Protocol
 from ._fate import Fate, Setback
 from ._fork import LOCK
 from ._limits import JOIN_PAUSE_SECONDS, JOIN_SLOT_SECONDS, JOIN_SLOTS, MAX_JOINED_BYTES, MAX_JOINED_CALLS
-from ._pace import Pace
+from ._pace import Pace, SharedRetries
 from ._reply import Reply
 
 
@@ -36,6 +36,8 @@ class Call:
     """Whether it has its outcome, or was cancelled."""
     outcome: Reply | Setback | None = None
     """None if it must ask alone."""
+    retries: SharedRetries | None = None
+    """Those of its joined request."""
 
     def end(self, outcome: Reply | Setback | None) -> None:
         if not self.is_over:

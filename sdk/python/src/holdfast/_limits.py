@@ -12,8 +12,10 @@ MAX_SKU_BYTES = 128
 MAX_REMEMBERED = 100_000
 # Least time for which a client remembers a success. A node lags by at most a second, or answers `stale`.
 SUCCESS_KEPT_SECONDS = 5.0
-# Most attempts in flight for a process or an event loop. Further ones wait their turn. With more, a busy process lets them time out.
+# Most attempts in flight for each class of calls, in a process or an event loop. With more, a busy process lets them time out.
 MAX_ATTEMPTS = 32
+# Enough for the attempts of all three classes.
+MAX_IDLE_CONNECTIONS = 3 * MAX_ATTEMPTS
 # Calls wait and join while so many requests of their kind are in flight.
 JOIN_SLOTS = 2
 # A request that is unanswered for this time frees its slot, so that a hung node does not hold up all calls.
@@ -29,6 +31,12 @@ JOIN_PAUSE_SECONDS = 10.0
 IDLE_SECONDS = 5.0
 # Most time that a call gains by waiting behind calls that nodes serve.
 MAX_QUEUED_SECONDS = 60.0
+# A refusal for overload counts as shedding if the cluster has served a new order within this time.
+SERVING_SECONDS = 1.0
+# The cluster counts as shedding for this time after such a refusal.
+SHEDDING_SECONDS = 2.0
+# In a rush a new order gets this part of its time for retries, but at least SHEDDING_SECONDS.
+RUSH_PART = 5
 # Most reads in flight that wait for a place to be served.
 MAX_POLLS = 1024
 # Longest time that one read waits for a place to be served. Proxies often give up after 30 s.

@@ -3,45 +3,30 @@
 import random
 import time
 
+from ._fate import Fate, Setback
+from ._flow import Flow
 from ._fork import LOCK
-from ._limits import CALLS_PER_RETRY, FIRST_PAUSE_SECONDS, LONGEST_PAUSE_SECONDS, MAX_QUEUED_SECONDS
+from ._limits import FIRST_PAUSE_SECONDS, LONGEST_PAUSE_SECONDS, MAX_QUEUED_SECONDS, RUSH_PART, SHEDDING_SECONDS
 
 # Not the shared generator, which a program may seed alike in all its processes.
 jitter = random.SystemRandom().random
 
 
-class RetryBudget:
-    """Shared by all calls of a client. It keeps retries from flooding a cluster in trouble."""
-
-    def __init__(self, burst: float) -> None:
-        self._left = self._most = burst * CALLS_PER_RETRY
-
-    def earn(self) -> None:
-        if self._left < self._most:
-            with LOCK:
-                self._left = min(self._left + 1, self._most)
-
-    def try_spend(self) -> bool:
-        with LOCK:
-            if self._left < CALLS_PER_RETRY:
-                return False
-            self._left -= CALLS_PER_RETRY
-            return True
-
-
 class SharedRetries:
-    """The calls of a joined request pay for their first retries together, then for their second ones, and so on.
+    """The calls of a joined request pay for their next retries together, then for those after them, and so on.
 
     Alone, at most MAX_ATTEMPTS of them would have met a fault at once, and they would have reached a rate limit more slowly.
     """
 
-    def __init__(self, budget: RetryBudget) -> None:
-        self._budget = budget
+    def __init__(self, flow: Flow) -> None:
+        self._flow = flow
         self._paid = 0
+        # Of their next backoff, so that they can share a request again.
+        self.jitter = jitter()
 
     def try_spend(self, number: int) -> bool:
         with LOCK:
-            if self._paid < number and self._budget.try_spend():
+            if self._paid < number and self._flow.try_spend():
                 self._paid += 1
             return self._paid >= number
 
@@ -49,14 +34,15 @@ class SharedRetries:
 class Pace:
     """The timing of one call."""
 
-    def __init__(self, retry_for: float, budget: RetryBudget) -> None:
-        self._last_start = time.monotonic() + retry_for
+    def __init__(self, retry_for: float, flow: Flow) -> None:
+        self._began, self._retry_for = time.monotonic(), retry_for
+        self._last_start = self._began + retry_for
         self._longest = FIRST_PAUSE_SECONDS
-        self._budget = budget
-        self.shared: SharedRetries | None = None
+        self.flow = flow
+        self._shared: SharedRetries | None = None
         self._shared_retries = 0
         self.credit = MAX_QUEUED_SECONDS
-        budget.earn()
+        flow.note_call(self._began)
 
     @property
     def left(self) -> float:
@@ -70,17 +56,29 @@ class Pace:
         self._last_start += granted
         return granted
 
-    def pause(self, wait: float, is_recheck: bool = False, shares: bool = False) -> float | None:
-        """`wait` and a random time, so that calls that failed together return apart. None if time or budget are used up."""
-        seconds = wait + self._longest * jitter()
+    def displaced(self, fate: Fate) -> Setback | None:
+        """The end of a new order that has waited too long in a rush. One that may have had an effect goes on, to find that out."""
+        is_old = self.flow.rushed_at - self._began > max(self._retry_for / RUSH_PART, SHEDDING_SECONDS)
+        return self.flow.refusal if is_old and not (fate.until_ms or fate.succeeded_at) else None
+
+    def regroup(self, shared: SharedRetries | None, was_served: bool) -> None:
+        """Each request that finds a node in trouble costs one retry, whatever its calls have paid before. `shared` is the request's."""
+        if not (was_served and self._shared):
+            self._shared, self._shared_retries = shared, 0
+
+    def pause(self, wait: float, is_recheck: bool = False) -> float | None:
+        """`wait` and a random time, so that requests that failed together return apart. None if time or budget are used up."""
+        if is_burst := self.flow.is_burst:
+            self.extend(self._retry_for - self.left)
+        seconds = wait + self._longest * (self._shared.jitter if self._shared and not self._shared_retries else jitter())
         # Behind some proxies every refusal of a healthy cluster needs a recheck.
-        if seconds >= self.left or not (is_recheck or self._pay(shares)):
+        if seconds >= self.left or not (is_recheck or is_burst or self._pay()):
             return None
         self._longest = min(2 * self._longest, LONGEST_PAUSE_SECONDS)
         return seconds
 
-    def _pay(self, shares: bool) -> bool:
-        if not (shares and self.shared):
-            return self._budget.try_spend()
+    def _pay(self) -> bool:
+        if not self._shared:
+            return self.flow.try_spend()
         self._shared_retries += 1
-        return self.shared.try_spend(self._shared_retries)
+        return self._shared.try_spend(self._shared_retries)

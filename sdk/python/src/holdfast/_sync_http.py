@@ -9,7 +9,7 @@ from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnec
 from weakref import WeakSet
 
 from ._fork import LOCK, confine
-from ._limits import IDLE_SECONDS, MAX_ATTEMPTS, MAX_PIECE_BYTES
+from ._limits import IDLE_SECONDS, MAX_IDLE_CONNECTIONS, MAX_PIECE_BYTES
 from ._outgoing import USER_AGENT, Outgoing
 from ._reply import Failure, Fault
 
@@ -64,7 +64,7 @@ class Stream:
 
     def close(self) -> None:
         self._response.close()
-        if self._is_reusable and len(self._idle) < MAX_ATTEMPTS:
+        if self._is_reusable and len(self._idle) < MAX_IDLE_CONNECTIONS:
             self._connection.idle_since = time.monotonic()
             self._idle.append(self._connection)
         else:

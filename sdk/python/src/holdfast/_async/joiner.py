@@ -1,8 +1,9 @@
-"""Sends the first attempts of concurrent calls in one request. Each call then judges its own answer, and retries alone."""
+"""Sends the attempts of concurrent calls in one request. Each call then judges its own answer, and comes back for a retry."""
 
 from .. import _async_io
 from .._copies import was_delivered_once
 from .._fate import Fate, Setback
+from .._flow import traffic_of
 from .._fork import LOCK
 from .._join_queue import Call, Group, JoinQueue
 from .._joined import Kind, split
@@ -18,7 +19,9 @@ class AsyncJoiner:
     def __init__(self, sender: AsyncSender) -> None:
         self._sender = sender
 
-    async def attempt(self, kind: Kind, name: str, request: Request[Model], fate: Fate, pace: Pace) -> Reply | Setback | None:
+    async def attempt(
+        self, kind: Kind, name: str, request: Request[Model], fate: Fate, pace: Pace
+    ) -> tuple[Reply | Setback, SharedRetries | None] | None:
         """None if the call must ask alone."""
         if not (queue := self._sender.pools.current().queues.get(kind)):
             return None
@@ -37,20 +40,21 @@ class AsyncJoiner:
                     await _async_io.detach(self._serve, kind, queue, step)
                 else:
                     try:
-                        return await self._sender.in_turn(request, [fate], pace)
+                        return await self._sender.in_turn(request, [fate], pace), None
                     finally:
                         queue.finish(step)
         except BaseException:
             queue.leave(call)
             raise
-        return call.outcome
+        return (call.outcome, call.retries) if call.outcome else None
 
     async def _serve(self, kind: Kind, queue: JoinQueue, group: Group) -> None:
         """An exception here, such as a server's time-out, belongs to the thread that sends. The other calls then ask alone."""
         outcome: Setback | None = None
         try:
-            turns = self._sender.pools.current().turns
-            if not await turns.take(self._sender.patience(group.calls[0].pace) + MAX_QUEUED_SECONDS):
+            turns = self._sender.pools.current().turns[traffic_of(kind.operation)]
+            # `_send` ends each call that is out of time. A retry must not end the wait of the others.
+            if not await turns.take(max(self._sender.retry_for, self._sender.attempt_timeout) + MAX_QUEUED_SECONDS):
                 outcome = NO_TURN
                 return
             try:
@@ -65,11 +69,11 @@ class AsyncJoiner:
     async def _send(self, kind: Kind, queue: JoinQueue, group: Group) -> Setback | None:
         """Returns the outcome of the calls that got none of their own."""
         sender, node = self._sender, self._sender.api.current()
-        retries = SharedRetries(sender.budget)
+        retries = SharedRetries(group.calls[0].pace.flow)
         for call in group.calls:
-            call.pace.shared = retries
-            if not sender.is_in_time(call.pace, call.began):
-                call.end(NO_TURN)
+            call.retries = retries
+            if end := sender.overdue(call.pace, call.fate, call.began):
+                call.end(end)
         if (headers := sender.key.shared_headers) is None or all(call.is_over for call in group.calls):
             return None
         if sender.clock.is_stale and (setback := await sender.learn_time(node)):
@@ -94,9 +98,9 @@ class AsyncJoiner:
                 _withdraw(calls, until_ms)
             queue.pause()
             return None
-        sender.note_served(min(replies, key=lambda each: each.status))
+        sender.note_served(request, min(replies, key=lambda each: each.status))
         if reply.is_success and (failed := [each for each in replies if each.status >= 500]):
-            sender.note_failed(sender.api, node, failed)
+            sender.note_failed(request, node, failed)
         # Not under the lock, at which all the woken threads would line up.
         for call, own in zip(calls, replies, strict=True):
             call.end(own)

@@ -6,6 +6,7 @@ import httpx
 
 from .. import _async_io
 from .._errors import ClosedError
+from .._flow import Traffic
 from .._fork import LOCK
 from .._join_queue import JoinQueue
 from .._joined import CONFIRMS, CREATES
@@ -19,7 +20,7 @@ class AsyncPool:
     def __init__(self, transport: AsyncTransport) -> None:
         self.transport = transport
         may_wait = _async_io.may_wait()
-        self.turns = _async_io.Turns(MAX_ATTEMPTS if may_wait else sys.maxsize)
+        self.turns = {traffic: _async_io.Turns(MAX_ATTEMPTS if may_wait else sys.maxsize) for traffic in Traffic}
         # Reads that a node delays must not hold orders up.
         self.polls = _async_io.Turns(MAX_POLLS if may_wait else sys.maxsize)
         self.key_lock = _async_io.new_lock()

@@ -11,6 +11,7 @@ from .._batch import Batch
 from .._contract import CREATE_ORDERS
 from .._errors import HoldfastError, ProtocolError
 from .._fate import Fate, Fates, Setback
+from .._flow import Traffic, traffic_of
 from .._joined import Kind
 from .._model import Model
 from .._pace import Pace
@@ -32,8 +33,8 @@ class Caller:
         self._max_puzzle_bits = max_puzzle_bits
         self._fates = Fates()
 
-    def new_pace(self, wait: float = 0) -> Pace:
-        return Pace(self.sender.retry_for + wait, self.sender.budget)
+    def new_pace(self, traffic: Traffic = Traffic.OTHER, wait: float = 0) -> Pace:
+        return Pace(self.sender.retry_for + wait, self.sender.flows[traffic])
 
     def call(self, request: Request[Answer_co]) -> Answer_co:
         return (self.reply(request))[0]
@@ -41,12 +42,16 @@ class Caller:
     def reply(self, request: Request[Answer_co], joinable: tuple[Kind, str] | None = None) -> tuple[Answer_co, Reply]:
         """Repeats the request until it succeeds. `joinable` has its kind, and its name among the items of a joined request."""
         self.sender.pools.check_open()
-        pace, identity = self.new_pace(request.wait), request.identity if request.operation.is_bounded else None
+        pace = self.new_pace(traffic_of(request.operation), request.wait)
+        identity = request.identity if request.operation.is_bounded else None
         with Trace(request.operation) as trace, self._fates.of(identity, request.idempotency_key, request.body or b"") as fate:
             request.headers |= trace.headers
-            joined = self._joiner.attempt(*joinable, request, fate, pace) if joinable and self._joiner else None
             while True:
-                attempt, is_joined, joined = joined or self.sender.in_turn(request, [fate], pace), bool(joined), None
+                attempt, shared = None, None
+                # A recheck repeats its own deadline, and a solution is a header.
+                if joinable and self._joiner and not fate.rechecked and "holdfast-solution" not in request.headers:
+                    attempt, shared = self._joiner.attempt(*joinable, request, fate, pace) or (None, None)
+                attempt = attempt or self.sender.in_turn(request, [fate], pace)
                 trace.note(attempt)
                 if isinstance(attempt, Reply) and attempt.is_success:
                     return _accept(attempt, request, fate), attempt
@@ -56,9 +61,8 @@ class Caller:
                 if solution := self._solve(setback, pace):
                     request.headers["holdfast-solution"] = solution
                     fate.rechecked = None
-                # A call whose own request finds a node in trouble pays for itself, as if it had never been joined.
-                shares = is_joined or (isinstance(attempt, Reply) and attempt.status < 500)
-                if (seconds := pace.pause(0 if solution else setback.wait, bool(fate.rechecked), shares)) is None:
+                pace.regroup(shared, isinstance(attempt, Reply) and attempt.status < 500)
+                if (seconds := pace.pause(0 if solution else setback.wait, bool(fate.rechecked))) is None:
                     raise fate.give_up(setback)
                 log.debug("retrying %s %s in %.3f s: %s", request.operation.method, request.operation.path, seconds, setback.detail)
                 _sync_io.sleep(seconds)
@@ -66,7 +70,7 @@ class Caller:
     def place_all(self, orders: Sequence[Mapping[str, object]]) -> list[Order | HoldfastError]:
         """Each order has its `idempotency_key`."""
         self.sender.pools.check_open()
-        pace = self.new_pace()
+        pace = self.new_pace(Traffic.NEW_ORDERS)
         with Trace(CREATE_ORDERS) as trace, ExitStack() as stack:
             keys = [(order.get("buyer"), str(order["idempotency_key"])) for order in orders]
             # One wrong order can make a whole batch malformed, so its content equals that of no other call.

@@ -12,9 +12,9 @@ from .. import _sync_io, models, params
 from .._checks import bearer, within
 from .._contract import ERASE_BUYER, FOLLOW_EVENTS, READ_HOLDINGS, READ_TIME
 from .._errors import UsageError
+from .._flow import Flow, Traffic
 from .._limits import FEED_SILENCE_SECONDS, MAX_PUZZLE_BITS
 from .._nodes import Nodes, Trust
-from .._pace import RetryBudget
 from .caller import Caller
 from .feed import Feed
 from .key import Key
@@ -38,8 +38,8 @@ class Holdfast:
         admin: The admin listeners. Only SKUs, new plans, the settings of lines, and lists and feeds without a buyer need them.
         key: A key or a buyer's token. A function is called before the first request, and again when a node refuses its result.
         attempt_timeout: Most seconds for one attempt, and how long it may take effect.
-        retry_for: No attempt starts later than so many seconds after its call, unless it had to wait its turn in a burst.
-        retry_burst: Retries that all calls together may use before new calls have earned more.
+        retry_for: No attempt starts later than so many seconds after its call, unless it waits in a burst. A rush ends new orders sooner.
+        retry_burst: Retries before new calls must earn more. New orders, steps of orders, and other calls each have so many.
         max_puzzle_bits: The hardest puzzle that the client solves to pass a rate limit.
         http_client: Sends the requests, as for a proxy. You close it. Without one, the client trusts the authority in HOLDFAST_CA too.
         join_calls: Whether concurrent calls of `orders.create`, and of `orders.confirm`, may share a request. Never with `http_client`.
@@ -67,7 +67,7 @@ class Holdfast:
             api=api_nodes,
             admin=admin_nodes,
             key=Key(key),
-            budget=RetryBudget(within("retry_burst", retry_burst, 0)),
+            flows={traffic: Flow(within("retry_burst", retry_burst, 0)) for traffic in Traffic},
             attempt_timeout=within("attempt_timeout", attempt_timeout, 0.001),
             retry_for=within("retry_for", retry_for, 0),
             pools=Pools(http_client or Trust(api_nodes, admin_nodes)),

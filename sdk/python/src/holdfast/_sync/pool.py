@@ -8,6 +8,7 @@ import httpx
 
 from .. import _sync_io
 from .._errors import ClosedError
+from .._flow import Traffic
 from .._fork import LOCK
 from .._join_queue import JoinQueue
 from .._joined import CONFIRMS, CREATES
@@ -21,7 +22,7 @@ class Pool:
     def __init__(self, transport: Transport) -> None:
         self.transport = transport
         may_wait = _sync_io.may_wait()
-        self.turns = _sync_io.Turns(MAX_ATTEMPTS if may_wait else sys.maxsize)
+        self.turns = {traffic: _sync_io.Turns(MAX_ATTEMPTS if may_wait else sys.maxsize) for traffic in Traffic}
         # Reads that a node delays must not hold orders up.
         self.polls = _sync_io.Turns(MAX_POLLS if may_wait else sys.maxsize)
         self.key_lock = _sync_io.new_lock()

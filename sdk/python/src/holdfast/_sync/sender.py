@@ -9,14 +9,15 @@ from dataclasses import dataclass, field, replace
 
 from .. import _sync_io
 from .._clock import ClusterClock
-from .._contract import READ_TIME
+from .._contract import CREATE_ORDERS, READ_TIME
 from .._copies import was_delivered_once
 from .._errors import code_of
 from .._fate import Fate, Setback, repeated_deadline
+from .._flow import Flow, Traffic, traffic_of
 from .._model import Model
 from .._nodes import Nodes
 from .._outgoing import Outgoing
-from .._pace import Pace, RetryBudget
+from .._pace import Pace
 from .._reply import Failure, Fault, Reply
 from .._request import Request
 from ..models import ServerTime
@@ -33,11 +34,10 @@ class Sender:
     api: Nodes
     admin: Nodes
     key: Key
-    budget: RetryBudget
+    flows: dict[Traffic, Flow]
     attempt_timeout: float
     retry_for: float
     clock: ClusterClock = field(default_factory=ClusterClock)
-    served_at: float = -math.inf
 
     def nodes(self, request: Request[Model]) -> Nodes:
         return self.admin if request.is_admin else self.api
@@ -46,14 +46,16 @@ class Sender:
         """Also a call without time for retries may wait for its turn."""
         return max(pace.left, self.attempt_timeout)
 
-    def is_in_time(self, pace: Pace, began: float) -> bool:
-        """Whether a call that has waited since `began` may still be sent.
+    def overdue(self, pace: Pace, fate: Fate | None, began: float) -> Setback | None:
+        """The end of a call whose turn has come too late. It has waited since `began`.
 
         Only the wait since a node last served counts: a burst goes on, and an outage ends all calls in time.
         """
+        if fate and (displaced := pace.displaced(fate)):
+            return displaced
         waited = time.monotonic() - began
         patience = max(pace.left + waited, self.attempt_timeout)
-        return waited <= patience + pace.extend(self.served_at - began)
+        return NO_TURN if waited > patience + pace.extend(pace.flow.served_at - began) else None
 
     def deadline_ms(self) -> int:
         return self.clock.now_ms() + int(1000 * self.attempt_timeout)
@@ -61,16 +63,17 @@ class Sender:
     def in_turn(self, request: Request[Model], fates: list[Fate], pace: Pace) -> Reply | Setback:
         """The attempt gets its node, its deadline and its time-out only after the wait."""
         pool = self.pools.current()
-        turns = pool.polls if request.wait else pool.turns
+        turns = pool.polls if request.wait else pool.turns[traffic_of(request.operation)]
         began = time.monotonic()
         if not turns.take(self.patience(pace) + pace.credit):
             return NO_TURN
         try:
-            if not self.is_in_time(pace, began):
-                return NO_TURN
+            # A batch of `create_many` is never displaced.
+            if end := self.overdue(pace, None if request.operation is CREATE_ORDERS else fates[0], began):
+                return end
             attempt = self._attempt(request, fates)
             if isinstance(attempt, Reply):
-                self.note_served(attempt)
+                self.note_served(request, attempt)
             return attempt
         finally:
             turns.release()
@@ -123,18 +126,21 @@ class Sender:
         if reply.stamp_ms is not None:
             self.clock.learn_stamp(reply.stamp_ms)
         if reply.status >= 500:
-            self.note_failed(self.nodes(request), node, [reply])
+            self.note_failed(request, node, [reply])
         return reply
 
-    def note_served(self, reply: Reply) -> None:
+    def note_served(self, request: Request[Model], reply: Reply) -> None:
         if reply.status < 500:
-            self.served_at = time.monotonic()
+            self.flows[traffic_of(request.operation)].served_at = time.monotonic()
 
-    def note_failed(self, nodes: Nodes, node: str, replies: Sequence[Reply]) -> None:
-        codes = {code_of(reply.problem) for reply in replies}
+    def note_failed(self, request: Request[Model], node: str, replies: Sequence[Reply]) -> None:
+        failures = [(reply.problem, reply) for reply in replies]
         # Otherwise the client would stay at a drained node once the others have been slow, and spend all its retries there.
-        nodes.leave(node, avoids="draining" in codes)
-        if "overloaded" in codes:
+        self.nodes(request).leave(node, avoids=any(code_of(problem) == "draining" for problem, _ in failures))
+        overloaded = {problem.rule: (problem, reply) for problem, reply in failures if code_of(problem) == "overloaded"}
+        if (shed := overloaded.pop("delay", None)) and traffic_of(request.operation) is Traffic.NEW_ORDERS:
+            self.flows[Traffic.NEW_ORDERS].note_shed(Setback.of(*shed))
+        if overloaded:
             self.clock.doubt()
 
     def learn_time(self, node: str) -> Setback | None:
