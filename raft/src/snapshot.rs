@@ -69,7 +69,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
                 }
                 Ok(writer)
             };
-            let writer = if is_background { threads::in_background(write) } else { write() }?;
+            let writer = if is_background { holdfast_storage::in_background(write) } else { write() }?;
             writer.finish()
         })
         .await?

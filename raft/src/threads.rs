@@ -15,17 +15,6 @@ pub(crate) fn both<A: Send, B>(other: impl FnOnce() -> A + Send, own: impl FnOnc
     (other(), own())
 }
 
-/// Runs `work` at a low priority, and waits for it. That needs a new thread, because a thread may not raise its priority again.
-pub(crate) fn in_background<T: Send>(work: impl FnOnce() -> T + Send) -> T {
-    let lowered = || {
-        if cfg!(not(feature = "simulation")) {
-            holdfast_storage::lower_priority();
-        }
-        work()
-    };
-    both(lowered, || ()).0
-}
-
 /// Passes the `items` to `take`, while another thread produces up to `most` of them in advance. Items that were produced but that `take`
 /// does not consume are lost.
 #[cfg(not(feature = "simulation"))]

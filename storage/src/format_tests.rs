@@ -27,7 +27,7 @@ use crate::orders::format::pages::{Page, puts_of};
 use crate::orders::format::statuses::{self, ByOrder};
 use crate::orders::layers::items::put_all;
 use crate::orders::shared::core::OrderCore;
-use crate::orders::shared::page_writer::{pack_slice, write_round};
+use crate::orders::shared::page_writer::{pack_slice, write_all};
 use crate::{ClusterId, DataDir, DataSync, Disk, DiskId, KnownMembers, LogRecord, OpenMode, OrderLog, Roster};
 use crate::{OwnStarts, PeerStart};
 
@@ -237,7 +237,7 @@ fn this_build_writes_and_reads_the_committed_packs() {
     for (index, events) in &entries {
         OrderLog::of(&core).append(LogIndex(*index), Stamp(77), events).unwrap();
     }
-    write_round(&core).unwrap();
+    write_all(&core).unwrap();
     while pack_slice(&core).unwrap() {}
     let items = core.layers().open.engine.range(b"A", b"z").map(Result::unwrap);
     let text = items.map(|(key, value)| format!("{} = {}\n", hex(&key), hex(&value))).collect::<Vec<_>>().concat();
@@ -262,7 +262,7 @@ fn this_build_writes_and_reads_the_committed_volume() {
     for (index, events) in &entries {
         OrderLog::of(&core).append(LogIndex(*index), Stamp(77), events).unwrap();
     }
-    write_round(&core).unwrap();
+    write_all(&core).unwrap();
     core.sealer().rotate(&core).unwrap();
     while core.seal().unwrap() {}
     drop(core);
@@ -286,7 +286,7 @@ fn this_build_writes_and_reads_the_committed_journal() {
     let core = open();
     for (index, events) in &entries {
         OrderLog::of(&core).append(LogIndex(*index), Stamp(77), events).unwrap();
-        write_round(&core).unwrap();
+        write_all(&core).unwrap();
         while core.seal().unwrap() {}
     }
     core.packer().sync().unwrap();

@@ -80,7 +80,7 @@ pub use orders::read::order_history::{OrderChange, OrderEvent, StoredOrderHistor
 pub use orders::read::order_reader::StoredOrder;
 pub use orders::start::aside::{OrderDamage, set_aside_in, why_set_aside};
 pub use orders::upkeep::backfill::PageBlock;
-pub use platform::{forget_cached, lower_priority};
+pub use platform::{forget_cached, in_background};
 pub use snapshots::files::Snapshots;
 pub use snapshots::info::{Loaded, SnapshotInfo};
 pub use snapshots::reader::SnapshotReader;

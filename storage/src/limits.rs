@@ -47,7 +47,7 @@ pub const LOG_SPARE_SEGMENTS: usize = 2;
 /// The number of requests that may be queued for the thread that creates and recycles the Raft log's files.
 pub const LOG_SUPPLY_REQUESTS: usize = 8;
 
-/// Nice value of background threads: those of the order log, and those that make large snapshots and segments of the Raft log.
+/// Nice value of background threads: those that write volumes and large snapshots, and free removed files.
 pub const BACKGROUND_NICE: i32 = 10;
 
 /// Memory for sled's cached pages, per database.
@@ -64,11 +64,10 @@ pub const PAGE_BYTES: usize = 4_000;
 /// Appends to the order log block above this many unwritten bytes.
 pub const ORDER_UNWRITTEN_BYTES: usize = 32 << 20;
 
-/// The order log's writer starts early at this many unwritten bytes.
-pub const ORDER_GATHER_BYTES: usize = 1 << 20;
+/// Above this many unwritten bytes, the order log's writer is behind, and the node admits fewer orders.
+pub const ORDER_USUAL_BYTES: usize = 12 << 20;
 
-/// Time for which order pages are gathered before they are written. With 200 ms instead of 50, and the low priority of [`BACKGROUND_NICE`],
-/// two cores serve 5 % more orders at 100 connections.
+/// Time for which order pages are gathered before they are written. Shorter rounds cost more processor time for each order.
 pub const ORDER_GATHER_MS: u64 = 200;
 
 /// Bytes of one write batch to the order log's database. In a larger batch, sled takes longer for each key.
@@ -98,6 +97,8 @@ pub struct Packing {
     /// The order log's writer stores many entries together, in one *round*. It delays a round until this many bytes are unwritten, because
     /// the last pack of a round is never filled up later.
     pub round_bytes: usize,
+    /// Above this many bytes a round takes no further entry, and the writer starts at once.
+    pub full_round_bytes: usize,
     /// Longest time for which the writer delays writing to gather `round_bytes`. The Raft log keeps the entries durable meanwhile.
     pub round_ms: u64,
     /// New index keys of the order log stay in memory, at 42 bytes each. When there are this many, the set is closed to new keys (frozen)
@@ -129,6 +130,7 @@ pub const PACKING: Packing = if cfg!(feature = "simulation") {
     Packing {
         pack_bytes: 300,
         round_bytes: 2 << 10,
+        full_round_bytes: 4 << 10,
         round_ms: 2_000,
         set_keys: 64,
         set_page_bytes: 16 << 10,
@@ -144,6 +146,7 @@ pub const PACKING: Packing = if cfg!(feature = "simulation") {
     Packing {
         pack_bytes: PACK_BYTES,
         round_bytes: 8 << 10,
+        full_round_bytes: 128 << 10,
         round_ms: 2_000,
         set_keys: 1 << 10,
         set_page_bytes: 1 << 20,
@@ -163,6 +166,7 @@ pub const PACKING: Packing = if cfg!(feature = "simulation") {
 pub const FULL_PACKING: Packing = Packing {
     pack_bytes: PACK_BYTES,
     round_bytes: 64 << 10,
+    full_round_bytes: 3 << 19,
     round_ms: 60_000,
     set_keys: 1 << 19,
     set_page_bytes: 64 << 20,

@@ -5,13 +5,25 @@
 //! cache.
 
 #[cfg(all(target_os = "linux", not(holdfast_portable)))]
-pub(crate) use linux::{end_direct, open_direct, punch_hole};
+pub use linux::forget_cached;
 #[cfg(all(target_os = "linux", not(holdfast_portable)))]
-pub use linux::{forget_cached, lower_priority};
+pub(crate) use linux::{end_direct, lower_priority, open_direct, punch_hole};
 #[cfg(not(all(target_os = "linux", not(holdfast_portable))))]
-pub(crate) use portable::{end_direct, open_direct, punch_hole};
+pub use portable::forget_cached;
 #[cfg(not(all(target_os = "linux", not(holdfast_portable))))]
-pub use portable::{forget_cached, lower_priority};
+pub(crate) use portable::{end_direct, lower_priority, open_direct, punch_hole};
+
+/// Runs `work` at a low priority, and waits for it. That needs a new thread, because a thread may not raise its priority again.
+pub fn in_background<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+    if cfg!(feature = "simulation") {
+        return work();
+    }
+    let lowered = || {
+        lower_priority();
+        work()
+    };
+    std::thread::scope(|scope| scope.spawn(lowered).join()).unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+}
 
 /// Whether the error means that direct I/O is refused: the file system can't bypass its cache, or the buffer or the file offset is not
 /// aligned as it requires.
@@ -61,10 +73,8 @@ mod linux {
     /// Lowers the priority of the calling thread, and of all threads that it starts from now on. If the system refuses, the thread runs as
     /// before.
     ///
-    /// This is for the threads of the order log, sled's own among them, and the thread that creates the Raft log's files. On few cores the
-    /// writer of the Raft log would otherwise wait up to 0.4 ms for its core while sled works. If the lowered threads get no processor
-    /// time, the order log buffers its writes in memory. Applying entries waits for the order log only once that buffer is full.
-    pub fn lower_priority() {
+    /// A commit must never wait for such a thread: beside busy processes it gets almost no processor time.
+    pub(crate) fn lower_priority() {
         // On Linux, `None` means the calling thread and not its process.
         if let Err(error) = setpriority_process(None, BACKGROUND_NICE) {
             tracing::debug!(%error, "background threads run at full priority");
@@ -101,7 +111,7 @@ pub(crate) mod portable {
 
     /// Does nothing: elsewhere `setpriority` would lower the whole process, the writer of the Raft log included.
     #[cfg_attr(test, allow(unreachable_pub, reason = "tests on Linux use only a part of this module"))]
-    pub fn lower_priority() {}
+    pub(crate) fn lower_priority() {}
 }
 
 #[cfg(test)]

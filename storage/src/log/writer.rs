@@ -25,7 +25,6 @@ use crate::disk::abort;
 use crate::disk::queue::Drained;
 use crate::limits::LOG_BATCH_BYTES;
 use crate::planted::{self, Planted};
-use crate::platform::lower_priority;
 
 /// Processor time of the log's writer in this process.
 pub static LOG_TIME: CpuTime = CpuTime::zero();
@@ -52,7 +51,6 @@ fn run(core: &LogCore, resume: Resume) -> io::Result<()> {
     let (supply, work) = supply(resume.ready);
     std::thread::scope(|scope| {
         std::thread::Builder::new().name("log-segments".into()).spawn_scoped(scope, || {
-            lower_priority();
             let maker = Maker::new(&core.dir, core.segment_bytes.most, Arc::clone(&core.syncer));
             if let Err(error) = work.run(maker) {
                 core.poison.raise("the Raft log's segments could not be created or removed", &error);

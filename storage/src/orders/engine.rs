@@ -32,7 +32,6 @@ use crate::disk::frame::damaged;
 use crate::disk::watchdog::{Progress, within};
 use crate::limits::{ENGINE_CACHE_BYTES, ENGINE_FLUSH_EVERY_MS, ENGINE_LOCK_WAIT_MS, ENGINE_OPEN_MS, ENGINE_SCAN_MS, STALL_LIMIT_MS};
 use crate::planted::{self, Planted};
-use crate::platform::lower_priority;
 
 const OPENER: &str = "order-opener";
 const CLOSER: &str = "order-closer";
@@ -263,14 +262,7 @@ fn open_db(dir: &Path, flush_every_ms: Option<u64>) -> io::Result<(sled::Db, Eng
     let gigabytes = bytes >> 30;
     let fault =
         EngineFault { config: config.clone(), batches: Arc::default(), grace: Duration::from_millis(ENGINE_SCAN_MS * gigabytes.pow(2)) };
-    let db = within(OPENER, Duration::from_millis(ENGINE_OPEN_MS * (1 + gigabytes)), move || {
-        // sled starts its flusher and its thread pool here, and they inherit this thread's priority. Lower it only for a file below 1 GiB:
-        // at a low priority, recovering a large file on a busy machine would take ten times as long.
-        if gigabytes == 0 {
-            lower_priority();
-        }
-        open_and_wait(&config)
-    });
+    let db = within(OPENER, Duration::from_millis(ENGINE_OPEN_MS * (1 + gigabytes)), move || open_and_wait(&config));
     Ok((db??, fault))
 }
 

@@ -155,8 +155,8 @@ fn seal(core: &OrderCore) -> bool {
     })
 }
 
-/// Writes the order log's unwritten items, and syncs them if a caller waits for that. A simulation has only one thread, so it calls this
-/// wherever a real node would block until the writer's thread has done so.
+/// Writes the order log's oldest unwritten items, and syncs them if a caller waits for that. A simulation has only one thread, so it
+/// calls this wherever a real node would block until the writer's thread has done so.
 pub(crate) fn round(core: &OrderCore) {
     core.poison_on_failure(write_round(core)).ok();
 }

@@ -14,7 +14,7 @@ use holdfast_inventory::{ErasedOrders, Event, LogIndex, OrderRef, Stamp};
 
 use crate::disk::frame::is_damage;
 use crate::disk::lock::DirLock;
-use crate::limits::{CLOSED_DATABASES, CRASHED_JOURNALS, ORDER_GATHER_BYTES, SEAL_LOOK_MS};
+use crate::limits::{CLOSED_DATABASES, CRASHED_JOURNALS, ORDER_UNWRITTEN_BYTES, SEAL_LOOK_MS};
 use crate::orders::format::form::Form;
 use crate::orders::format::keys::{ALL_PAGES, log_position_of, page_key};
 use crate::orders::format::log_position::{END, LogPosition, Missing};
@@ -26,7 +26,7 @@ use crate::orders::read::listing::{ListPage, Query};
 use crate::orders::read::order_history::StoredOrderHistory;
 use crate::orders::read::order_reader::StoredOrder;
 use crate::orders::shared::core::OrderCore;
-use crate::orders::shared::page_writer::write_round;
+use crate::orders::shared::page_writer::write_all;
 use crate::orders::upkeep::backfill::PageBlock;
 use crate::orders::upkeep::worker::start_order_workers;
 use crate::{Disk, OpenError};
@@ -79,10 +79,15 @@ impl OrderLog {
         memtable.miss_before(index);
         memtable.put_all(puts, keys);
         memtable.appended = Some(index);
-        if was_clean || memtable.active_bytes() > ORDER_GATHER_BYTES || memtable.is_sync_due() {
+        if memtable.end_round_above(core.form.sizes.full_round_bytes) || was_clean || memtable.is_sync_due() {
             core.filled.notify_one();
         }
         Ok(())
+    }
+
+    /// Bytes that wait in memory to be written.
+    pub fn unwritten_bytes(&self) -> usize {
+        self.handle.core.memtable().unwritten_bytes()
     }
 
     /// Whether the items that wait in memory to be written are within their size limit.
@@ -92,7 +97,7 @@ impl OrderLog {
 
     /// Blocks until [`has_room`](Self::has_room), or until the log has failed.
     pub fn wait_for_room(&self) -> io::Result<()> {
-        self.handle.core.wait_for_room().map(drop)
+        self.handle.core.wait_for_room(ORDER_UNWRITTEN_BYTES).map(drop)
     }
 
     /// Blocks until every entry up to `index` was appended and is durable.
@@ -315,7 +320,7 @@ impl Drop for Handle {
         if cfg!(feature = "simulation") {
             // There is no thread to wait for. The writes fail if the simulated process was killed.
             drop(memtable);
-            if self.core.poison.check().and_then(|()| write_round(&self.core)).and_then(|()| self.core.packer().sync()).is_ok() {
+            if self.core.poison.check().and_then(|()| write_all(&self.core)).and_then(|()| self.core.packer().sync()).is_ok() {
                 self.core.stop_cleanly();
             }
             return;

@@ -34,7 +34,7 @@ use crate::orders::format::packs::{Cutter, unpack};
 use crate::orders::layers::runs::hashes_of;
 use crate::orders::read::listing::order_at;
 use crate::orders::shared::core::OrderCore;
-use crate::orders::shared::page_writer::write_round;
+use crate::orders::shared::page_writer::write_all;
 use crate::orders::start::aside::set_aside_in;
 use crate::planted::{self, Planted};
 
@@ -131,7 +131,7 @@ fn scrub_volumes(data: &Path, orders: &OrderLog, index: LogIndex, progress: &mut
     if core.sealer().has_met_damage {
         return Err(damaged("it found damage: start the node, wait until `holdfast status` shows no gap or accept it, and scrub again"));
     }
-    write_round(core)?;
+    write_all(core)?;
     core.packer().sync()?;
     Ok(ScrubbedOrders { pages: core.sealer().masked_pages, removed: remove_set_aside(data)? })
 }

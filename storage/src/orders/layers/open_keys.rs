@@ -8,7 +8,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use crate::orders::format::key_set::{Key, KeyList, KeySet};
 
-/// The index keys of one database that wait in memory to be packed. Only the writer thread changes them. It has a low priority and may be
+/// The index keys of one database that wait in memory to be packed. Only the writer thread changes them. It may be
 /// preempted, so it changes a copy and holds the lock only to publish that copy.
 #[derive(Default)]
 pub(crate) struct OpenKeys(RwLock<Arc<Sets>>);

@@ -21,7 +21,7 @@ use crate::orders::format::packs::unpack;
 use crate::orders::format::pages::puts_of;
 use crate::orders::read::status_reader::StatusReader;
 use crate::orders::shared::core::OrderCore;
-use crate::orders::shared::page_writer::{pack_slice, write_round};
+use crate::orders::shared::page_writer::{pack_slice, write_all};
 use crate::{ClusterId, DataDir, DataSync, Disk, OpenMode, OrderLog, Query, Roster, Syncer};
 
 const TINY: Packing =
@@ -56,7 +56,7 @@ impl Rig {
     }
 
     fn round(&self) {
-        write_round(&self.core).unwrap();
+        write_all(&self.core).unwrap();
     }
 
     fn slice(&self) -> bool {

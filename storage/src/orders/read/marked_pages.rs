@@ -50,9 +50,9 @@ impl<'a> MarkedPages<'a> {
     pub(crate) fn of(core: &OrderCore, skus: &'a [SkuId], end: LogPosition) -> Self {
         let memtable = core.memtable();
         let mut unwritten: Vec<LogPosition> = memtable.active().marked(skus, end).collect();
-        let writing = memtable.writing();
+        let ended = memtable.ended();
         drop(memtable);
-        unwritten.extend(writing.iter().flat_map(|table| table.marked(skus, end)));
+        unwritten.extend(ended.iter().flat_map(|table| table.marked(skus, end)));
         unwritten.sort_unstable();
         Self::new(core.layers(), skus, unwritten)
     }

@@ -15,7 +15,7 @@ use crate::limits::{PACKING, Packing};
 use crate::orders::format::form::{Form, Owner};
 use crate::orders::packing_tests::story::{ENTRIES, Story};
 use crate::orders::shared::core::OrderCore;
-use crate::orders::shared::page_writer::{pack_slice, write_round};
+use crate::orders::shared::page_writer::{pack_slice, write_all};
 use crate::{Disk, OrderLog, Syncer};
 
 /// Tiny size limits, so that a short history makes many packs and volumes. No database reaches `volume_bytes`, so the tests decide when a
@@ -179,7 +179,7 @@ impl Rig {
     }
 
     pub(super) fn round(&self) {
-        write_round(&self.core).unwrap();
+        write_all(&self.core).unwrap();
         pack_slice(&self.core).unwrap();
     }
 

@@ -185,10 +185,10 @@ impl OrderCore {
         self.memtable()
     }
 
-    /// Waits until the unwritten items in the memtable are within their size limit, and returns the locked memtable.
-    pub(crate) fn wait_for_room(&self) -> io::Result<MutexGuard<'_, Memtable>> {
+    /// Waits until the unwritten items in the memtable take at most `most_bytes`, and returns the locked memtable.
+    pub(crate) fn wait_for_room(&self, most_bytes: usize) -> io::Result<MutexGuard<'_, Memtable>> {
         let mut memtable = self.memtable();
-        while !memtable.has_room() {
+        while memtable.unwritten_bytes() > most_bytes {
             self.poison.check()?;
             self.filled.notify_one();
             memtable = self.wait_for_progress(memtable);

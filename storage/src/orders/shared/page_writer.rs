@@ -67,7 +67,13 @@ pub(crate) fn pack_slice(core: &OrderCore) -> io::Result<bool> {
     core.packer().pack_slice(&core.form.sizes, &core.watchdog)
 }
 
-/// Writes the unwritten items, and wakes the threads that wait for it.
+/// Writes all items that are unwritten now.
+pub(crate) fn write_all(core: &OrderCore) -> io::Result<()> {
+    let ended = core.memtable().ended().len();
+    (0..=ended).try_for_each(|_| write_round(core))
+}
+
+/// Writes the oldest unwritten items, and wakes the threads that wait for it.
 pub(crate) fn write_round(core: &OrderCore) -> io::Result<()> {
     // Lock the packer before taking the unwritten items and the missing ranges from the memtable. The sealer thread adds missing ranges
     // while it holds that lock, and this write must not overwrite them with an older copy.

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use holdfast_inventory::{ErasedOrders, LogIndex};
 use serde::{Deserialize, Serialize};
 
+use crate::limits::ORDER_USUAL_BYTES;
 use crate::orders::format::keys::page_key;
 use crate::orders::format::log_position::{LogPosition, Missing, after};
 use crate::orders::format::masking::masked_page;
@@ -80,7 +81,8 @@ impl OrderCore {
             }
             let mut puts = block.puts(from, &erased)?;
             let keys = puts.take_keys();
-            let mut memtable = self.wait_for_room()?;
+            // Stay well below the backlog at which the node admits fewer orders.
+            let mut memtable = self.wait_for_room(ORDER_USUAL_BYTES / 2)?;
             // If an erasure arrived meanwhile, loop and remove the erased texts from the block again. The scrub for that erasure may
             // already have started, and would miss these pages.
             if self.erased().version() == erased.version() && memtable.begin <= from.0 {

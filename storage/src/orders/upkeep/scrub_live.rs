@@ -18,7 +18,7 @@ use crate::disk::frame::is_damage;
 use crate::orders::format::keys::{SCRUBBED_KEY, meta_item};
 use crate::orders::format::masking::masked_page;
 use crate::orders::shared::core::OrderCore;
-use crate::orders::shared::page_writer::write_round;
+use crate::orders::shared::page_writer::write_all;
 use crate::orders::shared::sealer_state::{Scrub, Sealer};
 use crate::orders::start::aside;
 use crate::planted::{self, Planted};
@@ -34,7 +34,7 @@ impl Sealer {
         if !is_due || aside::has_pending_damage(&core.dir) {
             return Ok(false);
         }
-        core.poison_on_failure(write_round(core))?;
+        core.poison_on_failure(write_all(core))?;
         if self.rotate(core)? {
             self.scrub = Some(Scrub { index, unread: core.layers().volumes.iter().map(|volume| volume.number).collect() });
         }
@@ -60,9 +60,11 @@ impl Sealer {
         // A volume that no longer exists was rewritten in the meantime, which already removed its erased texts.
         if let Some(volume) = core.layers().volumes.iter().find(|volume| volume.number == number) {
             let (erased, mut is_changed) = (core.erased(), false);
-            let read = Source::Volumes(vec![Arc::clone(volume)]).each_page(&volume.span, |key, value| {
-                is_changed |= matches!(masked_page(key, value, &erased)?.1, Cow::Owned(_));
-                core.refuse_if_closed()
+            let read = crate::in_background(|| {
+                Source::Volumes(vec![Arc::clone(volume)]).each_page(&volume.span, |key, value| {
+                    is_changed |= matches!(masked_page(key, value, &erased)?.1, Cow::Owned(_));
+                    core.refuse_if_closed()
+                })
             });
             self.handled_bytes += volume.bytes;
             let is_skipped = planted::is(Planted::ScrubSkipsLaterVolumes) && volume.span.start.0.0 > 0;

@@ -53,6 +53,10 @@ impl Source {
 
     /// Copies the pages of `span` into a new volume with the given `number`, until the span ends, the volume is full, or a page is damaged.
     pub(crate) fn seal(&self, core: &OrderCore, span: &Span, number: u64) -> io::Result<Piece> {
+        crate::in_background(|| self.copy(core, span, number))
+    }
+
+    fn copy(&self, core: &OrderCore, span: &Span, number: u64) -> io::Result<Piece> {
         let (mut writer, erased) = (VolumeWriter::create(core, number)?, core.erased());
         let (mut halt, mut entry, mut masked_pages) = (None, Vec::new(), 0);
         let push = |writer: &mut VolumeWriter<'_>, entry: &mut Vec<(Page, Vec<u8>)>| {

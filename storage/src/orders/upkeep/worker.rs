@@ -1,4 +1,7 @@
 //! Starts the threads that write and seal an order log. A simulation starts a task instead.
+//!
+//! Both have the normal priority. `apply` waits for the writer, the writer waits for the sealer's rotations, and sled's threads inherit the
+//! priority of the thread that opens a database. The sealer only copies pages [in the background](crate::in_background).
 
 #[cfg(feature = "simulation")]
 pub(crate) use crate::simulated::start_order_workers;
@@ -15,14 +18,12 @@ mod threaded {
     use crate::limits::{SEAL_LOOK_MS, SEAL_RETRY_MS};
     use crate::orders::shared::core::OrderCore;
     use crate::orders::shared::page_writer::run_until_closed;
-    use crate::platform::lower_priority;
 
     /// Starts the writer and the sealer, and returns their handles. The simulated version returns no handles, because it has no threads.
     pub(crate) fn start_order_workers(core: &Arc<OrderCore>) -> io::Result<Vec<JoinHandle<()>>> {
         let start = |name: &str, run: fn(&OrderCore)| {
             let core = Arc::clone(core);
             Builder::new().name(name.into()).spawn(move || {
-                lower_priority();
                 run(&core);
                 core.memtable().workers -= 1;
                 core.progress.notify_all();
@@ -32,7 +33,7 @@ mod threaded {
         let mut workers = vec![start("order-writer", run_until_closed)?, start("order-sealer", seal_until_closed)?];
         let journals: Vec<_> = core.layers().journals().map(|(journal, _)| Arc::clone(journal)).collect();
         if !journals.is_empty() {
-            // At full priority, because reads wait for it. An error reaches the next read, which loads the journal again.
+            // An error reaches the next read, which loads the journal again.
             let load = move || journals.iter().for_each(|journal| drop(journal.load()));
             workers.push(Builder::new().name("order-loader".into()).spawn(load)?);
         }

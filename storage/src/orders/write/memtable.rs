@@ -1,12 +1,14 @@
 //! The items that the order log has not written yet. Readers see them as if they were in the database.
+//!
+//! A backlog is kept as a queue of small rounds. So a slow writer frees room in small steps, and `apply` never waits for all of it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use holdfast_inventory::{LogIndex, SkuId};
 
-use crate::limits::{ORDER_GATHER_BYTES, ORDER_GATHER_MS, ORDER_UNWRITTEN_BYTES};
+use crate::limits::{ORDER_GATHER_MS, ORDER_UNWRITTEN_BYTES};
 use crate::orders::engine::Slice;
 use crate::orders::format::form::Form;
 use crate::orders::format::key_set::{Key, KeyList, KeySet};
@@ -41,9 +43,9 @@ const MARKED_BYTES: usize = size_of::<(LogPosition, Vec<SkuId>)>() + 32;
 pub(crate) struct Memtable {
     active: Table,
     active_bytes: usize,
-    /// The items that the writer is writing. They are dropped only when the database has them.
-    writing: Option<Arc<Table>>,
-    writing_bytes: usize,
+    /// Rounds that take no more items, oldest first. Each is dropped only when the database has its items.
+    rounds: VecDeque<Gathered>,
+    rounds_bytes: usize,
     /// The last entry that was appended, or that an installed snapshot skipped.
     pub(crate) appended: Option<LogIndex>,
     /// Last entry in the database.
@@ -69,8 +71,10 @@ pub(crate) struct Memtable {
 }
 
 /// What the writer takes from the memtable to write in one go (one round).
+#[derive(Clone)]
 pub(crate) struct Gathered {
     pub(crate) table: Arc<Table>,
+    bytes: usize,
     pub(crate) through: Option<LogIndex>,
     pub(crate) missing: Option<Vec<Missing>>,
     pub(crate) notes: Notes,
@@ -104,12 +108,29 @@ impl Memtable {
 
     /// Whether the unwritten bytes are within their limit.
     pub(crate) fn has_room(&self) -> bool {
-        self.active_bytes + self.writing_bytes <= ORDER_UNWRITTEN_BYTES
+        self.unwritten_bytes() <= ORDER_UNWRITTEN_BYTES
     }
 
-    /// Bytes that the writer has not taken yet.
-    pub(crate) fn active_bytes(&self) -> usize {
-        self.active_bytes
+    pub(crate) fn unwritten_bytes(&self) -> usize {
+        self.active_bytes + self.rounds_bytes
+    }
+
+    /// Ends the round that takes new items, if it has more than `most_bytes`. Returns whether it has. Call it only between two entries.
+    pub(crate) fn end_round_above(&mut self, most_bytes: usize) -> bool {
+        let is_full = self.active_bytes > most_bytes;
+        // Changed missing ranges must be copied under the packer's lock, so only the writer ends a round that has them.
+        if is_full && !self.missing_is_new {
+            self.end_round();
+        }
+        is_full
+    }
+
+    fn end_round(&mut self) {
+        let (table, bytes) = (Arc::new(std::mem::take(&mut self.active)), std::mem::take(&mut self.active_bytes));
+        let missing = std::mem::take(&mut self.missing_is_new).then(|| self.missing.clone());
+        let notes = Notes { sku_counts: self.sku_counts.clone(), scrubbed: self.scrubbed, begin: self.begin };
+        self.rounds_bytes += bytes;
+        self.rounds.push_back(Gathered { table, bytes, through: self.appended, missing, notes, sync: false });
     }
 
     /// Whether the writer has something to do.
@@ -121,17 +142,16 @@ impl Memtable {
     pub(crate) fn is_due(&self, waited: Duration, form: &Form) -> bool {
         let waits_for_more = form.may_pack() && self.active_bytes < form.sizes.round_bytes && !self.missing_is_new;
         let has_waited = waited >= Duration::from_millis(if waits_for_more { form.sizes.round_ms } else { ORDER_GATHER_MS });
-        self.is_sync_due() || (self.is_dirty() && (has_waited || self.is_closed || self.active_bytes > ORDER_GATHER_BYTES))
+        self.is_sync_due() || (self.is_dirty() && (has_waited || self.is_closed || self.unwritten_bytes() > form.sizes.full_round_bytes))
     }
 
-    /// Hands all unwritten items to the writer. Readers still find them in the memtable until the writer calls `written`.
+    /// Hands the oldest round to the writer. Readers still find its items in the memtable until the writer calls `written`.
     pub(crate) fn gather(&mut self) -> Gathered {
-        let table = Arc::new(std::mem::take(&mut self.active));
-        self.writing_bytes = std::mem::take(&mut self.active_bytes);
-        self.writing = Some(Arc::clone(&table));
-        let missing = std::mem::take(&mut self.missing_is_new).then(|| self.missing.clone());
-        let notes = Notes { sku_counts: self.sku_counts.clone(), scrubbed: self.scrubbed, begin: self.begin };
-        Gathered { table, through: self.appended, missing, notes, sync: self.is_sync_due() }
+        if self.rounds.is_empty() {
+            self.end_round();
+        }
+        let round = self.rounds[0].clone();
+        Gathered { sync: self.sync_wanted.is_some_and(|wanted| round.through >= Some(wanted)), ..round }
     }
 
     /// Whether a caller waits for a sync, and all entries that it waits for have been appended.
@@ -141,25 +161,24 @@ impl Memtable {
 
     /// Notes that the database now has the items that `gather` handed to the writer, and drops them from memory.
     pub(crate) fn written(&mut self, through: Option<LogIndex>) {
-        self.writing = None;
-        self.writing_bytes = 0;
+        self.rounds_bytes -= self.rounds.pop_front().map_or(0, |round| round.bytes);
         self.written = through;
     }
 
-    /// The items that the writer has not taken yet.
+    /// The items of the round that has not ended.
     pub(crate) fn active(&self) -> &Table {
         &self.active
     }
 
-    /// The items that the writer is writing.
-    pub(crate) fn writing(&self) -> Option<Arc<Table>> {
-        self.writing.clone()
+    /// The items of each round that has ended and is not written yet.
+    pub(crate) fn ended(&self) -> Vec<Arc<Table>> {
+        self.rounds.iter().map(|round| Arc::clone(&round.table)).collect()
     }
 
     /// The last item in `from..to`.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> Option<Put> {
         let last = self.tables().filter_map(|table| table.items.range::<[u8], _>(bounds(from, to)).next_back());
-        // If both tables have the key, keep the first item: it comes from the active table, and is the newer one.
+        // If several tables have the key, keep the first item, which is the newest.
         let item = last.reduce(|best, next| if next.0 > best.0 { next } else { best }).map(|(key, value)| (key.clone(), value.clone()));
         item.or_else(|| self.key_ranges(from, to).filter_map(<[Key]>::last).max().map(without_value))
     }
@@ -182,9 +201,9 @@ impl Memtable {
         self.tables().filter(|_| !from.starts_with(ALL_PAGES.0)).flat_map(move |table| table.keys.ranges(from, to))
     }
 
-    /// The table that takes new items, followed by the one that is being written, if any.
+    /// All tables, newest first.
     fn tables(&self) -> impl Iterator<Item = &Table> {
-        [Some(&self.active), self.writing.as_deref()].into_iter().flatten()
+        [&self.active].into_iter().chain(self.rounds.iter().rev().map(|round| &*round.table))
     }
 }
 
