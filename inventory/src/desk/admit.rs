@@ -9,7 +9,6 @@ use crate::desk::pending::Pending;
 use crate::desk::route::Placement;
 use crate::desk::sales::certain_refusal;
 use crate::desk::{Answer, BuyerRequest, ClusterTime, Desk, Effect, Records};
-use crate::planted::{self, Planted};
 use crate::{BuyerHash, Line, MonotonicTime, Refusal, Request, SaleState, SkuView, Stamp};
 
 impl<W> Desk<W> {
@@ -39,7 +38,7 @@ impl<W> Desk<W> {
         match self.decide_placement(now, &pending, records) {
             Placement::Refuse(refusal) => self.refuse_early(now, pending, refusal, records),
             // `give_up` looks up the idempotency key first: a retry whose order exists must not get the response "no effect".
-            _ if self.is_full() || pending.deadline <= now => self.give_up(now, pending, records),
+            _ if self.is_full_for(&pending) || pending.deadline <= now => self.give_up(now, pending, records),
             placement => self.put(now, pending, placement),
         }
         self.launch(now);
@@ -49,10 +48,6 @@ impl<W> Desk<W> {
     /// retry still finds its order, and all other requests proceed.
     pub fn set_out_of_space(&mut self, is_out: bool) {
         self.is_out_of_space = is_out;
-    }
-
-    pub(super) fn is_full(&self) -> bool {
-        self.queued() >= self.config.max_waiting && !planted::is(Planted::QueueWithoutBound)
     }
 
     /// Responds with a refusal at once, without a log entry, and renews the read index if it will expire soon.

@@ -79,7 +79,7 @@ impl<W> Desk<W> {
         if !is_full && !self.launch_rule.allows(now, self.forming.len()) {
             return;
         }
-        let mut items: Vec<_> = self.forming.drain(..self.cut()).collect();
+        let mut items = self.take_batch();
         self.launch_rule.batch_left(now, items.len());
         let bytes = flight::encode(session, seq, &items);
         self.effects.push(Effect::Propose(bytes.clone()));

@@ -4,6 +4,10 @@ use crate::Millis;
 
 /// Maximum number of requests that wait at one node.
 pub const MAX_WAITING: usize = 65_536;
+/// One part in this many of the waiting requests is reserved for steps of existing orders.
+pub const STEPS_ROOM_PART: usize = 4;
+/// While steps of existing orders could fill every batch, one part in this many is left for new orders.
+pub const NEW_ORDERS_PART: usize = 8;
 /// Maximum number of requests in one entry. Further requests go into later batches. An entry of 8,192 orders blocks a worker thread for
 /// so long that leaders lose their quorum. A limit of 1,024 would cost 7 % of the batch throughput.
 pub const MAX_BATCH_REQUESTS: usize = 2_048;

@@ -23,6 +23,7 @@
 //! | `seats` | orders for seats |
 //! | `changes` | replacements, house seats, and cancels that keep units off sale |
 //! | `batch`, `gather` | when a batch is sent, and when it is proposed again; what it waits for |
+//! | `priority` | steps of existing orders go first |
 //! | `outcomes`, `settle` | what an applied entry does to the requests in flight; their responses, in chunks |
 //! | `session` | opening and losing the session; snapshots |
 //! | `refill` | asking the leader for units, giving them back, drain |
@@ -41,6 +42,7 @@ pub mod limits;
 mod messages;
 mod outcomes;
 mod pending;
+mod priority;
 mod rate;
 mod read_indexes;
 mod records;
@@ -102,6 +104,8 @@ pub struct Desk<W> {
     flight: Option<Flight<W>>,
     settling: Option<Settling<W>>,
     launch_rule: LaunchRule,
+    /// When a batch of this node was last applied.
+    settled_at: Option<MonotonicTime>,
     read_indexes: ReadIndexes,
     /// Number of requests that wait for units, a read index or a session.
     waiting: usize,
@@ -137,6 +141,7 @@ impl<W> Desk<W> {
             flight: None,
             settling: None,
             launch_rule: LaunchRule::default(),
+            settled_at: None,
             read_indexes: ReadIndexes::default(),
             waiting: 0,
             next_expiry: MonotonicTime(u64::MAX),

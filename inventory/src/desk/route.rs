@@ -248,12 +248,13 @@ impl<W> Desk<W> {
 
     /// Ends a request that was never proposed, because it expired or too many requests are waiting.
     pub(super) fn give_up(&mut self, now: MonotonicTime, pending: Pending<W>, records: &impl Records) {
-        // A leader that has confirmed no read index for a whole request lifetime is treated as absent.
-        let has_leader = self.leader.is_some() && self.read_indexes.is_fresh(now, self.config.request_ttl);
+        // A leader that has neither confirmed a read index nor committed a batch for a whole request lifetime is treated as absent.
+        let commits = self.settled_at.is_some_and(|at| now.since(at) < self.config.request_ttl);
+        let has_leader = self.leader.is_some() && (commits || self.read_indexes.is_fresh(now, self.config.request_ttl));
         let answer = match recorded(&pending, records) {
             Some(answer) => answer,
             None if pending.waits_for_read_index => Answer::Stale,
-            None if !has_leader && !self.is_full() => Answer::NoLeader,
+            None if !has_leader && !self.is_full_for(&pending) => Answer::NoLeader,
             None => Answer::Overloaded,
         };
         self.finish(pending, answer);

@@ -51,6 +51,7 @@ impl<W> Desk<W> {
         let Flight { items, is_cut, .. } = flight;
         assert_eq!(items.len(), outcomes.outcomes.len(), "a batch has an outcome for each request");
         self.session_state.batch_done();
+        self.settled_at = Some(now);
         // Release the provisional units of all requests before re-evaluating any of them.
         for (pending, outcome) in items.iter().zip(&outcomes.outcomes) {
             if !(planted::is(Planted::KeepProvisional) && matches!(outcome, Outcome::Refused(_))) {

@@ -9,6 +9,7 @@ mod desk_gathering;
 mod desk_lines;
 mod desk_members;
 mod desk_pieces;
+mod desk_priority;
 mod desk_refills;
 mod desk_sales;
 mod desk_shops;
