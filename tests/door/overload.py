@@ -129,10 +129,10 @@ def neighbours(trial: Trial) -> None:
             key, follower = shop.run("key", "create", "other", "--role", "shop"), shop.leader() % len(shop.members) + 1
             # The small sale starts first, because its own set-up is not under test.
             small = Bench(shop, "small sale", trial.seconds + 1, [f"--capacity={SMALL_SALE_RATE}", "--at=100", "--connections=256"], key)
-            before = {sku["sku"] for sku in shop.ask("sku", "list")["skus"]}
+            before = {sku["sku"] for sku in shop.ask("sku", "list")}
             rush, end = shop.crowd(trial.seconds + 2 * ANSWER_SECONDS, capacity, RUSH_PERCENT), time.monotonic() + trial.seconds
             answers = {path: pool.submit(slowest_answer, shop, listener, path, end) for path, listener in probes.items()}
-            (rushed,) = {sku["sku"] for sku in shop.ask("sku", "list")["skus"]} - before
+            (rushed,) = {sku["sku"] for sku in shop.ask("sku", "list")} - before
             time.sleep(max(0, end - time.monotonic()))
             took = {"a pause": pause(shop, follower, rushed)} | {path: answer.result() for path, answer in answers.items()}
             rush.result()

@@ -11,6 +11,7 @@ mod _alone {
     mod joined_calls;
     mod joined_faults;
     mod kill_in_sale;
+    mod overload;
     mod pulled_cable;
     mod quiet_log;
 }

@@ -14,6 +14,7 @@ use axum::body::{Body, HttpBody as _};
 use axum::response::Response;
 use futures_util::FutureExt;
 use holdfast_api::paths;
+use holdfast_node_listen::set_urgent;
 use http::{Method, Request};
 use tokio::time::Instant;
 use tower_service::Service;
@@ -88,6 +89,7 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
     }
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
+        set_urgent(is_urgent(self.listener, request.method(), request.uri().path()));
         if reroute::is_wanted(&request) {
             if self.listener == Listener::Both && self.gate.turn_away_if_stranded() {
                 return Box::pin(async { Ok(reroute::redirect()) });
@@ -110,6 +112,15 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
             }
             Ok(answer)
         })
+    }
+}
+
+/// Whether an overloaded listener serves the request first: a step of an order, a health check, or the work of staff.
+fn is_urgent(listener: Listener, method: &Method, path: &str) -> bool {
+    match path {
+        paths::ORDERS | paths::ORDERS_BATCH => false,
+        paths::READYZ | paths::LIVEZ => true,
+        _ => listener == Listener::Admin || (method == Method::POST && path.starts_with(paths::ORDERS)),
     }
 }
 

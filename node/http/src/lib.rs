@@ -27,6 +27,7 @@
 //! | `request`, `spec`, `reply` | parsing requests; endpoint definitions and generated documents; responses |
 //! | `capacities` | what fills up over time |
 //! | `port`, `throttle`, `metrics` | the interface to the node; rate limits; what operators observe |
+//! | `overload` | admission control |
 //! | `digits` | numbers as text |
 
 mod access;
@@ -47,6 +48,7 @@ pub mod limits;
 mod line;
 pub mod metrics;
 mod orders;
+pub mod overload;
 mod pages;
 mod planted;
 pub mod port;

@@ -206,3 +206,36 @@ pub(crate) const MAX_BLOCKING_SKUS: usize = 100;
 pub const MAX_MONITOR_WITHIN_MS: u64 = 366 * 86_400_000;
 /// Most chunks of history in which a node looks for the first event that a webhook sender has yet to send.
 pub const MAX_LAG_CHUNKS: usize = 64;
+
+/// A saturated node admits as many orders as it answers within this time, plus that of [`ADMISSION_SYNCS`] syncs.
+pub const ADMISSION_TARGET: Duration = Duration::from_millis(60);
+
+/// An order waits for the batch in flight and for its own, and each may wait for the sync of another node's batch.
+pub const ADMISSION_SYNCS: u32 = 4;
+
+/// A node counts as saturated if its timers are this late on average.
+pub const ADMISSION_LATENESS: Duration = Duration::from_millis(4);
+
+/// Fewest new orders in progress to which a saturated processor lowers the limit.
+pub const ADMISSION_LEAST: usize = 256;
+
+/// Fewest ticks between two changes of that limit.
+pub const ADMISSION_TICKS: u32 = 4;
+
+/// The limit changes by one part in this many at a time.
+pub const ADMISSION_STEP_PART: usize = 8;
+
+/// In a burst, a request waits for admission for `orders.request_ttl_ms` divided by this.
+pub const BURST_WAIT_PART: u32 = 2;
+
+/// In a standing queue, it waits for `orders.request_ttl_ms` divided by this.
+pub const STANDING_WAIT_PART: u32 = 8;
+
+/// Most requests of a standing queue that one tick refuses before the wait of a burst is over.
+pub const EARLY_REFUSALS_A_TICK: usize = 32;
+
+/// Shortest `retry_after_ms` of a request that was not admitted, before its random part.
+pub const LEAST_RETRY_AFTER: Duration = Duration::from_millis(100);
+
+/// Longest such time. The random part may double it.
+pub const MOST_RETRY_AFTER: Duration = Duration::from_millis(500);

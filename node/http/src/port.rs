@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use crate::overload::Admission;
 use crate::throttle::Meter;
 
 /// The node as the handlers see it.
@@ -84,6 +85,9 @@ pub trait Port: Send + Sync + 'static {
 
     /// The counters that track how much of each rate limit is used.
     fn meter(&self) -> &Meter;
+
+    /// The admission control for new orders.
+    fn admission(&self) -> &Admission;
 
     /// Whether the node is overloaded, and must shed this kind of work.
     fn sheds(&self, work: Work) -> bool;
@@ -225,11 +229,9 @@ impl SentFacts {
     }
 }
 
-/// What an overloaded node may shed.
+/// The reads that an overloaded node may shed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Work {
-    /// A new order.
-    Order,
     /// A costly read.
     Read,
     /// A list of orders.

@@ -113,7 +113,7 @@ impl Acceptor {
         let (config, router, fast) = (Arc::clone(&self.config), router.clone(), fast.clone());
         let (mut finish, cut, handshakes) = (self.finish.subscribe(), self.cut.subscribe(), Arc::clone(&self.handshakes));
         let activity = self.room.activity();
-        let serving = Arc::clone(&activity).of(async move {
+        let serving = async move {
             let Some((stream, place)) = entry.into_place(stream, config.tls.is_some()).await else { return };
             ConnectionState::Waiting.note();
             // Awaited outside the `match`, which would keep this future's memory until the connection ends.
@@ -123,8 +123,9 @@ impl Acceptor {
                 Err(error) => tracing::debug!(%error, "a connection closed before its first request"),
             }
             drop(place);
-        });
-        self.room.add(activity, self.tasks.spawn(self.give_way.queued(with_peer(peer, serving))).abort_handle());
+        };
+        let task = self.tasks.spawn(Arc::clone(&activity).of(self.give_way.queued(with_peer(peer, serving))));
+        self.room.add(activity, task.abort_handle());
     }
 
     fn entry(&mut self, stream: &TcpStream) -> Option<Entry> {

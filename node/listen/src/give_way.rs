@@ -3,6 +3,8 @@
 //! Tokio has no priorities. A heartbeat would wait behind thousands of busy connections, and an overloaded leader would seem dead. So a
 //! timer measures the runtime's lag. While it is late, connections queue here, and resume a few at a time. Separate threads would work too,
 //! but their wake-ups add a quarter to each order's processor time.
+//!
+//! A request is unknown until it is read. So a connection goes first if its current or latest request was [urgent](crate::set_urgent).
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
@@ -18,7 +20,8 @@ use tokio::sync::oneshot;
 use tokio::task::yield_now;
 use tokio::time::{Instant, sleep};
 
-use crate::limits::{CALLED_A_WORKER, LAG_WATCHED_EVERY, MAX_LAG};
+use crate::limits::{CALLED_A_WORKER, LAG_WATCHED_EVERY, MAX_LAG, ORDINARY_CALLED_PART};
+use crate::room::is_urgent;
 
 /// The value of `late_at` while no timer runs.
 const UNWATCHED: u64 = 0;
@@ -28,7 +31,13 @@ pub(crate) struct GiveWay {
     began: Instant,
     /// The time from which the timer counts as late, in milliseconds since `began`.
     late_at: AtomicU64,
-    queue: Mutex<VecDeque<oneshot::Sender<()>>>,
+    queue: Mutex<Queue>,
+}
+
+#[derive(Default)]
+struct Queue {
+    urgent: VecDeque<oneshot::Sender<()>>,
+    ordinary: VecDeque<oneshot::Sender<()>>,
 }
 
 impl GiveWay {
@@ -65,7 +74,7 @@ impl GiveWay {
             late_at if millis(now) < late_at => None,
             _ => {
                 let (call, called) = oneshot::channel();
-                queue.push_back(call);
+                if is_urgent() { &mut queue.urgent } else { &mut queue.ordinary }.push_back(call);
                 Some(called)
             }
         }
@@ -82,13 +91,14 @@ impl GiveWay {
 
     /// Wakes up to `most` queued connections. Returns false if the queue was empty.
     fn call(&self, most: usize) -> bool {
-        let mut queue = locked(&self.queue);
-        let count = queue.len().min(most);
+        let Queue { urgent, ordinary } = &mut *locked(&self.queue);
+        let count = (urgent.len() + ordinary.len()).min(most);
+        let first = urgent.len().min(most - ordinary.len().min(most / ORDINARY_CALLED_PART));
         if count == 0 {
             self.late_at.store(UNWATCHED, Ordering::Relaxed);
         }
         // The connection may have been closed.
-        queue.drain(..count).for_each(|call| _ = call.send(()));
+        urgent.drain(..first).chain(ordinary.drain(..count - first)).for_each(|call| _ = call.send(()));
         count > 0
     }
 }
@@ -143,6 +153,23 @@ mod tests {
         assert!(gap < 4 * HEARTBEAT, "{gap:?}");
         sleep(2 * LAG_WATCHED_EVERY).await;
         assert_eq!(Arc::strong_count(&give_way), 1, "an idle listener has a timer");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn urgent_connections_go_first_and_leave_the_others_a_share() {
+        let (give_way, room) = (GiveWay::new(), crate::room::Room::new(STEP));
+        give_way.late_at.store(1, Ordering::Relaxed);
+        tokio::time::advance(STEP).await;
+        let join = |is_urgent| {
+            let connection = async {
+                crate::set_urgent(is_urgent);
+                [(); 10].map(|()| give_way.join().unwrap())
+            };
+            room.activity().of(connection).now_or_never().unwrap()
+        };
+        let calls = [false, true].map(join);
+        give_way.call(8);
+        assert_eq!(calls.map(|calls| calls.iter().filter(|call| !call.is_empty()).count()), [2, 6]);
     }
 
     #[tokio::test(start_paused = true)]

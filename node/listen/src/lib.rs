@@ -13,7 +13,7 @@
 //! |---|---|
 //! | `bind`, `accept`, `config` | opening a listener and accepting connections |
 //! | `room` | which connection a full listener closes for a new one |
-//! | `give_way` | gives heartbeats priority over connections during overload |
+//! | `give_way` | in overload, heartbeats go first, and then urgent connections |
 //! | `socket`, `tls` | plain and encrypted connections; the certificate |
 //! | `memory` | the bound on the memory of all requests |
 //! | `connection`, `serving`, `peer` | the loop that serves a connection, and the address at its other end |
@@ -69,5 +69,6 @@ pub use kinds::Ordinary;
 pub use memory::{MemoryFull, RequestMemory};
 pub use pauses::Throttled;
 pub use peer::{peer, with_peer};
+pub use room::set_urgent;
 pub use tls::validity::of as validity;
 pub use tls::{Tls, TlsError, TlsSection, TlsStatus};

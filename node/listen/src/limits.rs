@@ -27,6 +27,8 @@ pub const MAX_LAG: Duration = Duration::from_millis(20);
 /// Queued connections that are woken at a time, per worker. Tokio resumes a yielded task after 61 others, so a lower number leaves room for
 /// other tasks.
 pub const CALLED_A_WORKER: usize = 32;
+/// One part in this many of them is left for connections that are not urgent.
+pub const ORDINARY_CALLED_PART: usize = 4;
 /// Connections that the kernel queues until the node accepts them.
 pub const ACCEPT_BACKLOG: u32 = 4_096;
 /// Most connections above the limit that get the answer `overloaded` at a time. Further ones are closed without an answer.

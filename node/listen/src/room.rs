@@ -7,8 +7,8 @@
 
 use std::cmp::Reverse;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Duration;
 
 use http::Method;
@@ -35,6 +35,7 @@ const EVICTED: u64 = u64::MAX;
 pub(crate) struct Activity {
     /// Microseconds since `epoch`, then the bits of [`ConnectionState`].
     word: AtomicU64,
+    is_urgent: AtomicBool,
     epoch: Instant,
 }
 
@@ -53,6 +54,15 @@ pub(crate) struct Room {
 
 tokio::task_local! {
     static ACTIVITY: Arc<Activity>;
+}
+
+/// Sets whether the connection that this task serves goes before others on an overloaded node.
+pub fn set_urgent(is_urgent: bool) {
+    let _outside_a_connection = ACTIVITY.try_with(|activity| activity.is_urgent.store(is_urgent, Relaxed));
+}
+
+pub(crate) fn is_urgent() -> bool {
+    ACTIVITY.try_with(|activity| activity.is_urgent.load(Relaxed)).unwrap_or(false)
 }
 
 impl ConnectionState {
@@ -99,7 +109,7 @@ impl Room {
 
     /// The activity of a new connection. It counts as working, and so cannot be evicted, until it has its permit.
     pub(crate) fn activity(&self) -> Arc<Activity> {
-        Arc::new(Activity { word: AtomicU64::new(ConnectionState::Working as u64), epoch: self.epoch })
+        Arc::new(Activity { word: AtomicU64::new(ConnectionState::Working as u64), is_urgent: false.into(), epoch: self.epoch })
     }
 
     /// Adds the connection that `task` serves.

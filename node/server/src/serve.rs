@@ -109,10 +109,12 @@ fn open_tls(config: &Config) -> Result<Option<Arc<Tls>>, ServeError> {
     Tls::open(&config.tls).map_err(|error| ServeError::Failed(error.to_string()))
 }
 
-async fn run(options: ServeOptions) -> Result<(), ServeError> {
+async fn run(mut options: ServeOptions) -> Result<(), ServeError> {
     log_panics();
     let tls = open_tls(&options.config)?;
     let share = descriptors::divide(&options.config.http);
+    // Admission control and the buyers' event streams take their parts of the connections that there really are.
+    options.config.http.max_connections = u32::try_from(share.api).unwrap_or(u32::MAX);
     let data = DataDir::open(&options.data, OpenMode::Create)?.on_disk(options.disk.clone());
     let is_first_start = data.peek()?.is_none_or(|identity| identity.cluster.is_none());
     if is_first_start {

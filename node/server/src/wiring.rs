@@ -7,6 +7,7 @@ use holdfast_inventory::desk::DeskConfig;
 use holdfast_inventory::reconcile::ReconcileConfig;
 use holdfast_node_access::Root;
 use holdfast_node_http::AdminNames;
+use holdfast_node_http::overload::AdmissionConfig;
 use holdfast_node_http::{HttpLimits, params_by_name};
 use holdfast_node_listen::{ListenConfig, RequestMemory};
 use holdfast_raft::{PeerListener, PeerNode, RaftConfig, SnapshotPolicy, Timing};
@@ -44,6 +45,12 @@ pub(crate) fn runtime_config(options: &ServeOptions) -> RuntimeConfig {
     RuntimeConfig {
         node: options.node,
         desk,
+        admission: AdmissionConfig {
+            batch: desk.max_batch_requests,
+            request_ttl: duration(orders.request_ttl_ms),
+            memory_bytes: usize::try_from(config.http.max_request_memory_bytes).unwrap_or(usize::MAX),
+            connections: config.http.max_connections as usize,
+        },
         reconcile,
         request_ttl: orders.request_ttl_ms,
         report_every: duration(stock.report_every_ms),

@@ -48,7 +48,7 @@ fn the_workspace_forbids_unsafe_code_and_runs_the_product() {
 
 #[test]
 fn a_release_optimizes_all_that_sells_or_measures_for_speed() {
-    /// The server has these only for its configuration and for OpenAPI.
+    /// The server has these only for its configuration and for the description of its API.
     const COLD: [&str; 2] = ["toml", "utoipa"];
     let profiles = &table(&root())["profile"];
     assert!(

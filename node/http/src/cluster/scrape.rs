@@ -68,6 +68,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
         skus,
         stranded: if is_leader { stranded(caller, &silent) } else { 0 },
         expiry_lag,
+        unwritten_bytes: caller.port.orders().unwritten_bytes() as u64,
         longest_pause: age(first_pause),
         remembered: records.keys,
         remembered_orders: records.keys + records.keyless_orders,

@@ -16,7 +16,7 @@
 //! | `caller`, `buyers`, `merchants` | the caller's identity; what buyers and merchants may do with orders |
 //! | `introduction` | tells callers who they are |
 //! | `signed` | verifies signed requests |
-//! | `ordering` | limits and shedding: whether a new order goes to the Desk |
+//! | `ordering`, `shedding` | rate limits and overload: whether a new order goes to the Desk |
 //! | `dismissing` | sends callers elsewhere while the node cannot sell |
 //! | `lasting` | ends event streams whose caller may not read them any more |
 //! | `shares` | concurrency limits for each buyer |
@@ -37,6 +37,7 @@ mod ordering;
 mod policy_change;
 mod refusal;
 mod shares;
+mod shedding;
 mod signed;
 mod standings;
 mod upkeep;
@@ -47,4 +48,5 @@ pub(crate) use endpoints::{endpoints, route};
 pub(crate) use ordering::{Admitted, Limited};
 pub(crate) use policy_change::Changed;
 pub(crate) use shares::Share;
+pub(crate) use shedding::Arrival;
 pub(crate) use upkeep::key_gone_by;

@@ -1,6 +1,6 @@
 //! Decides whether a valid new order goes to the Desk. The fast path, the ordinary handler and batches all ask here.
 //!
-//! The checks run in this order: overload, standing, an earlier attempt in flight, rate limits, another order of the buyer in flight. None
+//! The checks run in this order: standing, an earlier attempt in flight, rate limits, another order of the buyer in flight. None
 //! refuses an idempotency key that already has an order, so a retry can always recover a lost response. These refusals carry no cluster
 //! time (stamp): a stamp would mark them as final, but an earlier attempt may still succeed.
 //!
@@ -21,8 +21,7 @@ use http::{HeaderMap, HeaderValue};
 use super::Caller;
 use super::caller::Who;
 use super::refusal::Refusal;
-use crate::app::lane::Turn;
-use crate::port::{Port, Work};
+use crate::port::Port;
 use crate::reply::Reply;
 use crate::reply::problem::of_answer;
 use crate::request::deadline::Deadline;
@@ -46,7 +45,7 @@ pub(crate) enum Admitted<'a> {
 }
 
 /// A refusal, with the name of the rule that caused it.
-type RuleRefusal = (Option<&'static str>, Reply);
+pub(super) type RuleRefusal = (Option<&'static str>, Reply);
 
 impl Limited {
     /// Disables puzzles for a batch, because a solution is valid for only one order.
@@ -85,7 +84,6 @@ impl<P: Port> Caller<P> {
             return Ok(Admitted::Answered(Box::new(self.recorded(submitted).unwrap_or(too_late))));
         }
         let judged = match limited {
-            _ if self.port.sheds(Work::Order) => Err(shed()),
             None => return Ok(Admitted::ToDesk(None)),
             Some(limited) => self
                 .check_standing(&limited.limits, lines.iter().map(|line| line.sku))
@@ -110,9 +108,6 @@ impl<P: Port> Caller<P> {
         sku: SkuId,
         choices: &[SkuId],
     ) -> Result<Option<Pass<'_>>, RuleRefusal> {
-        if self.port.sheds(Work::Order) {
-            return Err(shed());
-        }
         let Some(limited) = limited else { return Ok(None) };
         self.check_standing(&limited.limits, [sku].into_iter().chain(choices.iter().copied()))?;
         let order =
@@ -130,7 +125,7 @@ impl<P: Port> Caller<P> {
 
     /// Looks up the request's idempotency key. Returns the existing order if this is a retry, `KeyReused` if a different request has used
     /// the idempotency key, and `None` if it has no order.
-    fn recorded(&self, submitted: &BuyerRequest) -> Option<Answer> {
+    pub(crate) fn recorded(&self, submitted: &BuyerRequest) -> Option<Answer> {
         let state = self.port.inventory();
         let record = state.find_key(submitted.key?)?;
         if Some(record.fingerprint) == submitted.fingerprint {
@@ -139,30 +134,15 @@ impl<P: Port> Caller<P> {
         Some(Answer::Refused { refusal: core::Refusal::KeyReused, index: state.last_index(), stamp: state.clock() })
     }
 
-    /// Refuses a request for a list if the node is overloaded.
-    pub(crate) fn admit_list(&self) -> Result<(), Reply> {
-        if self.port.sheds(Work::List) { Err(self.counted(shed())) } else { Ok(()) }
-    }
-
-    /// Refuses an expensive read if the node is overloaded. Such reads are shed earlier than orders.
-    pub(crate) fn admit_costly_read(&self) -> Result<(), Reply> {
-        if self.port.sheds(Work::Read) { Err(self.counted(shed())) } else { Ok(()) }
-    }
-
-    /// Admits a request to list one buyer's orders, and waits for its turn among such requests. Callers with an API key do not wait and get
-    /// `None`, so that a crowd cannot delay them.
-    pub(crate) async fn list_turn(&self, buyer: &str) -> Result<Option<Turn<'_>>, Reply> {
-        if matches!(self.identity(), Some(Identity::Key { .. })) {
-            return Ok(None);
-        }
-        self.admit_costly_read()?;
-        self.lists.turn_in_time(buyer).await.map(Some)
-    }
-
     /// Counts a refusal in the metrics, and sets the problem's `rule`.
-    pub(crate) fn counted(&self, (rule, reply): RuleRefusal) -> Reply {
+    pub(crate) fn counted(&self, refusal: RuleRefusal) -> Reply {
+        self.counted_times(refusal, 1)
+    }
+
+    /// Like [`counted`](Self::counted), for one refusal of several `orders`.
+    pub(crate) fn counted_times(&self, (rule, reply): RuleRefusal, orders: u64) -> Reply {
         let Some(rule) = rule else { return reply };
-        self.metrics.limit_refusals.add(rule, 1);
+        self.metrics.limit_refusals.add(rule, orders);
         reply.with(|problem| problem.rule = Some(rule.to_owned()))
     }
 
@@ -180,7 +160,7 @@ impl<P: Port> Caller<P> {
         self.gate.proxies.get().map_or(&[], Vec::as_slice)
     }
 
-    fn identity(&self) -> Option<&Identity> {
+    pub(super) fn identity(&self) -> Option<&Identity> {
         match &self.who {
             Who::Known(known) => Some(&known.identity),
             Who::Open | Who::Anyone => None,
@@ -233,10 +213,6 @@ impl<P: Port> Caller<P> {
             Stop::Empty(empty) => (Some(empty.counted.rule()), rate_limited(limited, empty, puzzles)),
         })
     }
-}
-
-fn shed() -> RuleRefusal {
-    (Some("delay"), Reply::new(ProblemType::Overloaded, "The node is too far behind to take this request. It had no effect. Repeat it."))
 }
 
 fn rate_limited(limited: &Limited, empty: Allowance, puzzles: Option<Puzzles<'_>>) -> Reply {

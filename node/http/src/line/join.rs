@@ -13,7 +13,7 @@ use super::board::with_line;
 use super::choices;
 use super::place::PlaceView;
 use crate::app::App;
-use crate::gate::Caller;
+use crate::gate::{Arrival, Caller};
 use crate::orders::create;
 use crate::port::Port;
 use crate::reply::{Reply, line_problems as problems};
@@ -42,8 +42,14 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let join = Request::Join(Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: deadline.apply_before });
     let join = if choices.is_empty() { join } else { join.with(OrderOption::Choices(choices.clone()).into()) };
     caller.ensure_level(join.level()).await?;
-    let pass = match caller.admit_join(limited.as_deref(), deadline, buyer, sku, &choices) {
-        Ok(pass) => pass,
+    let admitted = async {
+        let mut pass = caller.admit_join(limited.as_deref(), deadline, buyer, sku, &choices)?;
+        let permit = caller.wait_for_permit(Arrival::Single, deadline).await;
+        pass.take_if(|_| permit.is_err()).and_then(|pass| pass.settle(&Answer::Overloaded));
+        Ok((pass, permit?))
+    };
+    let (pass, _permit) = match admitted.await {
+        Ok(admitted) => admitted,
         Err(refused) => {
             let place = Box::pin(earlier(caller, sku, &choices, &asked)).await?.ok_or_else(|| caller.counted(refused))?;
             return Ok((PlaceView::read(caller, place)?.answer(caller, StatusCode::ACCEPTED).await?, false));

@@ -54,7 +54,19 @@ metrics! {
     UNREADABLE_FORWARDED = "holdfast_unreadable_forwarded_total", Counter, "",
         "Requests that the limit on addresses counted as those of a trusted proxy, because its entry in `X-Forwarded-For` is no address.";
     DELAY_SECONDS = "holdfast_delay_seconds", Gauge, "",
-        "Time that a new order would wait for a processor and behind full batches. Orders are shed above a quarter of `orders.request_ttl_ms`.";
+        "Time that a new order waits for a processor and for admission, in the longest queue.";
+    ADMISSION_IN_PROGRESS = "holdfast_admission_in_progress", Gauge, "",
+        "New orders and joins of a line that are admitted and have no answer yet.";
+    ADMISSION_LIMIT = "holdfast_admission_limit", Gauge, "",
+        "The number of those from which further ones wait. The node adapts it.";
+    ADMISSION_WAITING = "holdfast_admission_waiting", Gauge, "",
+        "New orders and joins of a line that wait for admission.";
+    ADMISSION_WAITING_BYTES = "holdfast_admission_waiting_bytes", Gauge, "",
+        "Bytes that are counted for their requests. One API key gets half of `http.max_request_memory_bytes` at most.";
+    ADMISSION_BOTTLENECK = "holdfast_admission_bottleneck", Gauge, "cause",
+        "While orders wait for admission, 1 for what limits it: `processor`, `batches` (each commit carries a full one), `commits` (they are very slow) or `history` (its writer is behind).";
+    ORDER_LOG_BACKLOG = "holdfast_order_log_backlog_bytes", Gauge, "",
+        "History that waits in memory for its writer. Above 12 MiB the node admits fewer orders, and at 32 MiB it applies nothing.";
     EVENT_STREAMS = "holdfast_event_streams", Gauge, "",
         "Open event streams.";
     REQUEST_MEMORY = "holdfast_request_memory_bytes", Gauge, "",

@@ -3,6 +3,7 @@
 //! Each node has its own recorder instead of the process-wide one: several nodes in one process keep separate numbers. Counters and
 //! most histograms live in the recorder. Gauges that mirror the state are read from it at each scrape ([`Scrape`]), so they are never stale.
 
+mod admission;
 pub mod catalogue;
 mod counted;
 mod labelled;
@@ -22,6 +23,7 @@ use metrics::{Counter, Gauge, Histogram};
 use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle, PrometheusRecorder};
 use tokio_util::sync::CancellationToken;
 
+pub use admission::AdmissionMetrics;
 pub use counted::Counted;
 pub use labelled::Labelled;
 pub use listeners::ListenerMetrics;
@@ -65,6 +67,8 @@ pub struct Metrics {
     pub unreadable_forwarded: Counter,
     /// How long a new order would have to queue. See [`c::DELAY_SECONDS`].
     pub delay_seconds: Gauge,
+    /// The queue of new orders.
+    pub admission: AdmissionMetrics,
     /// Open event streams. See [`c::EVENT_STREAMS`].
     pub event_streams: Gauge,
     /// The listeners' metrics: the memory used by requests, and the status of TLS.
@@ -117,6 +121,7 @@ impl Metrics {
             limit_refusals: labelled(&c::LIMIT_REFUSALS, &LIMIT_REFUSALS),
             unreadable_forwarded: counter(&c::UNREADABLE_FORWARDED),
             delay_seconds: gauge(&c::DELAY_SECONDS),
+            admission: metrics::with_local_recorder(&*recorder, AdmissionMetrics::new),
             event_streams: gauge(&c::EVENT_STREAMS),
             listeners: ListenerMetrics::new(counter, gauge),
             batch_requests: histogram(&c::BATCH_REQUESTS),

@@ -30,6 +30,8 @@ pub struct Scrape {
     pub stranded: u64,
     /// How long the oldest expired hold has waited for its units to go back on sale. See [`c::EXPIRY_LAG`].
     pub expiry_lag: Millis,
+    /// The backlog of the order log's writer.
+    pub unwritten_bytes: u64,
     /// The longest time for which a SKU is now paused. See [`c::LONGEST_PAUSE`].
     pub longest_pause: Millis,
     /// The number of idempotency keys that the cluster remembers. See [`c::REMEMBERED`].
@@ -161,6 +163,7 @@ impl Scrape {
         single(page, &c::PLANS, self.plans);
         single(page, &c::SEAT_MAPS, self.maps);
         single(page, &c::STRANDED, self.stranded);
+        single(page, &c::ORDER_LOG_BACKLOG, self.unwritten_bytes);
         single(page, &c::EXPIRY_LAG, seconds(self.expiry_lag));
         single(page, &c::LONGEST_PAUSE, seconds(self.longest_pause));
         single(page, &c::REMEMBERED, self.remembered);

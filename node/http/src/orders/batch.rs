@@ -1,10 +1,11 @@
 //! `POST /v1/orders/batch`: many independent orders in one request.
 //!
-//! The whole batch is refused only if the body itself is malformed. A faulty order gets a problem in its place, and the others proceed.
-//! The rules for each order are those of `placing.rs`.
+//! The whole batch is refused only if the body itself is malformed, or if the node is [overloaded](crate::overload). A faulty order gets a
+//! problem in its place, and the others proceed. The rules for each order are those of `placing.rs`.
 
 use axum::extract::Request;
 use axum::response::Response;
+use holdfast_api::limits::MAX_BATCH_ORDERS;
 use holdfast_inventory::{Answer, BuyerRequest, Level};
 use std::sync::Arc;
 
@@ -16,11 +17,13 @@ use super::postponed::Postponed;
 use super::reply;
 use super::results::Results;
 use crate::app::App;
-use crate::gate::{Admitted, Caller, Limited};
+use crate::gate::{Admitted, Arrival, Caller, Limited};
+use crate::overload::Permit;
 use crate::port::{Answered, Port};
 use crate::reply::Reply;
 use crate::reply::reroute::NotSelling;
 use crate::request::body;
+use crate::request::deadline::Deadline;
 use crate::throttle::Allowance;
 
 /// Creates many independent orders.
@@ -32,7 +35,9 @@ pub(crate) async fn create_many<P: Port>(caller: Caller<P>, request: Request) ->
 async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, Reply> {
     let (headers, bytes) = body::receive(request, caller.limits.max_batch_body_bytes).await?;
     let deadline = caller.deadline(body::apply_before(&headers))?;
+    let mut permit = wait_unparsed(caller, &bytes, deadline).await?;
     let (mut drafts, postponed) = batch_body::read(caller, bytes, deadline).await?;
+    permit.correct(drafts.len());
     authorize(caller, &mut drafts);
     ensure_level(caller, &mut drafts).await;
     let limited =
@@ -53,6 +58,15 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     Ok(response)
 }
 
+/// Waits for admission, with an estimate of the number of orders. The metrics count a refusal once for each of them.
+async fn wait_unparsed<'a, P: Port>(caller: &'a Caller<P>, body: &[u8], deadline: Deadline) -> Result<Permit<'a>, Reply> {
+    let orders = memchr::memmem::find_iter(body, br#""idempotency_key""#).take(MAX_BATCH_ORDERS).count().max(1);
+    caller.wait_for_permit(Arrival::Batch { orders, bytes: body.len() }, deadline).await.map_err(|(rule, reply)| {
+        caller.metrics.orders.add(reply.counted_as(), orders as u64);
+        caller.counted_times((rule, reply), orders as u64)
+    })
+}
+
 /// Refuses the orders that the caller may not place.
 fn authorize<P: Port>(caller: &Caller<P>, drafts: &mut Drafts) {
     for place in drafts {
@@ -62,7 +76,7 @@ fn authorize<P: Port>(caller: &Caller<P>, drafts: &mut Drafts) {
     }
 }
 
-/// Refuses the orders that are shed or exceed a rate limit. Returns one `Admitted` for each order that remains.
+/// Refuses the orders that exceed a rate limit. Returns one `Admitted` for each order that remains.
 fn admit<'a, P: Port>(caller: &'a Caller<P>, limited: Option<&Limited>, drafts: &mut Drafts) -> Vec<Admitted<'a>> {
     let mut admitted = Vec::with_capacity(drafts.len());
     for place in drafts {

@@ -4,7 +4,7 @@
 //! check that the hand-written parser and writer agree with serde, which other endpoints use.
 //!
 //! The checks run in a fixed order, and the first failure decides the response: content type, body length, idempotency key, `Apply-Before`,
-//! JSON syntax, field values, known SKU, known seats and stops, the caller's permission, shedding and rate limits. The Desk and apply check
+//! JSON syntax, field values, known SKU, known seats and stops, the caller's permission, rate limits and overload. The Desk and apply check
 //! last. `placing.rs` has the rules that single orders share with batches.
 
 use axum::extract::Request;
@@ -19,7 +19,7 @@ use super::terms::Terms;
 use super::{entered, find, plain_order, presale, replace, reply, seat_preferences};
 use crate::app::App;
 use crate::capacities;
-use crate::gate::{Admitted, Caller, Limited};
+use crate::gate::{Admitted, Arrival, Caller, Limited};
 use crate::planted::{self, Planted};
 use crate::port::Port;
 use crate::reply::{Reply, capacity_problems as room, problem, sale_problems};
@@ -124,10 +124,17 @@ pub(crate) async fn place<P: Port>(caller: &Caller<P>, mut prepared: Prepared, l
     prepared.authorize(caller)?;
     caller.ensure_level(prepared.submitted.request.level()).await?;
     let terms = prepared.content.terms();
+    let arrival = if terms.options.replaces().is_some() { Arrival::Replacement } else { Arrival::Single };
     let (answered, pass) = match prepared.content.admit(caller, limited, &prepared.submitted)? {
-        // Boxed, because this rarely needed future would otherwise enlarge the future of every order request.
-        Admitted::ToDesk(pass) if terms.options.is_change() => (Box::pin(replace::submit(caller, prepared.submitted, terms)).await?, pass),
-        Admitted::ToDesk(pass) => (caller.port.submit(prepared.submitted).await, pass),
+        Admitted::ToDesk(pass) => match caller.wait_for_permit(arrival, prepared.content.deadline).await {
+            // Boxed, because this rarely needed future would otherwise enlarge the future of every order request.
+            Ok(_permit) if terms.options.is_change() => (Box::pin(replace::submit(caller, prepared.submitted, terms)).await?, pass),
+            Ok(_permit) => (caller.port.submit(prepared.submitted).await, pass),
+            Err(refusal) => {
+                pass.and_then(|pass| pass.settle(&Answer::Overloaded));
+                (caller.recorded(&prepared.submitted).ok_or_else(|| caller.counted(refusal))?.into(), None)
+            }
+        },
         Admitted::Answered(answer) => ((*answer).into(), None),
     };
     let allowance = pass.and_then(|pass| pass.settle(&answered.answer));

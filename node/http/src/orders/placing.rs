@@ -30,7 +30,7 @@ pub(crate) struct Content {
     buyer: Bytes,
     lines: Lines,
     purchase: Purchase,
-    deadline: Deadline,
+    pub(super) deadline: Deadline,
 }
 
 /// The order of a successful request.
@@ -100,7 +100,7 @@ impl Content {
         &self.purchase.terms
     }
 
-    /// Applies load shedding and the rate limits to the order.
+    /// Applies the rate limits to the order.
     pub(super) fn admit<'a, P: Port>(
         &self,
         caller: &'a Caller<P>,

@@ -30,6 +30,11 @@ impl Deadline {
         self.apply_before <= self.arrived
     }
 
+    /// The time from the arrival to the deadline, unless that was missed.
+    pub(crate) fn lifetime(self) -> Option<Millis> {
+        (!self.was_missed()).then(|| self.apply_before - self.arrived)
+    }
+
     /// Rewords an `overloaded` problem if the request had already expired when it arrived.
     pub(crate) fn explain(self, reply: Reply) -> Reply {
         if reply.kind != ProblemType::Overloaded || !self.was_missed() {

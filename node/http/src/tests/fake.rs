@@ -6,7 +6,9 @@ use std::collections::VecDeque;
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock, RwLock};
+use std::time::Duration;
 
+use futures_util::FutureExt;
 use holdfast_inventory::{
     Answer, Applied, Attempt, Batch, BatchResult, Bootstrap, BuyerRequest, Command, CommandOutcome, CreateSku, DiskId, Entry, Event,
     FirstMember, Incarnation, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, NodeId, OpenSession, Outcome, Params,
@@ -18,8 +20,11 @@ use holdfast_storage::{DataDir, OpenMode, OrderLog};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use crate::overload::{Admission, AdmissionConfig, Flow, Waiting};
 use crate::port::{Answered, HealthReply, Readiness, Unavailable, Work};
 use crate::throttle::Meter;
+
+const BATCH: usize = 2_048;
 
 pub(crate) struct Fake {
     inventory: RwLock<Inventory>,
@@ -69,6 +74,7 @@ pub(crate) struct Fake {
     /// The replies of the other members to a health request.
     pub(crate) others: Mutex<Vec<(NodeId, HealthReply)>>,
     meter: Meter,
+    admission: Admission,
     /// The kinds of work that the node refuses as if it were overloaded.
     pub(crate) shed: Mutex<Vec<Work>>,
     /// Cluster time.
@@ -115,6 +121,7 @@ impl Fake {
             readiness: OnceLock::new(),
             others: Mutex::default(),
             meter: Meter::default(),
+            admission: Admission::new(AdmissionConfig { batch: BATCH, request_ttl: Duration::ZERO, memory_bytes: 1, connections: 1 }),
             shed: Mutex::default(),
             now: AtomicU64::new(START),
             stopping: CancellationToken::new(),
@@ -124,6 +131,15 @@ impl Fake {
         fake.command(Command::OpenSession(OpenSession { node: NODE, incarnation: Incarnation(1), attempt: Attempt(1) }));
         fake.create("tee", stock, SettingsPatch { per_buyer_limit: Some(Some(2)), ..SettingsPatch::default() });
         fake
+    }
+
+    /// From now on all permits are taken, and the queue of callers without a key is full.
+    pub(crate) fn overload(&self) {
+        self.admission.leader_changed(true);
+        for _ in 0..2 {
+            let waiting = || Waiting { flow: Flow::default(), bytes: 0, lifetime: Duration::ZERO };
+            Box::leak(Box::new(self.admission.enter(2 * BATCH, waiting).now_or_never()));
+        }
     }
 
     /// Creates another SKU.

@@ -16,7 +16,6 @@ use super::{Reply, Shop, json};
 use crate::app::HttpLimits;
 use crate::gate::Gate;
 use crate::metrics::Metrics;
-use crate::port::Work;
 
 /// Pass this as the payment id to send a confirm without a `payment` field.
 const NONE: &str = "";
@@ -198,7 +197,7 @@ async fn it_also_gets_the_single_answer_from_a_node_in_trouble() {
     ] {
         for shop in &shops {
             shop.node.has_older_member.store(false, Ordering::Relaxed);
-            shop.node.shed.lock().unwrap().push(Work::Order);
+            shop.node.overload();
             shop.node.script.lock().unwrap().push_back(answer);
         }
         assert_eq!(compare(&shops, &confirm).await, [expected]);

@@ -210,10 +210,17 @@ async fn a_faulty_patch_changes_nothing() {
 async fn a_node_that_sheds_still_replays_and_confirms() {
     let shop = Shop::selling(9);
     let first = shop.buy("1", &one("ann")).await;
-    shop.node.shed.lock().unwrap().push(Work::Order);
+    shop.node.overload();
     let shed = shop.buy("2", &one("ann")).await;
     assert_eq!((shed.problem(), outcome(&shed.body), shed.header("retry-after")), ("overloaded", "delay", "1"));
-    assert_eq!(outcomes(&batch(&shop, &[("1", "bob"), ("1", "ann")]).await), ["delay", "held"]);
+    assert_eq!(shop.buy("1", &one("ann")).await.body["id"], first.body["id"]);
+    for refused in
+        [shed, batch(&shop, &[("1", "bob"), ("1", "ann")]).await, shop.api(json("POST", "/v1/orders/batch", &[], "unparsed")).await]
+    {
+        assert_eq!((refused.status.as_u16(), outcome(&refused.body)), (503, "delay"));
+        assert!(refused.body["index"].is_null() && !refused.headers.contains_key("holdfast-stamp"), "it must not look final: {refused:?}");
+        assert!((500..=1_000).contains(&refused.body["retry_after_ms"].as_u64().unwrap()));
+    }
     assert_eq!(shop.api(get("/v1/orders?buyer=ann")).await.status, 200);
     shop.node.shed.lock().unwrap().push(Work::List);
     assert_eq!(shop.api(get("/v1/orders?buyer=ann")).await.problem(), "overloaded");

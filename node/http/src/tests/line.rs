@@ -17,7 +17,7 @@ use crate::app::HttpLimits;
 use crate::gate::Gate;
 use crate::limits::MAX_PLACE_POLLS;
 use crate::metrics::Metrics;
-use crate::port::{Port, Work};
+use crate::port::Port;
 
 pub(super) const LINE: &str = "/v1/skus/tee/line";
 
@@ -170,7 +170,7 @@ async fn limits_stop_new_places_and_never_hide_an_existing_one() {
     assert_eq!((&shop.api(join("ann")).await.body["id"], shop.reached()), (&ann.body["id"], reached));
     shop.api(leave(&ann)).await;
     assert_eq!(shop.api(join("ann")).await.problem(), "rate-limited");
-    shop.node.shed.lock().unwrap().push(Work::Order);
+    shop.node.overload();
     assert_eq!(shop.api(join("bob")).await.body["rule"], "delay");
 }
 

@@ -11,7 +11,6 @@ use super::guarded::step;
 use super::sale_settings::named;
 use super::sales::{buy, create, fields, rows};
 use super::{Reply, Shop, get, json};
-use crate::port::Work;
 
 const LINE: &str = "/v1/skus/shoe/line";
 
@@ -87,7 +86,7 @@ async fn only_the_same_choices_find_a_place_again() {
     let bob = shop.api(join("bob", &["42"])).await;
     let other = shop.api(join("bob", &["42", "43"])).await;
     assert_eq!((other.problem(), &other.body["place"]), ("place-state", &bob.body["id"]));
-    shop.node.shed.lock().unwrap().push(Work::Order);
+    shop.node.overload();
     assert_eq!(shop.api(join("bob", &["42"])).await.body["id"], bob.body["id"]);
     assert_eq!(shop.api(join("bob", &["43"])).await.problem(), "overloaded");
 }

@@ -32,7 +32,6 @@ impl Runtime {
             let records = StateRecords::new(core.raft.inventory(), self.config.node);
             let now = self.clock.moment();
             let result = act(&mut desk, &records, now);
-            self.delay.queued(desk.queued(), self.config.desk.max_batch_requests);
             let effects = desk.take_effects();
             // Clone the entries under the Desk's lock, because the apply thread drops them once the Desk has processed them.
             let accepts = effects.iter().any(|effect| matches!(effect, Effect::Answer(_, Answer::Accepted { .. })));
@@ -104,6 +103,7 @@ impl Runtime {
     fn bound_batches(&self) {
         let bounds = |state: &Inventory| (state.params().max_batch_requests as usize, state.params().max_entry_bytes as usize);
         let Some((requests, bytes)) = self.state().filter(|state| state.is_bootstrapped()).map(|state| bounds(&state)) else { return };
+        self.admission.bound_batches(requests);
         self.with_desk(|desk, _, _| desk.bound_batches(requests, bytes));
     }
 

@@ -63,7 +63,8 @@ impl Runtime {
                 led_term = led;
                 self.set_leads(raft, view.is_self);
             }
-            self.delay.leader_changed(self.clock.moment(), view.leader, self.config.request_ttl);
+            self.delay.leader_changed();
+            self.admission.leader_changed(view.leader.is_some());
             self.with_desk(|desk, _, now| desk.leader_changed(now, view.leader));
             self.report_wanted.notify_one();
             if leader.changed().await.is_err() {

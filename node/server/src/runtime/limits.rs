@@ -84,9 +84,7 @@ pub const PACE_GRAIN: Millis = Millis(100);
 pub const SLOWEST_PACE: Millis = Millis(1_000);
 /// Costly reads of callers without a key are shed above a delay of `orders.request_ttl_ms` divided by this.
 pub const SHED_READS_AT_PART: u64 = 8;
-/// New orders are shed above a delay of `orders.request_ttl_ms` divided by this.
-pub const SHED_ORDERS_AT_PART: u64 = 4;
-/// Lists of orders are shed above a delay of `orders.request_ttl_ms` divided by this.
+/// Lists of orders are shed above a wait for a processor of `orders.request_ttl_ms` divided by this.
 pub const SHED_LISTS_AT_PART: u64 = 2;
 /// Interval at which a node measures its free disk space, and tells the leader whether it is short of space.
 pub const SPACE_LOOK: Duration = Duration::from_millis(250);

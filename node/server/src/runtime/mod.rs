@@ -14,7 +14,7 @@
 //! | `leader_side`, `peer_reports`, `hand_over` | the leader's policy, the reports that it receives, and when it lets another node lead |
 //! | `links`, `answers`, `message` | messages to the leader and from other nodes |
 //! | `clock`, `steering`, `alarm` | time and how the leader keeps it; timers |
-//! | `charges`, `delay` | shares the counts of rate limits; decides what an overloaded node sheds |
+//! | `charges`, `delay` | shares the counts of rate limits; measures the load |
 //! | `port`, `status`, `counters` | the interface of the HTTP handlers, and the cluster's status |
 //! | `readiness`, `health`, `level` | whether this node can sell; asks the members how they are; raises the cluster's level |
 //! | `facts`, `settings` | what each node reports of its set-up; warns of settings that differ from its file |
@@ -61,6 +61,7 @@ use holdfast_inventory::reconcile::{ReconcileConfig, Reconciler};
 use holdfast_inventory::{Applied, LogIndex, Millis, MonotonicTime, NodeId, OpenSession, SkuId, Stamp};
 use holdfast_node_http::Gate;
 use holdfast_node_http::metrics::Metrics;
+use holdfast_node_http::overload::{Admission, AdmissionConfig};
 use holdfast_node_http::port::Readiness;
 use holdfast_node_http::throttle::Meter;
 use holdfast_node_process::locks::read;
@@ -87,6 +88,8 @@ pub struct RuntimeConfig {
     pub node: NodeId,
     /// The Desk's times and bounds. The data directory provides its incarnation.
     pub desk: DeskConfig,
+    /// The bounds of admission control.
+    pub admission: AdmissionConfig,
     /// The stock policy's weights and times.
     pub reconcile: ReconcileConfig,
     /// Time from the admission of a request to its deadline.
@@ -137,6 +140,7 @@ pub struct Runtime {
     access: AtomicU64,
     access_changes: watch::Sender<u64>,
     meter: Meter,
+    admission: Admission,
     delay: Delay,
     policy: Mutex<Reconciler>,
     policy_wanted: Notify,
@@ -208,6 +212,7 @@ impl Runtime {
             access: AtomicU64::new(0),
             access_changes: watch::Sender::new(0),
             meter: Meter::default(),
+            admission: Admission::new(config.admission),
             delay: Delay::default(),
             policy: Mutex::new(Reconciler::new(config.reconcile.clone())),
             policy_wanted: Notify::new(),

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, BuyerRequest, ClusterTime};
 use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Stamp, Who};
+use holdfast_node_http::overload::Admission;
 use holdfast_node_http::port::{Answered, ClusterView, HealthReply, Port, RaiseError, Readiness, Unavailable, Work};
 use holdfast_node_http::throttle::Meter;
 use holdfast_node_process::locks::read;
@@ -150,6 +151,10 @@ impl Port for Serving {
 
     fn is_out_of_space(&self) -> bool {
         self.runtime.space_view().orders_stopped
+    }
+
+    fn admission(&self) -> &Admission {
+        &self.runtime.admission
     }
 
     fn sheds(&self, work: Work) -> bool {

@@ -16,6 +16,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::{Fake, NODE};
+use crate::overload::Admission;
 use crate::port::{Answered, ClusterView, Condition, HealthReply, MemberView, Port, RaiseError, Readiness, Unavailable, Work};
 use crate::throttle::Meter;
 
@@ -114,6 +115,10 @@ impl Port for Arc<Fake> {
 
     fn is_out_of_space(&self) -> bool {
         self.is_out_of_space.load(Ordering::Relaxed)
+    }
+
+    fn admission(&self) -> &Admission {
+        &self.admission
     }
 
     fn sheds(&self, work: Work) -> bool {
