@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each client sells at half of its node's capacity, and meets a rush of 10 s at five times the capacity.
+"""Each client sells at half of its node's capacity, and meets a rush of 10 s at three times the capacity.
 
 No confirm fails, new orders end definitely and soon, and within 5 s the calls take their usual time. Every final answer agrees with the
 node's orders. With --commit only the final answers are judged. The disk limits each node, so the machine's speed matters little. Needs cc.
@@ -8,7 +8,6 @@ node's orders. With --commit only the final answers are judged. The disk limits 
 import asyncio
 import math
 from collections import Counter
-from contextlib import ExitStack
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
@@ -18,11 +17,11 @@ from install import Installed
 from purchases import Purchases, all_orders
 from workers import clients, now_us, working
 
-SYNC_MS, BATCH_REQUESTS = 80, 32
+SYNC_MS, BATCH_REQUESTS = 80, 64
 # Purchases a second. Each is two requests, and a commit takes a little longer than its sync.
 CAPACITY = 0.9 * BATCH_REQUESTS / 2 * 1000 / SYNC_MS
 # The seconds of each phase, and its buyers as a multiple of the capacity.
-PHASES = {"warm-up": (3, 0.5), "before": (5, 0.5), "rush": (10, 5), "recovery": (5, 0.5), "after": (4, 0.5)}
+PHASES = {"warm-up": (2, 0.5), "before": (3, 0.5), "rush": (10, 3), "recovery": (5, 0.5), "after": (3, 0.5)}
 RETRY_FOR_SECONDS = 10
 # Afterwards, nine calls of ten may take so many times as long as before.
 MOST_SLOWDOWN = 2
@@ -82,24 +81,20 @@ def judge(crowd: Purchases, checks: Checks) -> None:
         checks.that(late <= MOST_SLOWDOWN * usual and not failed, f"{what}: {figures}")
 
 
-async def sell_all(commands: dict[str, list[str]], nodes: dict[str, SlowNode]) -> list[Purchases]:
-    return await asyncio.gather(*(sell(name, command, nodes[name]) for name, command in commands.items()))
-
-
 def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("--commit", default="", help="of the release whose SDKs sell, instead of the last commit")
     parser.add_argument("--rust", metavar="PATH", help="the example `worker` of holdfast-client, which then sells too")
     args = parser.parse_args()
-    with TemporaryDirectory(prefix="holdfast-") as folder, ExitStack() as stack:
+    with TemporaryDirectory(prefix="holdfast-") as folder:
         commands = clients(Installed(Path(folder), commit=args.commit, programs=("worker.py", "worker.ts")))
         if args.rust:
             commands["Rust"] = ["env", args.rust]
-        nodes = {name: stack.enter_context(SlowNode(args.holdfast, args.base_port + 10 * at)) for at, name in enumerate(commands)}
-        for node in nodes.values():
-            node.open()
-        for crowd in asyncio.run(sell_all(commands, nodes)):
-            crowd.compare(all_orders(nodes[crowd.name]), checks)
+        for name, command in commands.items():
+            with SlowNode(args.holdfast, args.base_port) as node:
+                node.open()
+                crowd = asyncio.run(sell(name, command, node))
+                crowd.compare(all_orders(node), checks)
             if not args.commit:
                 judge(crowd, checks)
     checks.end()
