@@ -208,13 +208,16 @@ pub const MAX_MONITOR_WITHIN_MS: u64 = 366 * 86_400_000;
 pub const MAX_LAG_CHUNKS: usize = 64;
 
 /// A saturated node admits as many orders as it answers within this time, plus that of [`ADMISSION_SYNCS`] syncs.
-pub const ADMISSION_TARGET: Duration = Duration::from_millis(60);
+pub const ADMISSION_TARGET: Duration = Duration::from_millis(90);
+
+/// That time while most orders come singly. Their cost is in HTTP, so larger batches would only delay confirms.
+pub const ADMISSION_SINGLE_TARGET: Duration = Duration::from_millis(25);
 
 /// An order waits for the batch in flight and for its own, and each may wait for the sync of another node's batch.
 pub const ADMISSION_SYNCS: u32 = 4;
 
 /// A node counts as saturated if its timers are this late on average.
-pub const ADMISSION_LATENESS: Duration = Duration::from_millis(4);
+pub const ADMISSION_LATENESS: Duration = Duration::from_millis(3);
 
 /// Fewest new orders in progress to which a saturated processor lowers the limit.
 pub const ADMISSION_LEAST: usize = 256;
@@ -224,6 +227,9 @@ pub const ADMISSION_TICKS: u32 = 4;
 
 /// The limit changes by one part in this many at a time.
 pub const ADMISSION_STEP_PART: usize = 8;
+
+/// If orders take several times too long, the limit is divided by that factor instead, but at most by this.
+pub const ADMISSION_STEEPEST_FALL: usize = 4;
 
 /// In a burst, a request waits for admission for `orders.request_ttl_ms` divided by this.
 pub const BURST_WAIT_PART: u32 = 2;

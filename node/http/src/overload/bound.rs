@@ -14,7 +14,10 @@ use std::time::Duration;
 use holdfast_storage::limits::{ORDER_UNWRITTEN_BYTES, ORDER_USUAL_BYTES};
 
 use super::AdmissionConfig;
-use crate::limits::{ADMISSION_LATENESS, ADMISSION_LEAST, ADMISSION_STEP_PART, ADMISSION_SYNCS, ADMISSION_TARGET, ADMISSION_TICKS};
+use crate::limits::{
+    ADMISSION_LATENESS, ADMISSION_LEAST, ADMISSION_SINGLE_TARGET, ADMISSION_STEEPEST_FALL, ADMISSION_STEP_PART, ADMISSION_SYNCS,
+    ADMISSION_TARGET, ADMISSION_TICKS,
+};
 
 /// What the node has measured since the last tick.
 #[derive(Clone, Copy, Debug, Default)]
@@ -48,6 +51,13 @@ impl Bottleneck {
         [(Self::Batches, "batches"), (Self::Processor, "processor"), (Self::Commits, "commits"), (Self::History, "history")];
 }
 
+/// What has got its answer.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Ended {
+    pub(super) orders: usize,
+    pub(super) requests: usize,
+}
+
 pub(super) struct Bound {
     pub(super) batch: usize,
     request_ttl: Duration,
@@ -65,7 +75,7 @@ struct Window {
     elapsed: Duration,
     lateness: Duration,
     in_progress: usize,
-    ended: usize,
+    ended: Ended,
 }
 
 impl Bound {
@@ -88,16 +98,17 @@ impl Bound {
         self.per_second
     }
 
-    pub(super) fn observe(&mut self, load: Load, in_progress: usize, ended: usize) {
+    pub(super) fn observe(&mut self, load: Load, in_progress: usize, ended: Ended) {
         self.unwritten_bytes = load.unwritten_bytes;
         let window = &mut self.window;
         window.ticks += 1;
         window.elapsed += load.elapsed;
         window.lateness += load.lateness;
         window.in_progress += in_progress;
-        window.ended += ended;
+        window.ended.orders += ended.orders;
+        window.ended.requests += ended.requests;
         // A window spans at least one commit. So a stall or an election changes the limit only once.
-        if window.ticks >= ADMISSION_TICKS && (ended > 0 || in_progress == 0) {
+        if window.ticks >= ADMISSION_TICKS && (ended.orders > 0 || in_progress == 0) {
             let window = std::mem::take(window);
             self.adapt(&window, load.sync);
         }
@@ -105,12 +116,14 @@ impl Bound {
 
     fn adapt(&mut self, window: &Window, sync: Duration) {
         let ((limit, bottleneck), most) = (self.adapted, 2 * self.batch);
-        self.per_second = window.ended as f64 / window.elapsed.as_secs_f64();
+        self.per_second = window.ended.orders as f64 / window.elapsed.as_secs_f64();
         let in_progress = window.in_progress / window.ticks as usize;
-        let order_time = window.elapsed.mul_f64(in_progress as f64 / window.ended.max(1) as f64);
-        let (step, target) = (limit.div_ceil(ADMISSION_STEP_PART), ADMISSION_TARGET + ADMISSION_SYNCS * sync);
+        let order_time = window.elapsed.mul_f64(in_progress as f64 / window.ended.orders.max(1) as f64);
+        let target = if window.ended.orders < 2 * window.ended.requests { ADMISSION_SINGLE_TARGET } else { ADMISSION_TARGET };
+        let (step, target) = (limit.div_ceil(ADMISSION_STEP_PART), target + ADMISSION_SYNCS * sync);
         self.adapted = if window.lateness / window.ticks > ADMISSION_LATENESS && order_time > target {
-            let lower = if order_time > 2 * target { limit / 2 } else { limit - step };
+            let times_too_slow = usize::try_from(order_time.as_millis() / target.as_millis()).unwrap_or(limit);
+            let lower = (limit / times_too_slow.min(ADMISSION_STEEPEST_FALL)).min(limit - step);
             (lower.max(ADMISSION_LEAST.min(most)), Bottleneck::Processor)
         } else if order_time > self.request_ttl / 2 && limit >= self.batch {
             ((limit - step).max(self.batch), Bottleneck::Commits)

@@ -23,8 +23,8 @@ use holdfast_node_process::locks::locked;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
 
-use self::bound::Bound;
 pub use self::bound::{Bottleneck, Load};
+use self::bound::{Bound, Ended};
 pub(crate) use self::queue::{Flow, Shed, Waiting};
 use self::queue::{Queue, Verdict};
 
@@ -49,8 +49,8 @@ pub struct Admission {
 
 struct State {
     in_progress: usize,
-    /// Orders that have ended since the last tick.
-    ended: usize,
+    /// Since the last tick.
+    ended: Ended,
     is_idle: bool,
     bound: Bound,
     queue: Queue,
@@ -91,7 +91,8 @@ struct Place<'a> {
 impl Admission {
     /// Admission control for a node that knows no leader yet.
     pub fn new(config: AdmissionConfig) -> Self {
-        let state = State { in_progress: 0, ended: 0, is_idle: false, bound: Bound::new(&config), queue: Queue::new(config) };
+        let state =
+            State { in_progress: 0, ended: Ended::default(), is_idle: false, bound: Bound::new(&config), queue: Queue::new(config) };
         Self { state: Mutex::new(state), woken: Notify::new() }
     }
 
@@ -134,7 +135,7 @@ impl Admission {
         let wait = state.queue.longest_wait(now);
         state.queue.expire(now, state.bound.per_second());
         let ((limit, bottleneck), (waiting, waiting_bytes)) = (state.bound.limit(), state.queue.size());
-        state.is_idle = state.in_progress + ended == 0 && bottleneck == Bottleneck::Batches;
+        state.is_idle = state.in_progress + ended.orders == 0 && bottleneck == Bottleneck::Batches;
         AdmissionView { in_progress: state.in_progress, limit, bottleneck, waiting, waiting_bytes, wait, is_idle: state.is_idle }
     }
 
@@ -171,7 +172,8 @@ impl Drop for Permit<'_> {
     fn drop(&mut self) {
         let mut state = locked(&self.admission.state);
         state.in_progress -= self.orders;
-        state.ended += self.orders;
+        state.ended.orders += self.orders;
+        state.ended.requests += 1;
         state.admit_waiting();
     }
 }

@@ -116,7 +116,7 @@ fn the_limit_follows_the_processor_the_commits_and_the_order_log_and_recovers() 
     let mut limit = |order_ms: usize, late_ms, sync_ms, unwritten_bytes| {
         for _ in 0..400 {
             let (load, limit) = (Load { elapsed: ms(25), lateness: ms(late_ms), sync: ms(sync_ms), unwritten_bytes }, bound.limit().0);
-            bound.observe(load, limit, limit * 25 / order_ms);
+            bound.observe(load, limit, Ended { orders: limit * 25 / order_ms, requests: 1 });
         }
         bound.limit()
     };
@@ -128,4 +128,14 @@ fn the_limit_follows_the_processor_the_commits_and_the_order_log_and_recovers() 
     assert_eq!(limit(10, 50, 0, 0), most, "a busy neighbour");
     assert!((1_000..2_000).contains(&limit(10, 0, 0, ORDER_USUAL_BYTES.midpoint(ORDER_UNWRITTEN_BYTES)).0));
     assert_eq!(limit(10, 0, 0, ORDER_UNWRITTEN_BYTES * 9 / 10), (1, Bottleneck::History));
+}
+
+#[test]
+fn single_orders_get_a_lower_limit_than_joined_ones_at_the_same_throughput() {
+    let [single, joined] = [500, 2].map(|requests| {
+        let (mut bound, load) = (Bound::new(&CONFIG), Load { elapsed: ms(25), lateness: ms(9), ..Load::default() });
+        (0..100).for_each(|_| bound.observe(load, bound.limit().0, Ended { orders: 500, requests }));
+        bound.limit().0
+    });
+    assert!((400..600).contains(&single) && (1_500..2_100).contains(&joined), "{single} and {joined}");
 }
