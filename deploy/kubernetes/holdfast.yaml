@@ -331,7 +331,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: holdfast-job-c643a407
+  name: holdfast-job-b56b8c6e
   labels: { app.kubernetes.io/name: holdfast-job }
 spec:
   # The program has waited and repeated already. A pod that was evicted or lost is replaced.

@@ -21,7 +21,7 @@ SYNC_MS, BATCH_REQUESTS = 80, 64
 # Purchases a second. Each is two requests, and a commit takes a little longer than its sync.
 CAPACITY = 0.9 * BATCH_REQUESTS / 2 * 1000 / SYNC_MS
 # The seconds of each phase, and its buyers as a multiple of the capacity.
-PHASES = {"warm-up": (2, 0.5), "before": (3, 0.5), "rush": (10, 3), "recovery": (5, 0.5), "after": (3, 0.5)}
+PHASES = {"warm-up": (2, 0.5), "before": (3, 0.5), "rush": (10, 5), "recovery": (5, 0.5), "after": (3, 0.5)}
 RETRY_FOR_SECONDS = 10
 # Afterwards, nine calls of ten may take so many times as long as before.
 MOST_SLOWDOWN = 2

@@ -40,7 +40,7 @@ impl<W> Desk<W> {
         self.forming.drain(..fitting).collect()
     }
 
-    /// Spreads the other requests among the steps, so that they get their share also of a batch that is cut short by its bytes.
+    /// Spreads the other requests among the steps, because the limit on bytes may cut the batch anywhere.
     fn put_steps_first(&mut self) {
         if self.forming.iter().all(|pending| pending.is_step() == self.forming[0].is_step()) {
             return;

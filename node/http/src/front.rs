@@ -115,12 +115,12 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
     }
 }
 
-/// Whether an overloaded listener serves the request first: a step of an order, a health check, or the work of staff.
+/// Whether an overloaded listener serves the request first: a step of an order or a place, a health check, or the work of staff.
 fn is_urgent(listener: Listener, method: &Method, path: &str) -> bool {
     match path {
         paths::ORDERS | paths::ORDERS_BATCH => false,
         paths::READYZ | paths::LIVEZ => true,
-        _ => listener == Listener::Admin || (method == Method::POST && path.starts_with(paths::ORDERS)),
+        _ => listener == Listener::Admin || (!method.is_safe() && (path.starts_with(paths::ORDERS) || path.starts_with("/v1/places/"))),
     }
 }
 

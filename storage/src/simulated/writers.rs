@@ -18,7 +18,7 @@ use crate::log::core::{Job, LogCore, Resume};
 use crate::log::supply::{Maker, Supply};
 use crate::log::writer::Writer;
 use crate::orders::shared::core::OrderCore;
-use crate::orders::shared::page_writer::{pack_slice, write_round};
+use crate::orders::shared::page_writer::{pack_slice, write_all, write_round};
 
 /// A `Condvar` that also wakes a task.
 #[derive(Default)]
@@ -131,7 +131,7 @@ pub(crate) fn start_order_workers(core: &Arc<OrderCore>) -> io::Result<Vec<JoinH
             waited += gathering;
             if core.memtable().is_due(waited, &core.form) {
                 waited = Duration::ZERO;
-                round(&core);
+                core.poison_on_failure(write_all(&core)).ok();
             }
             is_busy = core.poison_on_failure(pack_slice(&core)).unwrap_or_default();
             is_busy |= seal(&core);

@@ -53,7 +53,7 @@ impl Purchase {
         Ok((Self { key: submitted.key, terms, asked, named }, submitted))
     }
 
-    /// Applies load shedding and rate limits to the order.
+    /// Applies the rate limits to the order.
     ///
     /// A request with invalid seat preferences gets this far only if its idempotency key already has an order. It must not reach the Desk,
     /// where it could get arbitrary seats. It gets the answer `KeyReused` instead, after which `find` checks whether it is a retry.

@@ -133,9 +133,10 @@ pub(crate) fn of_answer(answer: &Answer) -> Option<Reply> {
             ProblemType::KeyInProgress,
             "An earlier request with this Idempotency-Key is still running. Repeat with the same key to get its answer.",
         ),
-        Answer::Overloaded => {
-            (ProblemType::Overloaded, "The node is overloaded, or the request expired. It had no effect. Repeat it with the same key.")
-        }
+        Answer::Overloaded => (
+            ProblemType::Overloaded,
+            "The node is overloaded, or the request expired. This attempt had no effect. Repeat it with the same key.",
+        ),
         Answer::Draining => (
             ProblemType::Draining,
             "This node is shutting down or drained. The request had no effect. Repeat it at another node with the same key.",

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub struct OrdersSection {
     /// Time limit for an order request to reach the Raft log. A request that is not in the log by then has no effect.
     pub request_ttl_ms: Millis,
-    /// Most order requests that may wait on one node. Further ones are answered `overloaded`.
+    /// Most admitted requests that may wait for a commit on one node. A quarter is reserved for the steps of existing orders.
     pub max_waiting: u32,
     /// How long an order is held before it expires, if its SKU has no hold time of its own. Read when the cluster is created;
     /// `holdfast settings set` changes it later.

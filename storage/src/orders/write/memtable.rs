@@ -1,6 +1,7 @@
 //! The items that the order log has not written yet. Readers see them as if they were in the database.
 //!
-//! A backlog is kept as a queue of small rounds. So a slow writer frees room in small steps, and `apply` never waits for all of it.
+//! A backlog is kept as a queue of small rounds, so that a slow writer frees room in small steps. Only a round that changes the missing
+//! ranges grows until the writer takes it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
