@@ -122,3 +122,6 @@ pub(super) const CONFIRM_WITHIN: Duration = Duration::from_secs(10);
 pub(super) const LONGEST_RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// The cluster has recovered from a crowd when it sells this fraction of its capacity in one second.
 pub(super) const RECOVERED_SHARE: f64 = 0.85;
+
+/// Longest response to the request that warms a connection up.
+pub(super) const WARM_UP_HEAD_BYTES: usize = 8 << 10;

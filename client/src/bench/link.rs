@@ -3,7 +3,8 @@
 use std::io;
 use std::sync::Arc;
 
-use tokio::io::{AsyncRead, AsyncWriteExt as _, WriteHalf};
+use holdfast_api::paths::TIME;
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, WriteHalf};
 use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedWriteHalf;
 use tokio::sync::Mutex;
@@ -11,7 +12,7 @@ use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
-use super::limits::CONNECT_WITHIN;
+use super::limits::{CONNECT_WITHIN, WARM_UP_HEAD_BYTES};
 use super::target::Target;
 use crate::trust::explained;
 
@@ -26,15 +27,33 @@ pub(super) enum Outgoing {
 
 /// Connects once.
 pub(super) async fn connect(target: &Target) -> io::Result<(Incoming, Outgoing)> {
-    let stream = timeout(CONNECT_WITHIN, TcpStream::connect(target.address)).await??;
+    let mut stream = timeout(CONNECT_WITHIN, TcpStream::connect(target.address)).await??;
     stream.set_nodelay(true)?;
     let Some((settings, name)) = &target.tls else {
+        warm_up(target, &mut stream).await?;
         let (read, write) = stream.into_split();
         return Ok((Box::new(read), Outgoing::Plain(write)));
     };
     let handshake = Box::pin(TlsConnector::from(Arc::clone(settings)).connect(name.clone(), stream));
-    let (read, write) = tokio::io::split(timeout(CONNECT_WITHIN, handshake).await?.map_err(|error| io::Error::other(explained(&error)))?);
+    let mut stream = timeout(CONNECT_WITHIN, handshake).await?.map_err(|error| io::Error::other(explained(&error)))?;
+    warm_up(target, &mut stream).await?;
+    let (read, write) = tokio::io::split(stream);
     Ok((Box::new(read), Outgoing::Tls(Mutex::new(write))))
+}
+
+async fn warm_up(target: &Target, stream: &mut (impl AsyncRead + AsyncWrite + Unpin)) -> io::Result<()> {
+    if !target.warms_up {
+        return Ok(());
+    }
+    stream.write_all(format!("HEAD {TIME} HTTP/1.1\r\nHost: {}\r\n\r\n", target.host).as_bytes()).await?;
+    stream.flush().await?;
+    let mut head = Vec::with_capacity(WARM_UP_HEAD_BYTES);
+    while !head.ends_with(b"\r\n\r\n") {
+        if head.len() >= WARM_UP_HEAD_BYTES || timeout(CONNECT_WITHIN, stream.read_buf(&mut head)).await?? == 0 {
+            return Err(io::Error::other("its first request got no valid answer"));
+        }
+    }
+    Ok(())
 }
 
 impl Outgoing {

@@ -223,7 +223,7 @@ async fn ready(target: &Target) -> Result<(), BenchError> {
     loop {
         let Err(why) = serves(target).await else { return Ok(()) };
         if Instant::now() >= deadline {
-            return Err(BenchError::NotReady(format!("{} {why}", target.host)));
+            return Err(BenchError::NotReady(format!("{} {why}. Every listed node must serve", target.host)));
         }
         tokio::time::sleep(TOLD_EVERY).await;
     }

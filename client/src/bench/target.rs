@@ -30,6 +30,8 @@ pub(super) struct Target {
     pub(super) tls: Option<(Arc<rustls::ClientConfig>, ServerName<'static>)>,
     /// The node's id; 0 if unknown.
     pub(super) node: u64,
+    /// Whether a new connection first makes a request that is not measured. A node closes one that stays unused for a few seconds.
+    pub(super) warms_up: bool,
 }
 
 impl Target {
@@ -41,7 +43,7 @@ impl Target {
         let address =
             address.ok_or_else(|| ClientError::Usage { detail: format!("no address found for {url}: write http://host:port") })?;
         let tls = if url.starts_with("https://") { Some((trust.settings()?, server_name(host)?)) } else { None };
-        Ok(Self { host: host.into(), head: Head(host.into()), address, tls, node: 0 })
+        Ok(Self { host: host.into(), head: Head(host.into()), address, tls, node: 0, warms_up: false })
     }
 
     /// The same listener, with this key in every request.

@@ -1,6 +1,6 @@
 //! The promises of the order log: orders are found by log position, listed by SKU and buyer, and read in sequence, and gaps are filled.
 
-use holdfast_inventory::{BuyerHash, Event, LogIndex, OrderRef, SkuId, Status};
+use holdfast_inventory::{BuyerHash, Event, Level, LogIndex, OrderRef, SkuId, Status};
 use holdfast_storage::{BuyerChain, ListPage, OrderLog, Query};
 
 use crate::common::history::{accepted, append, at, changed, forgotten, open, order, stamp};
@@ -172,7 +172,10 @@ fn marks_of_pages_from_a_peer_stand_in_lists_beside_the_own() {
 #[test]
 fn a_walk_along_a_seldom_sku_is_bounded_and_goes_on() {
     let root = tempfile::tempdir().unwrap();
-    let log = open(root.path());
+    // This level seals nothing. A volume has no lists of marks, so the sealer would race with the walk.
+    let data = crate::common::started(root.path());
+    data.raise_level(Level::L11_CHANGES).unwrap();
+    let log = data.orders().unwrap();
     append(&log, 1, &[accepted(order(at(1, 0), "ann", &[77_777], None))]);
     // Write more lists of the SKU index than one listing call reads (`LIST_SCAN_MARKS`), so that the first call returns only a cursor.
     for index in 2..=600 * 64 {

@@ -31,6 +31,7 @@ use super::report::{Curve, CurvePoint, Point, Report};
 use super::run::{conclude, report};
 use super::session::Session;
 use super::settings::{Settings, Watcher};
+use super::target::Target;
 use super::thread::Pace;
 use crate::ClientError;
 use crate::limits::MAX_JOINED_CALLS;
@@ -107,7 +108,8 @@ impl Plan {
 pub async fn run(settings: &Settings, plan: &Plan, watcher: &dyn Watcher, stop: watch::Receiver<bool>) -> Result<Curve, BenchError> {
     plan.check(settings)?;
     let mut session = Session::open(settings, watcher, stop).await?;
-    session.targets = session.targets.drain(..).map(|target| target.with_credential(plan.key.as_ref())).collect();
+    session.targets =
+        session.targets.drain(..).map(|target| Target { warms_up: true, ..target.with_credential(plan.key.as_ref()) }).collect();
     let mut run = Run { plan, capacity: plan.capacity, curve: Vec::new(), violations: Vec::new() };
     let measured = run.all(&mut session).await;
     Ok(Curve { report: conclude(session, measured).await?, capacity_per_second: run.capacity.unwrap_or(0.0), curve: run.curve })
@@ -155,6 +157,9 @@ impl Run<'_> {
         };
         let measured = session.measure_threads(&load, thread_main).await?;
         let totals: Totals = std::mem::take(&mut lock(&totals));
+        if measured.tally.counts.refused.contains_key("unauthorized") {
+            return Err(ClientError::Usage { detail: "the nodes refuse the buyers' key: check HOLDFAST_SHOP_KEY".to_owned() }.into());
+        }
         let (paid, failed) = (measured.tally.counts.steps, totals.failed.values().sum::<u64>());
         let sold = session.client.audit(&sku).await?.confirmed;
         if !(paid..=paid + failed).contains(&sold) {

@@ -38,10 +38,10 @@ pub(super) struct OverloadArgs {
     /// Connections for a crowd's holds. Its confirms get as many.
     #[arg(long, default_value_t = CROWD_CONNECTIONS, value_parser = |text: &str| within(text, MAX_CONNECTIONS / 2))]
     connections: usize,
-    /// A hold that finds no free connection for this long counts as unsent. Default: 500.
+    /// A hold that finds no free connection for this long counts as unsent. In milliseconds, or a time such as 2s. Default: 500.
     #[arg(long, value_name = "MS", value_parser = read_millis)]
     patience_ms: Option<u64>,
-    /// After each crowd, let --buyers buy for this long, to show when the cluster has recovered.
+    /// After each crowd, let --buyers buy for this long, to show when the cluster has recovered. Not with --stock.
     #[arg(long, value_name = "SECONDS", value_parser = seconds, conflicts_with = "stock")]
     after: Option<u64>,
     /// Units on sale for each crowd, to show when they are sold out. Default: enough for everybody.

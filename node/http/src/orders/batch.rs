@@ -63,6 +63,8 @@ async fn wait_unparsed<'a, P: Port>(caller: &'a Caller<P>, body: &[u8], deadline
     let orders = memchr::memmem::find_iter(body, br#""idempotency_key""#).take(MAX_BATCH_ORDERS).count().max(1);
     caller.wait_for_permit(Arrival::Batch { orders, bytes: body.len() }, deadline).await.map_err(|(rule, reply)| {
         caller.metrics.orders.add(reply.counted_as(), orders as u64);
+        // The response itself counts as one problem.
+        caller.metrics.problems.add(reply.counted_as(), orders as u64 - 1);
         caller.counted_times((rule, reply), orders as u64)
     })
 }
