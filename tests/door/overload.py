@@ -7,15 +7,15 @@ import argparse
 import math
 import resource
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AbstractContextManager
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from statistics import median
 
 from harness import Checks, arguments, http
-from overload_crowd import Bench, Result, Setup, Shop, opened
+from overload_crowd import Bench, Result, Setup, Shop
 
 RUSH_PERCENT = 500
 # The least purchases ÷ capacity, by the percentage of the capacity that is offered.
@@ -41,8 +41,11 @@ class Trial(Checks):
         self.closed: dict[Setup, list[Result]] = {}
         self.compared = self.that if args.rounds >= DECISIVE_ROUNDS else self.aim
 
-    def shop(self, setup: Setup, program: Path | None = None) -> AbstractContextManager[Shop]:
-        return opened(program or self.args.holdfast, self.args.base_port, self.args.generator or self.args.holdfast, setup)
+    @contextmanager
+    def shop(self, setup: Setup, program: Path | None = None) -> Iterator[Shop]:
+        with Shop(program or self.args.holdfast, self.args.base_port, self.args.generator or self.args.holdfast, setup) as shop:
+            shop.open()
+            yield shop
 
     def once(self, setup: Setup, load: Callable[[Shop], Bench], program: Path | None = None) -> Result:
         with self.shop(setup, program) as shop:

@@ -4,8 +4,6 @@ import json
 import re
 import ssl
 import subprocess
-from collections.abc import Iterator
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -165,10 +163,3 @@ class Bench:
         if result.ms("steps", "p50") < shop.setup.sync_ms:
             raise RuntimeError("the syncs are not slow")
         return result
-
-
-@contextmanager
-def opened(program: Path, base_port: int, generator: Path, setup: Setup) -> Iterator[Shop]:
-    with Shop(program, base_port, generator, setup) as shop:
-        shop.open()
-        yield shop
