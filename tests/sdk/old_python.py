@@ -77,8 +77,15 @@ def write_programs(commit: str, folder: Path) -> int:
     """Returns the number of uses in the program that is made from the source."""
     uses = [*uses_of_fields(commit), *uses_of_methods(commit, "_sync", "Holdfast"), *uses_of_methods(commit, "_async", "AsyncHoldfast")]
     numbered = (use.replace("def _(", f"def use_{number}(", 1) for number, use in enumerate(uses))
-    (folder / "uses.py").write_text("\n".join([HEAD, *numbered]))
-    for found in run("git", "grep", "--files-with-matches", "^from holdfast import", commit, "--", "tests/sdk/*.py", cwd=TOP).split():
+    head = HEAD
+    if any("_arguments." in use for use in uses):
+        # The methods' keywords must be those of the release, and not today's.
+        (folder / "_arguments.py").write_text(source(commit, f"{PACKAGE}/_arguments.py").replace("from . import", "from holdfast import"))
+        head += "import _arguments"
+    (folder / "uses.py").write_text("\n".join([head, *numbered]))
+    # HEAD makes this script look like a program.
+    paths = "tests/sdk/*.py", ":!tests/sdk/old_python.py"
+    for found in run("git", "grep", "--files-with-matches", "^from holdfast import", commit, "--", *paths, cwd=TOP).split():
         (folder / Path(found).name).write_text(run("git", "show", found, cwd=TOP))
     return len(uses)
 
