@@ -26,7 +26,7 @@
 //! | `disk` | shared by all stores: files, checked values, syncs, and what happens when one fails |
 //! | `platform` | the calls that only Linux has, and what other systems do instead |
 //! | `cpu_time` | processor time of serial work, here and in the crates above |
-//! | `limits` | every bound by name |
+//! | `limits`, `memory_budget` | every bound by name; smaller ones for a small machine |
 //! | `planted` | deliberate bugs that tests switch on; empty without its feature |
 //! | `fuzz`, `simulated` | checks of arbitrary bytes; disks in memory; in no build of the product |
 
@@ -41,6 +41,7 @@ mod format_tests;
 pub mod fuzz;
 pub mod limits;
 mod log;
+mod memory_budget;
 mod orders;
 pub mod planted;
 mod platform;
@@ -66,6 +67,7 @@ pub use holdfast_inventory::DiskId;
 pub use log::record::{Completion, LogBounds, LogRecord, Renewal};
 pub use log::store::LogStore;
 pub use log::writer::LOG_TIME;
+pub use memory_budget::MemoryBudget;
 pub use orders::engine::is_failed_sync;
 pub use orders::format::form::use_full_sizes;
 pub use orders::format::log_position::{LogPosition, Missing};

@@ -50,6 +50,12 @@ pub const LOG_SUPPLY_REQUESTS: usize = 8;
 /// Nice value of background threads: those that write volumes and large snapshots, and free removed files.
 pub const BACKGROUND_NICE: i32 = 10;
 
+/// With less memory than this, a node's caches and buffers [shrink in proportion](crate::MemoryBudget).
+pub const FULL_MEMORY_BYTES: u64 = 3 << 30;
+
+/// Below this much memory they shrink no further.
+pub const LEAST_MEMORY_BYTES: u64 = FULL_MEMORY_BYTES / 16;
+
 /// Memory for sled's cached pages, per database.
 pub const ENGINE_CACHE_BYTES: u64 = 32 << 20;
 

@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use super::record::{LogBounds, LogRecord};
 use crate::limits::{LOG_MARK_BYTES, LOG_TAIL_BYTES, RECORD_OVERHEAD_BYTES};
+use crate::memory_budget::MemoryBudget;
 
 /// Bytes that a record takes in memory, and roughly on disk.
 pub(crate) fn record_bytes(record: &LogRecord) -> usize {
@@ -84,7 +85,8 @@ impl LogTail {
     }
 
     fn evict(&mut self) {
-        while self.bytes > LOG_TAIL_BYTES
+        let most_bytes = MemoryBudget::current().fit_usize(LOG_TAIL_BYTES);
+        while self.bytes > most_bytes
             && let Some(front) = self.records.front()
             && self.written.is_some_and(|written| front.index <= written)
         {

@@ -31,6 +31,7 @@ use crate::disk::durable_file::{sync_dir, sync_tree};
 use crate::disk::frame::damaged;
 use crate::disk::watchdog::{Progress, within};
 use crate::limits::{ENGINE_CACHE_BYTES, ENGINE_FLUSH_EVERY_MS, ENGINE_LOCK_WAIT_MS, ENGINE_OPEN_MS, ENGINE_SCAN_MS, STALL_LIMIT_MS};
+use crate::memory_budget::MemoryBudget;
 use crate::planted::{self, Planted};
 
 const OPENER: &str = "order-opener";
@@ -257,8 +258,11 @@ fn remove_torn_snapshots(dir: &Path) -> io::Result<()> {
 /// Opens sled. Its recovery may panic on unexpected bytes, which counts as damage.
 fn open_db(dir: &Path, flush_every_ms: Option<u64>) -> io::Result<(sled::Db, EngineFault)> {
     let bytes = dir.join("db").metadata().map_or(0, |file| file.len());
-    let config =
-        sled::Config::new().path(dir).cache_capacity(ENGINE_CACHE_BYTES).flush_every_ms(flush_every_ms).print_profile_on_drop(false);
+    let config = sled::Config::new()
+        .path(dir)
+        .cache_capacity(MemoryBudget::current().fit(ENGINE_CACHE_BYTES))
+        .flush_every_ms(flush_every_ms)
+        .print_profile_on_drop(false);
     let gigabytes = bytes >> 30;
     let fault =
         EngineFault { config: config.clone(), batches: Arc::default(), grace: Duration::from_millis(ENGINE_SCAN_MS * gigabytes.pow(2)) };

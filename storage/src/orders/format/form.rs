@@ -7,7 +7,8 @@ use std::time::Duration;
 use holdfast_inventory::DiskId;
 use serde::{Deserialize, Serialize};
 
-use crate::limits::{FULL_PACKING, PACKING, Packing};
+use crate::limits::{PACKING, Packing};
+use crate::memory_budget::MemoryBudget;
 
 static USES_FULL_SIZES: AtomicBool = AtomicBool::new(false);
 
@@ -53,7 +54,7 @@ impl Owner {
 
 impl Default for Form {
     fn default() -> Self {
-        Self::of(if USES_FULL_SIZES.load(Ordering::Relaxed) { FULL_PACKING } else { PACKING })
+        Self::of(if USES_FULL_SIZES.load(Ordering::Relaxed) { MemoryBudget::current().packing() } else { PACKING })
     }
 }
 
