@@ -12,8 +12,8 @@ use crate::{
     Entry, Epoch, Erasure, FirstMember, Incarnation, Inventory, Join, Journey, Level, Line, LineCommand, LineOrder, LineTerms, Lines,
     LogIndex, MemberCommand, Millis, MoreSettings, NodeId, OpenSession, OperatorCommand, OrderOption, OrderOptions, OrderRef, OrderRequest,
     Params, ParamsPatch, Part, PatchSku, PlaceRef, Plan, RecordChange, Request, Row, Seat, SeatPreference, Seated, Secret, Seq, SessionId,
-    SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SkuOption, SkuOptions, SnapshotError, SnapshotReader, Stamp, Status, TOKEN_CHARS,
-    Ticket, Transition, Version, Who, codec, seal, unseal,
+    SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SkuOption, SkuOptions, SnapshotCheck, SnapshotError, SnapshotReader, Stamp, Status,
+    TOKEN_CHARS, Ticket, Transition, Version, Who, codec, seal, unseal,
 };
 
 /// One fuzz target (a check and its seed inputs) for each format that this crate reads.
@@ -40,7 +40,10 @@ fn log_entry(bytes: &[u8]) {
 
 /// Checks that a snapshot is either rejected, or yields a consistent state that writes the same snapshot and can apply the next entry.
 fn state_snapshot(bytes: &[u8]) {
+    let mut check = SnapshotCheck::default();
+    let checked = check.push(bytes).and_then(|()| check.finish());
     let Ok(mut state) = read(bytes) else { return };
+    checked.expect("what can be loaded passes the check");
     assert!(state.skus().all(Sku::is_conserved));
     let again: Vec<_> = state.snapshot().collect::<Vec<_>>().concat();
     let read = read(&again).expect("an own snapshot");
@@ -68,7 +71,7 @@ fn order_id(text: &[u8]) {
     }
 }
 
-fn snapshots() -> Vec<Vec<u8>> {
+pub(crate) fn snapshots() -> Vec<Vec<u8>> {
     [sold(), sold_in_shops(), with_members(), governed(), lined(), aged(), seated()]
         .map(|state| state.snapshot().flatten().collect())
         .into()

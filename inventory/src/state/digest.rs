@@ -1,12 +1,13 @@
 //! The rolling digest, by which replicas are compared. Each entry adds its results to the digest. At a fixed interval of entries (the
 //! parameter `state_hash_every`), the hash of the whole state is added too. So two replicas that ever differ in an outcome, a SKU's unit
-//! counts or a record have different digests.
+//! counts or a record have different digests. From [`Level::L14_REMEDIES`] on, that also holds for a SKU's name and settings.
 //!
 //! Nodes of different builds compare digests, so a build may hash additional data only together with a new kind of command.
 
 use super::Inventory;
 use super::entry::EntryContext;
 use super::hashing::{Domain, Keyed, StateHash};
+use super::limits::COMPARED_SKUS;
 use crate::{BatchResult, CommandOutcome, EventKind, Level, OrderOption, SkuId, codec, plain_event};
 
 /// Typical encoded size of a batch's result, excluding its outcomes. Used to preallocate a buffer.
@@ -59,12 +60,12 @@ impl Inventory {
         }
         self.digest = hash.wide();
         if cx.index.0.is_multiple_of(self.params().state_hash_every.max(1)) {
-            self.digest = self.state_hash();
+            self.digest = self.state_hash(touched);
         }
     }
 
     /// Hash of the digest so far and of the whole state.
-    fn state_hash(&self) -> u128 {
+    fn state_hash(&self, touched: &[SkuId]) -> u128 {
         let mut hash = Keyed::new(self.secret(), Domain::State);
         hash.u128(self.digest).u128(self.keys.sum()).u128(self.orders_sum()).u128(self.held.sum());
         hash.u128(self.buyers.sum()).u128(self.adjustments.sum()).u64(self.keyless).u64(self.buyer_cursor as u64);
@@ -96,7 +97,22 @@ impl Inventory {
         self.pauses.hash_into(&mut hash);
         self.imports.hash_into(&mut hash);
         self.remedies.hash_into(&mut hash);
+        if self.level >= Level::L14_REMEDIES {
+            self.hash_settings(&mut hash, touched);
+        }
         hash.wide()
+    }
+
+    /// Hashes the settings of the SKUs that are selling, and those of all others in turns. They are read anew, because a running sum would
+    /// hide a setting that has changed by itself.
+    fn hash_settings(&self, hash: &mut Keyed, touched: &[SkuId]) {
+        let turns = self.skus.numbers().div_ceil(COMPARED_SKUS).max(1);
+        let turn = self.last_index.0 / self.params().state_hash_every.max(1) % u64::from(turns);
+        let in_turn = (u32::try_from(turn).unwrap_or(0) * COMPARED_SKUS..self.skus.numbers()).map(SkuId);
+        let ids = in_turn.take(COMPARED_SKUS as usize).chain(touched.iter().copied().take(COMPARED_SKUS as usize));
+        for sku in ids.filter_map(|id| self.skus.record(id)) {
+            hash.u128(self.skus.settings_hash(sku));
+        }
     }
 
     /// Hashes the optional parts of the state: the start of history, the parameters that were added after the first release, and the

@@ -34,7 +34,7 @@ pub(super) struct Imported {
 pub(super) struct ImportsEnd {
     shards: usize,
     cursor: usize,
-    sum: u128,
+    pub(super) sum: u128,
 }
 
 impl Imports {

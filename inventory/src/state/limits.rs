@@ -43,6 +43,8 @@ pub(super) const MAX_SWEPT: u32 = 8_192;
 pub(super) const PACE_CREDIT: Millis = Millis(100);
 /// How long a waiting line pauses when the table of remembered orders is full.
 pub(super) const LINE_PAUSE: Millis = Millis(1_000);
+/// How many SKUs have their settings in one hash of the whole state. A million at once would stop all sales for a quarter of a second.
+pub(super) const COMPARED_SKUS: u32 = 256;
 
 // The following limits affect no outcome of `apply`.
 
@@ -72,6 +74,8 @@ pub(super) const PREFETCH_DISTANCE_BYTES: usize = 512;
 pub(super) const SNAPSHOT_PART_BYTES: usize = 1 << 20;
 /// Length of a snapshot's chunks in bytes. The last one may be shorter.
 pub(super) const SNAPSHOT_CHUNK_BYTES: usize = 64 << 10;
+/// The check of a snapshot spreads a table's keys over this many lists, so that each is quick to grow and to sort.
+pub(super) const SEEN_KEY_LISTS: usize = 1_024;
 /// How many places of an ended waiting line one command frees from memory.
 pub(super) const FREED_PLACES: usize = 128 * 1_024;
 

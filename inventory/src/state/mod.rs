@@ -69,6 +69,7 @@ pub use limits::MAX_PARTS_OF_BUYER;
 pub(crate) use maps::{Room, SeatParty};
 pub use read::{Gauges, OrderNow};
 pub use sales::StoppedGoods;
+pub use snapshot::check::{CheckedChunks, SnapshotCheck};
 pub use snapshot::reader::{SnapshotError, SnapshotJob, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;
 pub use tables::erased::ErasedOrders;

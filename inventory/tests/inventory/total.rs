@@ -301,6 +301,21 @@ fn plain_command() -> impl Strategy<Value = Command<'static>> {
     ]
 }
 
+/// The check of a snapshot drops the inner records of each page, so the state needs several of each kind.
+#[test]
+fn the_check_refuses_the_changed_records_that_the_reader_refuses() {
+    use crate::world::{World, bytes, order, read};
+    let mut world = World::new(Params::default());
+    world.raise(Level::NEWEST);
+    let sku = world.create("tee", 30, SettingsPatch::default());
+    for buyer in ["ann", "bob", "cem", "dee", "eve"] {
+        world.request(1, Request::Order(order(buyer, "key", &[(sku, 2)])));
+    }
+    let sound = bytes(&world.state);
+    let is_refused = |at: &usize| read(&[&sound[..*at], &[sound[*at] ^ 1], &sound[*at + 1..]].concat()).is_err();
+    assert!((0..sound.len()).filter(is_refused).count() > sound.len() / 2);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
 

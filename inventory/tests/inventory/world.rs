@@ -96,13 +96,15 @@ pub(crate) fn order(buyer: &str, key: &str, lines: &[(SkuId, u32)]) -> OrderRequ
 }
 
 pub(crate) fn bytes(state: &Inventory) -> Vec<u8> {
-    state.snapshot().flatten().collect()
+    state.snapshot().checked().collect::<Result<Vec<_>, _>>().expect("own bytes").concat()
 }
 
+/// Loads a snapshot. The check must come to the same verdict.
 pub(crate) fn read(bytes: &[u8]) -> Result<Inventory, SnapshotError> {
-    let mut reader = SnapshotReader::new();
-    reader.push(bytes)?;
-    reader.finish()
+    let (mut reader, mut check) = (SnapshotReader::new(), SnapshotCheck::default());
+    let (read, checked) = (reader.push(bytes).and_then(|()| reader.finish()), check.push(bytes).and_then(|()| check.finish()));
+    assert_eq!(checked.ok(), read.as_ref().ok().map(|state| (state.last_index(), state.digest(), state.level())));
+    read
 }
 
 /// Writes a snapshot of `state`, and returns the state that is read back from it. Checks that this state gives an identical snapshot.

@@ -232,8 +232,8 @@ pub(super) fn apply(state: &mut Inventory, index: LogIndex, slot: &Slot) -> Appl
 pub(super) fn copy(state: &Inventory) -> Result<Inventory, Violation> {
     let read = || {
         let mut reader = SnapshotReader::new();
-        for chunk in state.snapshot() {
-            reader.push(&chunk)?;
+        for chunk in state.snapshot().checked() {
+            reader.push(&chunk?)?;
         }
         reader.finish()
     };

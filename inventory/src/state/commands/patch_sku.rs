@@ -1,8 +1,6 @@
 //! `PatchSku`: changes a SKU's settings, if the caller has seen their latest version. Accepted orders do not change, but a later extension
 //! or late confirm uses the new settings.
 
-use std::sync::Arc;
-
 use crate::command::RELEASED_TITLE_CHARS;
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, Sku};
@@ -25,10 +23,8 @@ impl Inventory {
             self.note_in_sale(patch.sku, from, false);
             self.note_in_sale(patch.sku, to, true);
         }
-        self.touch(cx, patch.sku, |sku| {
-            sku.settings = Arc::new(settings);
-            sku.version = version;
-        });
+        self.touch(cx, patch.sku, |sku| sku.version = version);
+        self.skus.set_settings(patch.sku, settings);
         Ok(SkuDone { sku: patch.sku, version, replayed: false, index: cx.index })
     }
 

@@ -6,8 +6,6 @@
 //! From level 14 on, a sale that has opened is put off from now, and nothing that is over sells again. A running presale stops, and later
 //! gets the time that it had left.
 
-use std::sync::Arc;
-
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::limits::LAST_STAMP;
@@ -27,7 +25,8 @@ impl Inventory {
         let replayed = all.is_empty();
         // Validation is done: change the state.
         for (id, settings) in all {
-            self.touch(cx, id, |sku| (sku.settings, sku.version) = (Arc::new(settings), Version(sku.version.0 + 1)));
+            self.touch(cx, id, |sku| sku.version = Version(sku.version.0 + 1));
+            self.skus.set_settings(id, settings);
         }
         Ok(SkuDone { sku: id, version: Version(version.0 + u64::from(!replayed)), replayed, index: cx.index })
     }

@@ -110,6 +110,8 @@ pub(super) struct Places {
     aside: u32,
     /// Sum of the hashes of all places.
     sum: u128,
+    /// Whether new places are only counted and hashed, because a snapshot is being checked.
+    pub(super) only_counts: bool,
     secret: Secret,
 }
 
@@ -127,6 +129,7 @@ impl Places {
             waiting: 0,
             aside: 0,
             sum: 0,
+            only_counts: false,
             secret,
         }
     }
@@ -226,7 +229,14 @@ impl Places {
 
     /// Gives the next ticket to a buyer. The buyer's name must be at most [`MAX_BUYER_BYTES`] bytes long.
     pub(super) fn push(&mut self, buyer: &str, claim: Claim) {
-        let (ticket, tag) = (Ticket(self.len), self.tag(buyer));
+        let ticket = Ticket(self.len);
+        self.len += 1;
+        self.sum = self.sum.wrapping_add(self.hash(ticket, buyer, claim));
+        self.count(claim, 1);
+        if self.only_counts {
+            return;
+        }
+        let tag = self.tag(buyer);
         let latest = self.find_tagged(tag, buyer);
         self.names.insert(tag, ticket, latest);
         if let Some(latest) = latest {
@@ -239,9 +249,6 @@ impl Places {
             self.picks.resize_with(page + 1, Arc::default);
             Arc::make_mut(&mut self.picks[page]).push(claim.picks);
         }
-        self.len += 1;
-        self.sum = self.sum.wrapping_add(self.hash(ticket, buyer, claim));
-        self.count(claim, 1);
     }
 
     pub(super) fn set(&mut self, ticket: Ticket, claim: Claim) {

@@ -66,6 +66,13 @@ impl LineTable {
         })
     }
 
+    /// Makes the line of `part` keep none of the places that it loads from now on.
+    pub(in crate::state) fn only_count_places(&mut self, part: &LinePart) {
+        if let LinePart::Places(sku, _) | LinePart::PlacesWith(sku, ..) = part {
+            self.change(*sku, |line| line.places.only_counts = true);
+        }
+    }
+
     /// Drops the indexes of buyers' names from a snapshot's clone of the lines. Snapshots do not store these indexes, and while the clone
     /// shares them with the live state, a join has to copy the part that it changes.
     pub(in crate::state) fn give_up_names(&mut self) {

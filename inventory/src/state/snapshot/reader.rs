@@ -9,13 +9,14 @@ use thiserror::Error;
 
 use super::part::{LENGTH_BYTES, MAGIC, Part, VERSION, VERSION_WITH_LEVEL};
 use super::singles::{Head, Raised, ReturnKeys, Shards, Sums};
+use super::thinning::Thinning;
 use crate::codec::{CodecError, MAX_DECODED_BYTES};
 use crate::planted::{self, Planted};
 use crate::state::tables::gradual_map::GradualMap;
 use crate::state::tables::sku_table::SkuTable;
 use crate::state::tables::timeline::Timeline;
 use crate::state::{Founding, Inventory, Sku};
-use crate::{Level, Monitor, SkuId};
+use crate::{Level, Line, Monitor, SkuId};
 
 /// Why a snapshot could not be loaded.
 #[derive(Debug, Error)]
@@ -45,6 +46,8 @@ pub struct SnapshotReader {
     /// Shard count and checksum of the hash map of partial returns. Present only in snapshots from `Level::L1_SHOPS` on.
     return_keys: Option<ReturnKeys>,
     end: Option<Sums>,
+    /// Set if the snapshot is only checked.
+    thinning: Option<Box<Thinning>>,
 }
 
 /// One of the final jobs of loading a snapshot. The jobs share no data, so they can run in parallel. Each returns whether its table is
@@ -57,6 +60,10 @@ impl SnapshotReader {
     /// Creates a reader that has received no bytes yet.
     pub fn new() -> Self {
         Self::default()
+    }
+
+    pub(super) fn thinned_by(thinning: Thinning) -> Self {
+        Self { thinning: Some(Box::new(thinning)), ..Self::default() }
     }
 
     /// Reads the next bytes. Buffers at most one unfinished part. Discard the reader after an error.
@@ -72,7 +79,10 @@ impl SnapshotReader {
                 return Err(SnapshotError::Damaged("a part is too long"));
             }
             let Some(part) = rest.get(..length) else { break };
-            let part = Part::read(part)?;
+            let mut part = Part::read(part)?;
+            if let (Some(thinning), Some(state)) = (&mut self.thinning, &mut self.state) {
+                thinning.thin(&mut part, state);
+            }
             at += LENGTH_BYTES + length;
             self.take(part)?;
         }
@@ -91,8 +101,11 @@ impl SnapshotReader {
         let (Some(mut state), Some(shards), Some(end), true) = (self.state, self.shards, self.end, self.buffer.is_empty()) else {
             return Err(SnapshotError::Damaged("it is incomplete"));
         };
-        let has_parts = self.return_keys.is_none_or(|keys| state.parts.place_all(keys.shards) && state.parts.sum() == keys.sum);
-        let placed = run(state.jobs(&shards)) == [true; 3];
+        let removed = self.thinning.unwrap_or_default();
+        let has_parts = self
+            .return_keys
+            .is_none_or(|keys| state.parts.place_all(keys.shards) && state.parts.sum().wrapping_add(removed.return_keys) == keys.sum);
+        let placed = run(state.jobs(&shards)) == [true; 3] && !removed.has_duplicate;
         if state.sums() != end {
             return Err(SnapshotError::Damaged("records are missing or changed"));
         }
@@ -112,7 +125,7 @@ impl SnapshotReader {
         if !state.note_sales() {
             return Err(SnapshotError::Damaged("a sale differs from the SKUs under it"));
         }
-        if !state.holds_add_up() {
+        if !state.holds_add_up(&removed.held_units) {
             return Err(SnapshotError::Damaged("a SKU's held units differ from its holds"));
         }
         if !state.note_maps() {
@@ -288,14 +301,18 @@ impl Inventory {
     }
 
     /// Whether each SKU's count of held units equals the sum over all held orders. Otherwise an ending hold would return units that the SKU
-    /// does not count as held.
-    fn holds_add_up(&self) -> bool {
+    /// does not count as held. `removed` has the units of further holds.
+    fn holds_add_up(&self, removed: &BTreeMap<SkuId, u64>) -> bool {
         let mut held = BTreeMap::<SkuId, u64>::new();
-        for hold in self.held.values() {
-            for line in self.with_implied(&hold.order.lines).iter() {
+        let mut add = |lines: &[Line], times: u64| {
+            for line in self.with_implied(lines).iter() {
                 let units = held.entry(line.sku).or_default();
-                *units = units.saturating_add(line.units.into());
+                *units = units.saturating_add(times.saturating_mul(line.units.into()));
             }
+        };
+        self.held.values().for_each(|hold| add(&hold.order.lines, 1));
+        for (&sku, &units) in removed {
+            add(&[Line { sku, units: 1 }], units);
         }
         self.skus.iter().all(|sku| sku.held == held.remove(&sku.id).unwrap_or(0)) && held.is_empty()
     }

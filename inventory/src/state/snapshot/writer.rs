@@ -59,7 +59,7 @@ struct Maps {
 pub struct SnapshotChunks {
     /// The cloned state, without the index shards of its hash maps. Snapshots do not store those. If this clone still shared them, `apply`
     /// would have to copy a shard before changing it.
-    state: Inventory,
+    pub(super) state: Inventory,
     maps: Maps,
     pending: std::vec::IntoIter<PendingPart>,
     buffer: Vec<u8>,

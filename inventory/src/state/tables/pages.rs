@@ -233,7 +233,7 @@ impl<V: Clone + StateHash> Pages<V> {
         self.by_first.partition_point(|(first, _)| *first <= at).checked_sub(1)
     }
 
-    fn hash(&self, at: Packed, value: &V) -> u128 {
+    pub(in crate::state) fn hash(&self, at: Packed, value: &V) -> u128 {
         hash(&self.secret, at, value)
     }
 }

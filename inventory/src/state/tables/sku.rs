@@ -99,7 +99,7 @@ struct SkuV1 {
 written_as!(Sku, SkuV1);
 
 impl StateHash for Sku {
-    /// Hashes the unit counts, flags and version. The digest adds the settings separately, when a command changes them.
+    /// Hashes the unit counts, flags and version. The digest adds the settings separately.
     fn hash_into(&self, hash: &mut Keyed) {
         let Self {
             id,

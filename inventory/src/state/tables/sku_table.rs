@@ -7,7 +7,7 @@ use super::gradual_map::{GradualMap, HashedKey};
 use super::sku::Sku;
 use crate::state::hashing::{Domain, Keyed, StateHash};
 use crate::state::limits::SKU_CHUNK;
-use crate::{Secret, SkuId};
+use crate::{Secret, Settings, SkuId, codec};
 
 /// Keyed hash of a SKU's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -34,12 +34,14 @@ pub(in crate::state) struct SkuTable {
     names: GradualMap<NameHash, SkuId>,
     /// The last retired SKU of each name.
     retired: GradualMap<NameHash, SkuId>,
+    /// Sum of the hashes of all names and settings, as commands have set them.
+    settings_sum: u128,
     secret: Secret,
 }
 
 impl SkuTable {
     pub(in crate::state) fn new(secret: Secret) -> Self {
-        Self { chunks: Vec::new(), names: GradualMap::new(secret), retired: GradualMap::new(secret), secret }
+        Self { chunks: Vec::new(), names: GradualMap::new(secret), retired: GradualMap::new(secret), settings_sum: 0, secret }
     }
 
     pub(in crate::state) fn len(&self) -> usize {
@@ -115,11 +117,31 @@ impl SkuTable {
         if !sku.removed {
             self.names.insert(name, sku.id);
         }
+        self.settings_sum = self.settings_sum.wrapping_add(self.settings_hash(&sku));
         match self.chunks.last_mut() {
             Some(chunk) if chunk.len() < SKU_CHUNK => Shared::make_mut(chunk).push(sku),
             _ => self.chunks.push(Shared::new(vec![sku])),
         }
         true
+    }
+
+    /// The only way to change settings. Any other change counts as corruption at the next snapshot.
+    pub(in crate::state) fn set_settings(&mut self, id: SkuId, settings: Settings) {
+        let hash = |table: &Self| table.record(id).map_or(0, |sku| table.settings_hash(sku));
+        let before = hash(self);
+        if let Some(sku) = self.get_mut(id) {
+            sku.settings = Arc::new(settings);
+        }
+        self.settings_sum = self.settings_sum.wrapping_sub(before).wrapping_add(hash(self));
+    }
+
+    pub(in crate::state) fn settings_sum(&self) -> u128 {
+        self.settings_sum
+    }
+
+    /// Hashes a SKU's name and settings as they are in memory.
+    pub(in crate::state) fn settings_hash(&self, sku: &Sku) -> u128 {
+        Keyed::new(&self.secret, Domain::Record).bytes(&codec::encode(&(sku.id, &*sku.name, &*sku.settings, &sku.settings.options))).wide()
     }
 
     /// Marks a SKU as removed and frees its name.

@@ -346,6 +346,7 @@ proptest! {
             run.run(op);
             run.check();
         }
+        crate::world::through_bytes(&run.state);
     }
 
     #[test]

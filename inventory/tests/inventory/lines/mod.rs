@@ -91,7 +91,7 @@ impl World {
     /// Simulates a restart: replaces the state with one that is read from its snapshot, after checking that the two agree.
     fn restart(&mut self) {
         let mut reader = SnapshotReader::new();
-        self.state.snapshot().for_each(|chunk| reader.push(&chunk).expect("its own part"));
+        self.state.snapshot().checked().for_each(|chunk| reader.push(&chunk.expect("its own snapshot")).expect("its own part"));
         let read = reader.finish().expect("its own snapshot");
         assert!(read.snapshot().eq(self.state.snapshot()) && read.skus().eq(self.state.skus()));
         assert_eq!((read.next_deadline(), read.gauges()), (self.state.next_deadline(), self.state.gauges()));

@@ -185,7 +185,7 @@ pub(crate) fn digests(prefix: &str, run: Run) -> Vec<Written> {
 
 /// Splits the state's snapshot into its parts, without their length prefixes, and turns each into a line of the fixture.
 pub(crate) fn parts(prefix: &str, state: &Inventory) -> Vec<Written> {
-    let bytes: Vec<u8> = state.snapshot().flatten().collect();
+    let bytes = crate::world::bytes(state);
     let (mut parts, mut rest) = (Vec::new(), &bytes[6..]);
     while let Some((length, after)) = rest.split_first_chunk::<8>() {
         let (part, after) = after.split_at(usize::try_from(u64::from_le_bytes(*length)).expect("a length"));

@@ -193,7 +193,7 @@ impl<K: HashedKey, V: Clone + StateHash> GradualMap<K, V> {
     }
 }
 
-fn hash_record<K: HashedKey, V: StateHash>(secret: &Secret, key: K, value: &V) -> u128 {
+pub(in crate::state) fn hash_record<K: HashedKey, V: StateHash>(secret: &Secret, key: K, value: &V) -> u128 {
     record_hash(secret, |hash| _ = hash.u128(key.bits()), value)
 }
 
