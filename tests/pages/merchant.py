@@ -196,6 +196,7 @@ def a_draw_is_set_up_and_gets_its_number(stage: Stage) -> None:
     says(page, "The settings are saved")
     follow(page, "Line or draw")
     tick(page, "A draw")
+    tick(page, "A public number")
     enter(page, {"Time zone": "UTC", "Which number": f"The lottery {MARKUP}", "How many numbers": "3", "An offer waits, in minutes": "5"})
     enter(page, {"Joining ends": "2040-01-01T00:00"})
     stage.look(page, "merchant-draw")
@@ -379,6 +380,36 @@ def orders_and_stock_are_exported(stage: Stage) -> None:
     expect(field(page, "SKU of a sale or item")).to_have_attribute("aria-invalid", "true")
 
 
+def a_draw_by_drand_takes_only_its_round(stage: Stage) -> None:
+    stage.run("sku", "create", "poster", "--stock", 1)
+    page, line = merchant(stage, "sales/poster/line"), "/v1/skus/poster/line"
+    tick(page, "A draw")
+    enter(page, {"Time zone": "UTC", "Joining ends": "2040-01-01T00:00"})
+    stage.look(page, "merchant-drand")
+    act(page, "Set it up", "Let buyers join")
+    says(page, "drand:quicknet:172062012")
+    enter(page, {"Joining ends": "2040-01-01T00:01"})
+    act(page, "Save")
+    says(page, "drand:quicknet:172062032")
+    stage.run("line", "set", "poster", "--draw-at", (datetime.now(UTC) + timedelta(seconds=5)).isoformat(timespec="seconds"))
+    says(page, "the list is frozen")
+    stage.run("sku", "set", "poster", "--stock", 2)
+    page.reload()
+    says(page, "stock (1)")
+    enter(page, {"An offer waits, in minutes": "20"})
+    act(page, "Save")
+    says(page, "limits (1)")
+    number = stage.call("GET", line)["draw"]["beacon"].split(":")[-1]
+    expect(page.get_by_role("link", name=f"Open round {number}")).to_have_attribute("href", re.compile(f"e971/public/{number}$"))
+    enter(page, {"The text of the round": json.dumps({"round": int(number), "randomness": "a" * 64, "signature": "b" * 96})})
+    stage.look(page, "merchant-round")
+    act(page, "Check and draw")
+    with page.expect_request(f"**{line}/draw") as sent:
+        act(page, "Draw")
+    assert sent.value.post_data_json == {"beacon": "b" * 96}
+    says(page, "This is not the signature")
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         start_nginx(running)
@@ -397,4 +428,5 @@ if __name__ == "__main__":
             orders_and_stock_are_exported,
             a_line_is_set_up_and_ended,
             thousands_of_items_are_imported_sorted_and_paged,
+            a_draw_by_drand_takes_only_its_round,
         )

@@ -19,8 +19,10 @@
 //! | `root`, `key_name`, `proof` | the access secret, and keys made from it |
 //! | `policy`, `steps`, `order_limits`, `refusal` | the policy as it is written, and its changes |
 //! | `keyring`, `token`, `signature`, `refused` | who sends a request |
+//! | `drand` | the signed public number of a draw |
 //! | `limits` | bounds |
 
+pub mod drand;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
 mod key_name;

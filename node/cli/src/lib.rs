@@ -32,6 +32,7 @@ pub mod list;
 pub mod member;
 pub mod monitor;
 pub mod order;
+mod outbound;
 pub mod output;
 mod plan;
 mod presale;

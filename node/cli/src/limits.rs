@@ -87,6 +87,10 @@ pub const DOCTOR_ORDER_DISK_BYTES: u64 = 1_110;
 pub const DOCTOR_NAMED_SKUS: usize = 5;
 /// Most SKUs that one warning or error names.
 pub const WARNED_SKUS: usize = 5;
+/// How long an idle connection is kept. Common servers close theirs after 2 to 5 s, and a request that races with the close fails.
+pub(crate) const IDLE_KEPT: Duration = Duration::from_secs(1);
+/// How long `line draw` waits for a relay of drand.
+pub(crate) const RELAY_WITHIN: Duration = Duration::from_secs(15);
 /// Most rows in which a report shows the units sold over time.
 pub(crate) const REPORT_TIMELINE_ROWS: usize = 12;
 /// Width of the longest bar in a report's chart of units sold.

@@ -1,6 +1,7 @@
 //! `holdfast line`: manages the waiting line or draw of a SKU or a sale.
 
 mod buyers_file;
+mod draw;
 mod fates;
 mod list;
 mod remove;
@@ -41,8 +42,8 @@ enum LineCommand {
     Export(list::ExportArgs),
     /// Remove the place of a buyer, or remove many buyers for good. The public record shows it.
     Remove(remove::RemoveArgs),
-    /// Hold the draw, using the public number that was announced as its beacon. This cannot be undone.
-    Draw(DrawArgs),
+    /// Hold the draw, with its round of drand or the public number that its beacon names. This cannot be undone.
+    Draw(draw::DrawArgs),
     /// Recompute a draw from public data, check who was served, and show how each turn ended. Needs only --api, and no key.
     Verify(verify::VerifyArgs),
     /// End a line for ever: frees the memory of its places, and the SKU takes direct orders again. Orders stay; `verify` works no more.
@@ -104,17 +105,6 @@ struct LowerArgs {
 }
 
 #[derive(Debug, Args)]
-struct DrawArgs {
-    /// Name of the SKU.
-    sku: String,
-    /// The public number that decides the draw, in exactly the format announced with `line set --beacon`.
-    #[arg(long, value_name = "NUMBER", allow_negative_numbers = true)]
-    beacon: String,
-    #[command(flatten)]
-    endpoints: Endpoints,
-}
-
-#[derive(Debug, Args)]
 struct EndArgs {
     /// Name of the SKU.
     sku: String,
@@ -160,7 +150,7 @@ pub(crate) async fn run(args: LineArgs) -> Result<(), Failure> {
         LineCommand::List(args) => args.run(&client).await,
         LineCommand::Export(args) => args.run(&client).await,
         LineCommand::Remove(args) => args.run(&client).await,
-        LineCommand::Draw(args) => show::board(&client.enter_number(&args.sku, &args.beacon).await?, json),
+        LineCommand::Draw(args) => show::board(&args.send(&client).await?, json),
         LineCommand::Verify(args) => args.run(&client).await,
         LineCommand::End(args) => show::board(&end(&client, &args).await?.into(), json),
     }

@@ -3,6 +3,7 @@
 use clap::Args;
 use holdfast_client::api::{BeaconFormat, LineBoard, LineOrder, LineSettings, Problem, ProblemType, SkuKind, Time};
 use holdfast_client::{Client, ClientError};
+use holdfast_node_access::drand::{self, Round};
 
 use crate::endpoints::Endpoints;
 use crate::output::{self, word};
@@ -18,8 +19,8 @@ pub(super) struct SetArgs {
     /// Everyone who joins before this time has the same chance, for example 2026-11-20T11:30:00Z.
     #[arg(long, value_name = "TIME", value_parser = read_time)]
     draw_at: Option<Time>,
-    /// Describes the public number that decides the draw, and its spelling. The number must be published at least ten minutes after
-    /// --draw-at. Default: the cluster draws without a public number.
+    /// `drand` lets the round of drand's quicknet decide that is due ten minutes after --draw-at. Any other text describes a public number
+    /// that you will enter, which must not be known before then. Default: the cluster draws without a public number.
     #[arg(long, value_name = "TEXT")]
     beacon: Option<String>,
     /// Take the beacon's number in one spelling only: ascending:N (N whole numbers), decimal:N (N digits behind the point), digits:N or
@@ -48,22 +49,34 @@ pub(super) struct SetArgs {
 impl SetArgs {
     pub(super) async fn send(self) -> Result<LineBoard, ClientError> {
         let client = self.endpoints.admin_client()?;
-        let mut line = match client.line_board(&self.sku).await {
-            Err(error) if error.problem().and_then(Problem::kind) == Some(ProblemType::NoLine) => LineSettings::default(),
-            board => board?.settings(),
+        let (mut line, old_round) = match client.line_board(&self.sku).await {
+            Err(error) if error.problem().and_then(Problem::kind) == Some(ProblemType::NoLine) => (LineSettings::default(), None),
+            board => board.map(|board| (board.settings(), Round::of(&board)))?,
         };
         line.order = self.order.or(self.draw_at.map(|_| LineOrder::Draw)).unwrap_or(line.order);
         let is_draw = line.order == LineOrder::Draw;
+        let wants_round = match self.beacon.as_deref() {
+            Some(beacon) => beacon == drand::SHORTHAND && self.beacon_format.is_none() && line.beacon != self.beacon,
+            None => old_round.is_some() && self.draw_at.is_some_and(|at| Some(at) != line.draw_at),
+        };
+        if let Some(beacon) = self.beacon.as_deref().filter(|_| line.beacon != self.beacon) {
+            // A round and another beacon do not inherit each other's format.
+            line.beacon_format = Round::named(beacon).map(|_| drand::FORMAT).or(line.beacon_format.filter(|_| old_round.is_none()));
+        }
         line.draw_at = self.draw_at.or(line.draw_at.filter(|_| is_draw));
         line.beacon = self.beacon.or(line.beacon.take().filter(|_| is_draw));
         line.beacon_format = self.beacon_format.or(line.beacon_format.filter(|_| is_draw));
+        // A node of an earlier release would take the word for a description.
+        if let Some(draw_at) = line.draw_at.filter(|_| wants_round) {
+            (line.beacon, line.beacon_format) = (Some(Round::for_draw(draw_at).to_string()), Some(drand::FORMAT));
+        }
         line.offer_ttl_ms = self.offer_ttl_ms.or(line.offer_ttl_ms);
         line.per_second = self.per_second.or(line.per_second).filter(|places| *places > 0);
         line.max_quantity = self.max_quantity.or(line.max_quantity);
         line.max_places = self.max_places.or(line.max_places);
         line.any_name = self.any_name;
         let board = client.put_line(&self.sku, &line).await?;
-        if let Some(warning) = late_draw(&self.sku, board.board.opens_at, line.draw_at) {
+        if let Some(warning) = late_draw(&self.sku, board.board.opens_at, Round::of(&board).map(Round::time).or(line.draw_at)) {
             output::warning(&warning);
         }
         warn_without_limit(&client, &self.sku).await;

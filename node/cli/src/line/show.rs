@@ -1,6 +1,7 @@
 //! Prints boards and places.
 
 use holdfast_client::api::{Board, ChoiceBoard, LineBoard, LinePlace, PlaceStatus, SaleState, TicketFate};
+use holdfast_node_access::drand::Round;
 
 use super::fates;
 use crate::failure::Failure;
@@ -19,7 +20,14 @@ pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
     let mut fields = vec![
         ("sku", board.sku.clone()),
         ("order", board.order.to_string()),
-        ("now", shown.halt.as_ref().filter(|_| !board.ended).map_or_else(|| moment(board), |halt| format!("the sale is {}", halt.kind))),
+        (
+            "now",
+            shown
+                .halt
+                .as_ref()
+                .filter(|_| !board.ended)
+                .map_or_else(|| moment(board, Round::of(shown)), |halt| format!("the sale is {}", halt.kind)),
+        ),
         ("places", format!("{} waiting, {} served; {} of at most {} joined", board.waiting, board.served, board.joined, board.max_places)),
         ("front", board.front.to_string()),
         ("units", format!("{} available, {} held", units(board.available, shown.unlimited), board.held)),
@@ -30,6 +38,7 @@ pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
         fields.extend([("draw at", draw.draw_at.to_string()), ("commitment", draw.commitment)]);
         let later = [
             ("beacon", draw.beacon),
+            ("due at", Round::of(shown).map(|round| round.time().to_string())),
             ("format", shown.beacon_format.map(|format| format.to_string())),
             ("drawn", draw.drawn.map(|drawn| counted(drawn.into(), "ticket"))),
             ("roll", draw.roll),
@@ -55,11 +64,15 @@ fn choice_row(choice: &ChoiceBoard) -> [String; 6] {
 }
 
 /// Describes the current phase of a waiting line.
-fn moment(board: &Board) -> String {
+fn moment(board: &Board, round: Option<Round>) -> String {
     match (board.draw.as_ref().filter(|draw| draw.seed.is_none()), board.state) {
         _ if board.ended => "ended".into(),
         (Some(draw), _) if draw.drawn.is_some() => {
-            format!("waits for the number: holdfast line draw {} --beacon NUMBER", word(&board.sku))
+            format!(
+                "waits for the number: holdfast line draw {}{}",
+                word(&board.sku),
+                if round.is_some() { "" } else { " --beacon NUMBER" }
+            )
         }
         (_, SaleState::Closed) => "the sale is closed".into(),
         (Some(_), _) => "buyers join for the draw".into(),

@@ -6,6 +6,7 @@ use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::LineBoard;
 use holdfast_client::draw::{Examined, Examiner, Flaw, Objection, Verified};
+use holdfast_node_access::drand::Round;
 use holdfast_node_process::bounded_file;
 use holdfast_node_process::limits::MAX_SMALL_FILE_BYTES;
 use serde::Serialize;
@@ -52,8 +53,9 @@ impl VerifyArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         let board = client.line_board(&self.sku).await?;
         let mut examiner = Examiner::new(&board)?;
-        if let Some(file) = &self.frozen {
-            examiner.compare(&saved(file)?)?;
+        let (round, saved) = (checked_round(&board)?, self.frozen.as_deref().map(saved).transpose()?);
+        if let Some(saved) = &saved {
+            examiner.compare(saved)?;
         }
         let (mut next, mut receipt) = (Some(0), None);
         while let Some(from) = next {
@@ -67,12 +69,15 @@ impl VerifyArgs {
             return Err(Failure::Unsound("the roll does not have your receipt at your ticket".into()));
         }
         let (rank, found) = (self.ticket.map(|ticket| examiner.shuffle().rank(ticket)), examiner.finish()?);
-        let warnings = fates::warnings(&found).into_iter().chain(board.passed.map(fates::passed)).collect();
+        let is_late = round.zip(saved.as_ref()).is_some_and(|(round, saved)| round.time().0 <= saved.board.as_of_ms);
+        let late =
+            is_late.then(|| "the board was saved when the round was already public, so the roll may be newer than the number".into());
+        let warnings = fates::warnings(&found).into_iter().chain(board.passed.map(fates::passed)).chain(late).collect();
         let report = Report { rank, warnings, examined: found, has_choices: !board.choices.is_empty(), passed_units: board.passed };
-        if self.endpoints.json { output::json(&report) } else { self.show(report) }
+        if self.endpoints.json { output::json(&report) } else { self.show(report, round) }
     }
 
-    fn show(&self, Report { examined, rank, warnings, has_choices, .. }: Report) -> Result<(), Failure> {
+    fn show(&self, Report { examined, rank, warnings, has_choices, .. }: Report, round: Option<Round>) -> Result<(), Failure> {
         let Verified { draw, winners, passed_over } = &examined.verified;
         let tickets = counted(draw.drawn.unwrap_or(0).into(), "ticket");
         let mut fields = vec![
@@ -84,7 +89,10 @@ impl VerifyArgs {
         fields.extend(warnings.into_iter().map(|warning| ("warning", warning)));
         fields.extend(rank.map(|rank| ("yours", format!("the roll has your receipt, and your rank is {rank}"))));
         if let Some((number, beacon)) = draw.number.as_ref().zip(draw.beacon.as_ref()) {
-            fields.push(("look up", format!("that \"{number}\" is, in exactly this spelling: {beacon}")));
+            fields.push(match round {
+                Some(round) => ("beacon", format!("the number is the signature of {round}, due at {}", round.time())),
+                None => ("look up", format!("that \"{number}\" is, in exactly this spelling: {beacon}")),
+            });
             fields.push(match examined.beacon_format {
                 Some(format) => ("format", format!("{format}, so the number has no other spelling")),
                 None => ("not proved", "that the shop did not choose among spellings of the number: no format was fixed".into()),
@@ -99,6 +107,18 @@ impl VerifyArgs {
         fields.extend(has_choices.then(|| ("not proved", "that a place was rightly passed over: choices are not public".into())));
         output::fields(&fields)
     }
+}
+
+/// The round of drand that has decided the draw, if its beacon names one.
+fn checked_round(board: &LineBoard) -> Result<Option<Round>, Failure> {
+    let Some((round, draw)) = Round::of(board).zip(board.board.draw.as_ref()) else { return Ok(None) };
+    if round.time() <= draw.draw_at {
+        return Err(Failure::Unsound(format!("{round} was public from {}, before joining ended", round.time())));
+    }
+    if !round.has_signature(draw.number.as_deref().unwrap_or_default()) {
+        return Err(Failure::Unsound(format!("the number is not the signature of {round}")));
+    }
+    Ok(Some(round))
 }
 
 fn saved(file: &Path) -> Result<LineBoard, Failure> {

@@ -15,8 +15,6 @@ pub(super) const MAX_PARALLEL: i64 = 512;
 pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(15);
 /// Most bytes of a response body that the sender reads. It reads the body only so that the connection can be reused.
 pub(super) const MAX_ANSWER_BYTES: usize = 64 << 10;
-/// How long an idle connection is kept. Common servers close theirs after 2 to 5 s, and a request that races with the close fails.
-pub(super) const IDLE_KEPT: Duration = Duration::from_secs(1);
 /// Shortest pause before an event is sent again.
 pub(super) const MIN_PAUSE: Duration = Duration::from_millis(50);
 /// Longest pause that a receiver can ask for with `Retry-After`.

@@ -16,7 +16,6 @@ mod limits;
 mod outage;
 #[cfg(test)]
 mod outage_tests;
-mod proxy;
 mod receiver;
 mod relay;
 mod reports;
@@ -49,6 +48,7 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::list::{self, List};
 use crate::monitor;
+use crate::outbound::proxy;
 use crate::values::{NotOneOf, read_duration};
 
 const TYPES: [&str; 18] = [

@@ -1,45 +1,24 @@
 //! One attempt: posts a signed event and checks the answer. Redirects are not followed.
 
 use std::error::Error;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use bytes::Bytes;
 use holdfast_api::FeedEvent;
 use http::header::{CONTENT_TYPE, RETRY_AFTER, USER_AGENT};
 use http::{HeaderMap, Request, StatusCode, Uri};
 use http_body_util::{BodyExt as _, Full, Limited};
-use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
-use hyper_util::client::legacy::Client;
-use hyper_util::client::legacy::connect::HttpConnector;
-use hyper_util::client::legacy::connect::proxy::Tunnel;
 use hyper_util::client::proxy::matcher::Intercept;
-use hyper_util::rt::{TokioExecutor, TokioTimer};
-use rustls::pki_types::CertificateDer;
-use rustls::pki_types::pem::{self, PemObject as _};
-use rustls::{ClientConfig, RootCertStore};
 use tokio::time::{Instant, timeout_at};
 
-use super::limits::{ANSWER_WITHIN, IDLE_KEPT, MAX_ANSWER_BYTES, MAX_ASKED_PAUSE};
+use super::limits::{ANSWER_WITHIN, MAX_ANSWER_BYTES, MAX_ASKED_PAUSE};
 use super::signer::Signer;
+use crate::outbound::{Connections, TlsError, causes};
 
 /// The address of the receiver cannot be used.
 #[derive(Debug, thiserror::Error)]
 #[error("--url must be like https://shop.example/hooks, without a user or password: put those into --header-file")]
 pub(super) struct BadUrl;
-
-/// Why TLS to the receiver cannot be set up.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum TlsError {
-    #[error("--receiver-ca needs a URL with https")]
-    AuthorityWithoutHttps,
-    #[error("{}: {error}", .file.display())]
-    Unreadable { file: PathBuf, error: pem::Error },
-    #[error("there is no certificate to trust: install ca-certificates, or name a PEM file with --receiver-ca")]
-    NoAuthority,
-    #[error(transparent)]
-    Versions(#[from] rustls::Error),
-}
 
 /// The server that gets the events.
 pub(super) struct Receiver {
@@ -47,11 +26,6 @@ pub(super) struct Receiver {
     signer: Signer,
     headers: HeaderMap,
     connections: Connections,
-}
-
-enum Connections {
-    Direct(Client<HttpsConnector<HttpConnector>, Full<Bytes>>),
-    Tunnelled(Client<HttpsConnector<Tunnel<HttpConnector>>, Full<Bytes>>),
 }
 
 /// How to reach a receiver, besides its address.
@@ -107,39 +81,15 @@ pub(super) fn read_url(text: &str) -> Result<Uri, BadUrl> {
 
 impl Receiver {
     pub(super) fn new(url: Uri, signer: Signer, Route { authorities, proxy, headers }: Route<'_>) -> Result<Self, TlsError> {
-        let roots = match (url.scheme_str(), authorities) {
-            (Some("https"), _) => roots(authorities)?,
-            (_, None) => RootCertStore::empty(),
-            (_, Some(_)) => return Err(TlsError::AuthorityWithoutHttps),
-        };
-        #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
-        let tls = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
-        let tls = tls.with_safe_default_protocol_versions()?;
-        let tls = tls.with_root_certificates(roots).with_no_client_auth();
-        let mut tcp = HttpConnector::new();
-        tcp.enforce_http(false);
-        tcp.set_nodelay(true);
-        let connector = HttpsConnectorBuilder::new().with_tls_config(tls).https_or_http().enable_http1();
-        let mut pool = Client::builder(TokioExecutor::new());
-        pool.pool_timer(TokioTimer::new()).pool_idle_timeout(IDLE_KEPT);
-        let connections = match proxy {
-            None => Connections::Direct(pool.build(connector.wrap_connector(tcp))),
-            Some(proxy) => {
-                let tunnel = proxy.basic_auth().cloned().into_iter().fold(Tunnel::new(proxy.uri().clone(), tcp), Tunnel::with_auth);
-                Connections::Tunnelled(pool.build(connector.wrap_connector(tunnel)))
-            }
-        };
+        let connections = Connections::new(&url, authorities, proxy)?;
         Ok(Self { url, signer, headers, connections })
     }
 
     pub(super) async fn post(&self, event: &FeedEvent) -> Answer {
-        self.exchange(event).await.unwrap_or_else(|error| {
-            let causes = std::iter::successors(Some(&*error as &(dyn Error + 'static)), |error| (*error).source());
-            Answer::Failed {
-                cause: causes.map(ToString::to_string).collect::<Vec<_>>().join(": "),
-                asked_pause: Duration::ZERO,
-                fault: Fault::Down,
-            }
+        self.exchange(event).await.unwrap_or_else(|error| Answer::Failed {
+            cause: causes(&*error),
+            asked_pause: Duration::ZERO,
+            fault: Fault::Down,
         })
     }
 
@@ -156,32 +106,13 @@ impl Receiver {
             .body(Full::from(body))?;
         request.headers_mut().extend(self.headers.clone());
         let deadline = Instant::now() + ANSWER_WITHIN;
-        let answer = match &self.connections {
-            Connections::Direct(connections) => connections.request(request),
-            Connections::Tunnelled(connections) => connections.request(request),
-        };
-        let answer = timeout_at(deadline, answer).await;
+        let answer = timeout_at(deadline, self.connections.request(request)).await;
         let (head, body) = answer.map_err(|_| format!("no answer within {ANSWER_WITHIN:?}"))??.into_parts();
         // Only the status counts. Reading the body frees the connection for the next event.
         let mut body = Limited::new(body, MAX_ANSWER_BYTES);
         let _is_late = timeout_at(deadline, async { while let Some(Ok(_)) = body.frame().await {} }).await;
         Ok(classify_answer(head.status, &head.headers))
     }
-}
-
-fn roots(file: Option<&Path>) -> Result<RootCertStore, TlsError> {
-    let certificates: Vec<CertificateDer<'_>> = match file {
-        Some(file) => CertificateDer::pem_file_iter(file)
-            .and_then(Iterator::collect)
-            .map_err(|error| TlsError::Unreadable { file: file.to_owned(), error })?,
-        None => rustls_native_certs::load_native_certs().certs,
-    };
-    let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(certificates);
-    if roots.is_empty() {
-        return Err(TlsError::NoAuthority);
-    }
-    Ok(roots)
 }
 
 fn classify_answer(status: StatusCode, headers: &HeaderMap) -> Answer {

@@ -7,6 +7,7 @@ pub(crate) mod alarms;
 pub(crate) mod board;
 mod change;
 mod choices;
+mod drand;
 mod join;
 pub(crate) mod list;
 mod operate;

@@ -13,6 +13,7 @@ use holdfast_node_access::Mode;
 use http::HeaderMap;
 
 use super::board::{self, with_line};
+use super::drand;
 use crate::capacities;
 use crate::gate::Caller;
 use crate::port::Port;
@@ -29,11 +30,12 @@ const _: () = assert!(MAX_BUYER_BYTES == core::MAX_BUYER_BYTES && MAX_FORMAT_NUM
 pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
     let outcome = async {
         let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
-        let asked: LineSettings = json::parse(&bytes)?;
+        let mut asked: LineSettings = json::parse(&bytes)?;
         let sku = known_sku(&caller, name.text()?, "path").await?;
         if asked.draw_at.is_some() {
             caller.wait_for_read_index().await?;
         }
+        drand::fix_round(&mut asked, &caller.port.inventory(), sku)?;
         let terms = terms(&asked, &caller.port.inventory(), sku)?;
         if let Some(at) = asked.draw_at {
             check_new_draw(&caller, sku, Stamp(at.0), asked.any_name)?;
@@ -53,7 +55,11 @@ pub(crate) async fn draw<P: Port>(caller: Caller<P>, name: PathParam, request: R
         let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
         let asked: DrawLine = json::parse(&bytes)?;
         let number = number(&asked.beacon)?;
-        run(&caller, &name, &headers, LineCommand::Draw { sku: with_line(&caller, name.text()?).await?, number }).await
+        let sku = with_line(&caller, name.text()?).await?;
+        // A node that lags might still have an earlier beacon.
+        caller.wait_for_read_index().await?;
+        drand::check_number(&board::read(&caller, sku)?, &number)?;
+        run(&caller, &name, &headers, LineCommand::Draw { sku, number }).await
     };
     caller.respond(outcome.await)
 }

@@ -7,8 +7,14 @@ import { download, h } from "../ui/dom.js";
 import { form, textField } from "../ui/forms.js";
 import { card } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
+import { fullMoment } from "../ui/zones.js";
 
 /** @import { Board } from "../types.js" */
+
+const QUICKNET = "https://api.drand.sh/52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971";
+const [FIRST_ROUND_MS, PERIOD_MS] = [1_692_803_367_000, 3_000];
+/** A node chooses the first round of drand that is so long after joining ends. */
+export const ROUND_MARGIN_MS = 600_000;
 
 const WHOLE = "(0|[1-9]\\d*)";
 
@@ -54,11 +60,36 @@ export function spellingOf({ beacon_format }) {
   };
 }
 
-/** The card of a draw whose list is frozen. @param {string} sku @param {Board} board */
-export function numberCard(sku, board) {
+/** The round of drand that decides the draw, if any. @param {Board} [board] */
+export function roundOf(board) {
+  const round = board?.beacon_format === "hex:96" && /^drand:quicknet:(\d{1,10})$/.exec(board.draw?.beacon ?? "")?.[1];
+  return round ? { round, due: fullMoment(new Date(FIRST_ROUND_MS + PERIOD_MS * (Number(round) - 1)).toISOString()) } : undefined;
+}
+
+/** @param {string} sku @param {string} beacon */
+async function draw(sku, beacon) {
+  await call(skuPath(sku, "/line/draw"), { method: "POST", body: { beacon } });
+  go();
+  return "The draw is made.";
+}
+
+/** The console may call only its node, so the merchant brings the round. @param {string} sku @param {{round: string, due: string}} drand */
+function roundForm(sku, { round, due }) {
+  const link = h("a", { href: `${QUICKNET}/public/${round}`, target: "_blank", rel: "noreferrer" }, `Open round ${round} of drand`);
+  const pasted = textField("The text of the round", { hint: "Paste all that its page shows. Holdfast accepts only the true number." });
+  return form("Check and draw", [h("p", {}, link, `. It is published ${due}.`), pasted.element], () => {
+    const beacon = /\b[0-9a-f]{96}\b/.exec(pasted.text())?.[0];
+    if (!beacon) throw pasted.wrong("This text has no signature. Is the round published yet?");
+    const effect = "Save the frozen list first. A draw is made once, and cannot be undone.";
+    ask({ question: "Draw with this round?", effect, confirm: "Draw", run: () => draw(sku, beacon) });
+  });
+}
+
+/** @param {string} sku @param {Board} board */
+function numberForm(sku, board) {
   const { rule, fits } = spellingOf(board);
   const number = textField("The public number", { hint: `Write ${rule}.` });
-  const entering = form("Check and draw", [number.element], () => {
+  return form("Check and draw", [number.element], () => {
     const beacon = number.text();
     if (!fits(beacon)) throw number.wrong("This is not written as the draw demands.");
     ask({
@@ -66,13 +97,15 @@ export function numberCard(sku, board) {
       effect: `Compare it once more with ${quoted(board.draw?.beacon ?? "")}. A draw is made once, and cannot be undone.`,
       confirm: "Draw",
       fields: [h("p", "number", beacon)],
-      run: async () => {
-        await call(skuPath(sku, "/line/draw"), { method: "POST", body: { beacon } });
-        go();
-        return "The draw is made.";
-      },
+      run: () => draw(sku, beacon),
     });
   });
+}
+
+/** The card of a draw whose list is frozen. @param {string} sku @param {Board} board */
+export function numberCard(sku, board) {
+  const round = roundOf(board);
+  const entering = round ? roundForm(sku, round) : numberForm(sku, board);
   const save = h(
     "button",
     { type: "button", onclick: () => download("frozen.json", [JSON.stringify(board)], "application/json") },

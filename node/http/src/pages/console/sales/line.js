@@ -12,7 +12,7 @@ import { timeField, zoneField } from "../ui/times.js";
 import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
 import { CHANGED_MEANWHILE, ownChanges } from "./changes.js";
-import { FORMATS, numberCard, spellingOf } from "./draw.js";
+import { FORMATS, ROUND_MARGIN_MS, numberCard, roundOf, spellingOf } from "./draw.js";
 import { BESIDE_LINE, anyNameOption } from "./presales.js";
 import { isDraft, isIncomplete, isTrain, nameOf } from "./state.js";
 
@@ -86,7 +86,8 @@ function factsOf(board) {
     ["Joining ends", fullMoment(draw.draw_at)],
     ["In the draw", typeof draw.drawn === "number" && counted(draw.drawn, "buyer")],
     ["Decided by", draw.beacon ?? "a secret number of Holdfast"],
-    ["Written as", draw.beacon && !draw.seed && spellingOf(board).rule],
+    ["Published", roundOf(board)?.due],
+    ["Written as", draw.beacon && !draw.seed && !roundOf(board) && spellingOf(board).rule],
     ["Number", draw.number],
   );
 }
@@ -116,13 +117,15 @@ function drawFields(sku, board) {
   const ends = timeField("Joining ends", board?.draw?.draw_at, { hint: `${opening}Later buyers queue behind the draw.` });
   /** @type {[string, string, string][]} */
   const sources = [
+    ["drand", "drand", "A public service that signs a random number, ten minutes after joining ends. Nobody can enter a false one."],
     ["public", "A public number", "Such as a lottery’s result. You enter it, and anybody can check the draw."],
     ["secret", "Holdfast itself", "It draws when joining ends. Buyers must trust those who run it."],
   ];
-  const source = radios("What decides the draw?", sources, board?.draw && !board.draw.beacon ? "secret" : "public");
+  const typed = roundOf(board) ? null : board?.draw?.beacon;
+  const source = radios("What decides the draw?", sources, typed ? "public" : board?.draw && !board.draw.beacon ? "secret" : "drand");
   const hint = "Buyers see this. Nobody may know it earlier than ten minutes after joining ends.";
-  const beacon = textField("Which number", { value: board?.draw?.beacon, placeholder: "The city lottery of 20 November, 11:45", hint });
-  const [kind, n] = board?.draw?.beacon ? (board.beacon_format?.split(":") ?? [""]) : ["ascending", "6"];
+  const beacon = textField("Which number", { value: typed, placeholder: "The city lottery of 20 November, 11:45", hint });
+  const [kind, n] = typed ? (board?.beacon_format?.split(":") ?? [""]) : ["ascending", "6"];
   const kinds = Object.entries(FORMATS).map(([value, { name }]) => /** @type {[string, string]} */ ([value, name]));
   const format = selectField("How it is written", kind ? kinds : [["", "In any way"], ...kinds], kind);
   const count = numberField("How many", 0, MAX_BEACON_BYTES, { value: n });
@@ -142,6 +145,10 @@ function drawFields(sku, board) {
     const draw_at = ends.readFuture() ?? "";
     if (sku.closes_at && draw_at >= sku.closes_at) throw ends.wrong("Joining must end before the sale closes.");
     if (source.value() === "secret") return { draw_at, beacon: null, beacon_format: null };
+    if (source.value() === "drand") {
+      const kept = roundOf(board) && draw_at === board?.draw?.draw_at ? board.draw.beacon : null;
+      return { draw_at, beacon: kept ?? "drand", beacon_format: kept ? "hex:96" : null };
+    }
     if (!beacon.text()) throw beacon.wrong("Name the number, so that buyers can look it up.");
     if (count.text() === "0" && format.text() !== "decimal") throw count.wrong("Enter a whole number of at least 1.");
     return { draw_at, beacon: beacon.text(), beacon_format: format.text() ? `${format.text()}:${count.read()}` : null };
@@ -227,7 +234,8 @@ function settingsForm(row, sku, board) {
       go();
       return `The ${body.order === "draw" ? "draw" : "line"} is saved.`;
     };
-    const isLate = terms.draw_at && sku.opens_at && !isDraft(sku) && terms.draw_at > sku.opens_at;
+    const wait = terms.beacon === "drand" ? ROUND_MARGIN_MS : 0;
+    const isLate = terms.draw_at && sku.opens_at && !isDraft(sku) && Date.parse(terms.draw_at) + wait > Date.parse(sku.opens_at);
     const late = isLate ? " The draw is after the opening, and nobody gets a unit before the draw." : "";
     if (board) return announce((await save()) + (isFixed ? "" : late));
     const effect = `${ONE_LINE}${late}`;

@@ -1,4 +1,4 @@
-//! Chooses the proxy for an https receiver from the environment variables `HTTPS_PROXY` and `NO_PROXY`.
+//! Chooses the proxy for an https server from the environment variables `HTTPS_PROXY` and `NO_PROXY`.
 
 use std::net::IpAddr;
 
@@ -9,10 +9,10 @@ use thiserror::Error;
 /// `HTTPS_PROXY` cannot be used.
 #[derive(Debug, PartialEq, Eq, Error)]
 #[error("HTTPS_PROXY must be like http://proxy.example:3128, with or without user:password@")]
-pub(super) struct BadProxy;
+pub(crate) struct BadProxy;
 
 /// The proxy that the environment names for `url`.
-pub(super) fn of_environment(url: &Uri) -> Result<Option<Intercept>, BadProxy> {
+pub(crate) fn of_environment(url: &Uri) -> Result<Option<Intercept>, BadProxy> {
     let variable = |name: &str| {
         [name.to_owned(), name.to_ascii_lowercase()].iter().find_map(|name| std::env::var(name).ok().filter(|value| !value.is_empty()))
     };
