@@ -94,6 +94,9 @@ pub struct AvailabilityInfo {
     /// Set while it or a sale above it is paused or called off.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub halt: Option<Halt>,
+    /// Of goods: a log index that changes when a call-off of them begins or ends. It shows a call-off that came and went between two reads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub call_off_index: Option<u64>,
     /// Earlier openings for entitled buyers. `state` is `not_open` while one of them runs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub presales: Vec<PresaleAvailability>,

@@ -140,6 +140,9 @@ pub struct OrderFacts {
     /// Its partial returns, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub returns: Vec<PartialReturn>,
+    /// Whether it was cancelled during a call-off of any of its goods, so that a refund is due.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub in_call_off: bool,
 }
 
 /// Units that were returned from an order that went on.
@@ -152,12 +155,15 @@ pub struct PartialReturn {
     pub status: OrderStatus,
     /// The units, with their seats.
     pub lines: Vec<LineInfo>,
+    /// Whether they were cancelled during a call-off of any of them, so that a refund is due.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub in_call_off: bool,
 }
 
 impl PartialReturn {
     /// The return of these units.
     pub fn new(at: Time, status: OrderStatus, lines: Vec<LineInfo>) -> Self {
-        Self { at, status, lines }
+        Self { at, status, lines, in_call_off: false }
     }
 }
 

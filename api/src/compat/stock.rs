@@ -144,6 +144,7 @@ impl From<Availability> for AvailabilityInfo {
             closes_at: None,
             stopped: false,
             halt: None,
+            call_off_index: None,
             presales: Vec::new(),
             seating: None,
             picture: None,

@@ -115,6 +115,13 @@ impl Inventory {
         spans.any(|(began, ended)| began < index && index < ended)
     }
 
+    /// The last entry that began or ended a call-off of the goods or of a sale above them, or that moved them since one.
+    pub fn last_call_off_entry(&self, goods: SkuId) -> Option<LogIndex> {
+        let last_end = |sku: SkuId| self.remedies.call_offs.get(&sku)?.last().map(|(_, ended)| *ended);
+        let last_move = self.remedies.moves.get(&goods).and_then(|moves| moves.last()).map(|(at, _)| *at);
+        self.upwards(goods).filter_map(|sku| self.called_off_at(sku.id).or_else(|| last_end(sku.id))).chain(last_move).max()
+    }
+
     /// The goods that were once under `sale`, and have moved since a call-off.
     pub fn moved_from(&self, sale: SkuId) -> Vec<SkuId> {
         let was_under = |(at, from): &Move| from.is_some_and(|from| self.path_at(from, *at).any(|sku| sku == sale));

@@ -155,6 +155,8 @@ fn with_related(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now:
     if sku.is_sale() {
         let under = inventory.skus_under(sku.id).into_iter().filter_map(|id| inventory.sku(id));
         shown.skus = under.map(|sku| offered(inventory, sku, journey, now).into()).collect();
+    } else {
+        shown.call_off_index = inventory.last_call_off_entry(sku.id).map(|index| index.0);
     }
     shown
 }

@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use holdfast_api::OrderStatus;
-use holdfast_inventory::{Level, OrderRef, Status};
-use holdfast_storage::OrderChange;
+use holdfast_inventory::{Inventory, Level, Line, OrderRef, Status};
+use holdfast_storage::{OrderChange, OrderEvent};
 
 use super::chain::Chain;
 use super::find;
@@ -32,7 +32,11 @@ pub(super) async fn is_listed<P: Port>(caller: &Caller<P>, order: OrderRef, paym
     let Some(last) = chain.newest().filter(|last| is_unnamed && last.status == Status::Cancelled) else { return Ok(false) };
     let (app, at) = (Arc::clone(caller), last.order.at);
     let events = find::blocking(move || app.port.orders().order_history(at)).await?.map(|history| history.events).unwrap_or_default();
-    let cancel = events.iter().find(|event| event.change == OrderChange::Status(Status::Cancelled) && !event.options.is_taken_back());
-    let inventory = caller.port.inventory();
-    Ok(cancel.is_some_and(|cancel| last.order.lines.iter().any(|line| inventory.is_in_call_off(line.sku, line.sku, cancel.log_position.0))))
+    let cancel = events.iter().find(|event| event.change == OrderChange::Status(Status::Cancelled));
+    Ok(cancel.is_some_and(|cancel| covers(&caller.port.inventory(), &last.order.lines, cancel)))
+}
+
+/// Whether this cancel of `lines` belongs to any call-off.
+pub(super) fn covers(inventory: &Inventory, lines: &[Line], cancel: &OrderEvent) -> bool {
+    !cancel.options.is_taken_back() && lines.iter().any(|line| inventory.is_in_call_off(line.sku, line.sku, cancel.log_position.0))
 }

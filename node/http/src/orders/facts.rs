@@ -8,6 +8,7 @@ use holdfast_api::{OrderFacts, PartialReturn, Time};
 use holdfast_inventory::{LogIndex, Order, Status, StatusAt};
 use holdfast_storage::{OrderChange, StoredOrder};
 
+use super::called_off::covers;
 use super::order_json::lines_to_api;
 use crate::app::App;
 use crate::port::Port;
@@ -47,12 +48,16 @@ pub(super) fn of<P: Port>(
             OrderChange::Status(status) => {
                 note(&mut facts, status, Time(event.stamp.0));
                 last = status;
+                let is_refund = status == Status::Cancelled && event.options.replaced_by().is_none();
+                facts.in_call_off = is_refund && covers(&app.port.inventory(), &order.lines, event);
             }
             OrderChange::Reduced => {
                 let lines =
                     lines_to_api(&event.lines, &event.seats, &app.names.covering(&event.lines, &event.seats, || app.port.inventory()));
                 let how = if matches!(last, Status::Held { .. }) { Status::Released } else { Status::Cancelled };
-                facts.returns.push(PartialReturn::new(Time(event.stamp.0), status_word(how), lines));
+                let mut part = PartialReturn::new(Time(event.stamp.0), status_word(how), lines);
+                part.in_call_off = how == Status::Cancelled && covers(&app.port.inventory(), &event.lines, event);
+                facts.returns.push(part);
             }
             OrderChange::Amended => {}
         }

@@ -98,6 +98,26 @@ async fn each_cancel_of_paid_units_is_listed_with_its_payments_and_the_log_index
 }
 
 #[tokio::test]
+async fn a_shop_finds_a_call_off_that_has_ended_and_the_cancels_that_belong_to_it() {
+    let shop = shop();
+    shop.node.raise(Level::L14_REMEDIES, None);
+    shop.admin(patch("tee", &value!({ "per_buyer_limit": null }))).await;
+    let index = async |sku: &str| shop.get(&format!("/v1/skus/{sku}/availability")).await.body["call_off_index"].as_u64();
+    let (ann, bob) = (paid(&shop, "ann", &[("tee", 3)]).await, paid(&shop, "bob", &[("tee", 1)]).await);
+    assert_eq!(cancel(&shop, &ann, "early", ONE_UNIT).await.status, 200);
+    post(&shop, "/v1/skus/tee/call-off", Value::Null).await;
+    let during = index("tee").await;
+    assert_eq!(cancel(&shop, &ann, "late", ONE_UNIT).await.status, 200);
+    assert_eq!(cancel(&shop, &ann, "", WHOLE).await.status, 200);
+    replace(&shop, &bob, "bob", "cap").await;
+    post(&shop, "/v1/skus/tee/open", Value::Null).await;
+    assert!(during.is_some() && index("tee").await > during && index("cap").await.is_none());
+    let facts = shop.get("/v1/orders?sku=tee&facts=true").await.body["facts"].take();
+    assert_eq!(rows(&facts, "id in_call_off"), value!([[bob, null], [ann, true]]));
+    assert_eq!(rows(&facts[1]["returns"], "in_call_off"), value!([[null], [true]]));
+}
+
+#[tokio::test]
 async fn a_sale_has_its_own_call_off_and_its_goods_the_first_one_above_them() {
     let shop = shop();
     shop.admin(create(&value!({ "sku": "tour", "kind": "sale" }))).await;

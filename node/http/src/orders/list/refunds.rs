@@ -20,7 +20,7 @@ use crate::gate::Caller;
 use crate::limits::{MAX_REFUND_LINKS, MAX_REFUND_ORDERS};
 use crate::orders::chain::Side;
 use crate::orders::order_json::lines_to_api;
-use crate::orders::{find, reply};
+use crate::orders::{called_off, find, reply};
 use crate::port::Port;
 use crate::reply::{Reply, json_answer, problem};
 use crate::request::params::{PathParam, QueryOf};
@@ -119,8 +119,7 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: 
         let was_in_sale = |goods| inventory.path_at(goods, row.order.at.index).any(|sku| sku == sale);
         let is_listed = lines.iter().any(|line| skus.binary_search(&line.sku).is_ok() || was_in_sale(line.sku));
         let in_call_off = index.is_some_and(|index| lines.iter().any(|line| inventory.is_in_call_off(sale, line.sku, index)));
-        let is_of_part =
-            !in_call_off && index.is_some_and(|index| lines.iter().any(|line| inventory.is_in_call_off(line.sku, line.sku, index)));
+        let is_of_part = !in_call_off && event.is_some_and(|event| called_off::covers(&inventory, lines, event));
         drop(inventory);
         if is_listed {
             let mut refund = of_cancel(app, lines, seats, event);
