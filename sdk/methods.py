@@ -76,6 +76,8 @@ BY_HAND = {
 METHODS = BY_HAND | GENERATED
 # The cursor of these lists is a percentage, which may repeat.
 POLLED = {"exportReport"}
+# These lists fail while a call-off is unfinished.
+OF_CALL_OFFS = {"exportRefunds"}
 
 
 class Operation(NamedTuple):
@@ -126,7 +128,7 @@ def comment(text: str, opening: str, margin: str, closing: str) -> str:
 def typescript_methods(operations: list[Operation]) -> Iterator[str]:
     has_keys = any(call.is_keyed for call in operations if call.name in GENERATED)
     yield from ['import type { Caller } from "./caller.js";', f'import type {{ CallOptions{", KeyedOptions" * has_keys} }} from "./options.js";']
-    yield from ['import { walk } from "./pages.js";', *['import { keyed } from "./request.js";'] * has_keys]
+    yield from ['import { finished, walk } from "./pages.js";', *['import { keyed } from "./request.js";'] * has_keys]
     yield 'import type * as types from "./types.js";'
     for group, calls in groups(operations).items():
         yield from ["", f"export class {group} {{", "  readonly #caller: Caller;", ""]
@@ -143,6 +145,7 @@ def typescript_method(name: str, call: Operation) -> Iterator[str]:
     passed = ", ".join([*(f"id: {each}".removesuffix(": id") for each in call.ids), *call.parts, *["idempotencyKey"] * call.is_keyed])
     if call.is_list:
         items, item = (f"page.{call.items[0]}", call.items[1]) if call.items else ("[page]", call.answer)
+        items = f"finished({items}, page.units_left)" if call.name in OF_CALL_OFFS else items
         page = ", ".join([*call.ids, "{ ...query, cursor }", "options"])
         yield from ["", comment(call.summary, "  /** ", "   * ", " */"), f"  {name}({given}): AsyncGenerator<types.{item}, void> {{"]
         yield f"    const read = (cursor: string | undefined) => this.{name}Page({page});"
@@ -157,7 +160,7 @@ def typescript_method(name: str, call: Operation) -> Iterator[str]:
 def python_methods(operations: list[Operation]) -> Iterator[str]:
     yield from ["from collections.abc import AsyncIterator", "from typing import Unpack", "", "from .. import _contract, models, params"]
     yield from ["from .._request import key_or_random"] * any(call.is_keyed for call in operations if call.name in GENERATED)
-    yield from ["from .caller import AsyncCaller", "from .pages import walk"]
+    yield from ["from .caller import AsyncCaller", "from .pages import check_finished, walk"]
     for group, calls in groups(operations).items():
         yield from ["", "", f"class Async{group}:", "    def __init__(self, caller: AsyncCaller) -> None:", "        self._caller = caller"]
         for name, call in calls.items():
@@ -176,6 +179,7 @@ def python_method(name: str, call: Operation) -> Iterator[str]:
         yield comment(call.summary, f'{margin}"""', margin, '"""')
         polls = ", polls=True" * (call.name in POLLED)
         yield f'        async for page in walk(self._caller, lambda query: {request}, query, "cursor"{polls}):'
+        yield from ["            check_finished(page.units_left)"] * (call.name in OF_CALL_OFFS)
         yield f"            for item in page.{call.items[0]}:\n                yield item" if call.items else "            yield page"
     yield from ["", f"    async def {name}{'_page' * call.is_list}({given}) -> models.{call.answer}:"]
     yield comment(f"One page of `{name}`." if call.is_list else call.summary, f'{margin}"""', margin, '"""')

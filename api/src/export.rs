@@ -147,6 +147,9 @@ pub struct ExportPage {
     /// Where history begins, if an operator has dropped its oldest part.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub history_begin: Option<HistoryBegin>,
+    /// Of refunds, while a call-off is unfinished: the units that orders still have. The file lacks their refunds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub units_left: Option<u64>,
 }
 
 impl Separator {

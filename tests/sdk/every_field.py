@@ -32,6 +32,8 @@ NOT_UNDERSTOOD = {"malformed", "forbidden", "not-found", "method-not-allowed", "
 # By a field's name, alone or behind that of its operation.
 VALUES: Fields = {
     "sku": "demo",
+    # `demo` is called off and still has orders, so the SDKs refuse its export.
+    "exportRefunds.sku": "cap",
     "placed_at": NOW - DAY,
     "closes_at": NOW + 2 * DAY,
     "replaces": "ORDER",

@@ -208,6 +208,8 @@ def back_office() -> None:
     skus.call_off(show)
     with TestCase().assertRaisesRegex(Exception, "still have 2 units"):
         list(skus.refunds(show))
+    with TestCase().assertRaisesRegex(Exception, "still have 2 units"):
+        list(operator.exports.refunds(sku=show))
     operator.orders.cancel(order.id)
     assert [refund.payments for refund in skus.refunds(show)] == [["p-5"]]
     assert "p-5" in "".join(page.csv for page in operator.exports.refunds(sku=show))

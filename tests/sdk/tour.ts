@@ -164,6 +164,7 @@ assert.ok((await operator.skus.pause(show.sku)).halt && !(await operator.skus.re
 assert.equal((await operator.skus.report(show.sku)).total.sold, 2);
 await operator.skus.callOff(show.sku);
 await assert.rejects(all(operator.skus.refunds(show.sku)), /still have 2 units/);
+await assert.rejects(all(operator.exports.refunds({ sku: show.sku })), /still have 2 units/);
 await operator.orders.cancel(entered.id);
 assert.deepEqual((await all(operator.skus.refunds(show.sku))).map(({ payments }) => payments), [["p-5"]]);
 assert.match((await all(operator.exports.refunds({ sku: show.sku }))).map(({ csv }) => csv).join(""), /p-5/);

@@ -1,6 +1,6 @@
 // Walks over the pages of a list.
 
-import { ProtocolError } from "./errors.js";
+import { ProtocolError, UsageError } from "./errors.js";
 
 /** Every item from `start` on. A page may be empty although a next one exists. With `polls`, a cursor may repeat. */
 export async function* walk<Cursor, Page extends { next?: Cursor | null }, Item>(
@@ -16,4 +16,11 @@ export async function* walk<Cursor, Page extends { next?: Cursor | null }, Item>
     if (page.next === cursor && !polls) throw new ProtocolError("a page names itself as the next one");
     cursor = page.next;
   }
+}
+
+/** The refunds of a page, unless their call-off has units left. */
+export function finished<Item>(refunds: Item[], unitsLeft: number | null | undefined): Item[] {
+  if (!unitsLeft) return refunds;
+  const advice = "cancel them, as `holdfast sku call-off --apply` does. refundsPage reads the list as it is.";
+  throw new UsageError(`The list of refunds is incomplete. Orders still have ${unitsLeft} units: ${advice}`);
 }

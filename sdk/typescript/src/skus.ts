@@ -3,7 +3,7 @@
 import type { Caller } from "./caller.js";
 import { UsageError } from "./errors.js";
 import { type CallOptions, type KeyedOptions, whole } from "./options.js";
-import { walk } from "./pages.js";
+import { finished, walk } from "./pages.js";
 import * as plain from "./plain.js";
 import { keyOrRandom, keyed } from "./request.js";
 import { isObject } from "./transport.js";
@@ -104,10 +104,9 @@ export class Skus extends plain.Skus {
   refunds(sku: string, query: ListRefundsQuery = {}, options?: CallOptions): AsyncGenerator<Refund, void> {
     const read = (cursor: string | undefined) => this.refundsPage(sku, { ...query, cursor }, options);
     return walk(query.cursor ?? undefined, read, ({ call_off, units_left, gaps, refunds }) => {
-      const unfinished = `Orders still have ${units_left} units: cancel them, as \`holdfast sku call-off --apply\` does.`;
-      const lack = call_off && units_left > 0 ? unfinished : gaps?.length && "A part of history is lost.";
-      if (lack) throw new UsageError(`The list of refunds is incomplete. ${lack} refundsPage reads it as it is.`);
-      return refunds;
+      if (gaps?.length)
+        throw new UsageError("The list of refunds is incomplete. A part of history is lost. refundsPage reads it as it is.");
+      return finished(refunds, call_off && units_left);
     });
   }
 

@@ -89,6 +89,7 @@ async fn of_refunds<P: Port>(caller: &Caller<P>, query: RefundExportQuery) -> Re
     written(move || {
         let mut page = page(is_first.then_some(&refunds::HEADINGS), listed.refunds.iter().flat_map(refunds::rows), separator);
         (page.next, page.gaps, page.history_begin) = (listed.next, listed.gaps, listed.history_begin);
+        page.units_left = (listed.call_off.is_some() && listed.units_left > 0).then_some(listed.units_left);
         Ok(page)
     })
     .await

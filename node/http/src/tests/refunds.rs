@@ -71,10 +71,13 @@ async fn each_cancel_of_paid_units_is_listed_with_its_payments_and_the_log_index
     post(&shop, "/v1/skus/tee/call-off", Value::Null).await;
     assert_eq!(cancel(&shop, &ann, "", WHOLE).await.status, 200);
     assert_eq!(page(&shop, "tee").await["units_left"], 3);
+    let lacking = async |sku: &str| shop.get(&format!("/v1/exports/refunds?sku={sku}")).await.body["units_left"].as_u64();
+    assert_eq!((lacking("tee").await, lacking("cap").await), (Some(3), None));
     post(&shop, "/v1/skus/tee/call-off", Value::Null).await;
     post(&shop, &release, Value::Null).await;
     assert_eq!(cancel(&shop, &bob, "tee", ONE_UNIT).await.status, 200);
     assert_eq!(cancel(&shop, &cy, "", WHOLE).await.status, 200);
+    assert_eq!(lacking("tee").await, None);
 
     let listed = page(&shop, "tee").await;
     let expected = value!([

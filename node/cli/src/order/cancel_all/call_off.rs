@@ -118,6 +118,9 @@ impl CallOffArgs {
             let mut export = self.target.begin(&HEADINGS, self.endpoints.json)?;
             summary.read(client, |refund| export.record(&refund, rows(&refund))).await?;
             export.finish("refund")?;
+            if summary.call_off.is_some() && summary.units_left > 0 {
+                output::warning(&format!("warning: the file is incomplete: orders still have {}", counted(summary.units_left, "unit")));
+            }
         } else {
             let (progress, mut all) = (Progress::of_items("listing refunds", None), Vec::new());
             let keep = |refund| {
