@@ -209,6 +209,8 @@ def released_folder(year: Year) -> None:
     year.lose(1)
     year.boot(1)
     year.refuses("holdfast setup 10.0.0.1 --dir old", "it has web.key")
+    year.types("rm old/web.key")
+    year.refuses("holdfast setup 10.0.0.1 --dir old", "kept no record")
 
 
 def main() -> None:

@@ -14,6 +14,13 @@ use super::top::{Top, read_config};
 use crate::limits::{SETUP_INIT_TAKES, SETUP_UNUSED_FOR};
 
 const FILE: &str = "founded";
+/// Release 0.6.0 wrote neither file, so any folder of it may have been used.
+const UNUSED: &str = "unused";
+
+/// Records that the folder's secrets are new.
+pub(super) fn mark_unused(dir: &Path) -> Result<(), Failure> {
+    replace(&dir.join(UNUSED), "", PUBLIC)
+}
 
 /// Records a cluster whose id is not known.
 pub(crate) fn mark(dir: &Path) -> Result<(), Failure> {
@@ -22,7 +29,10 @@ pub(crate) fn mark(dir: &Path) -> Result<(), Failure> {
 
 /// Forgets the ids, so that a founding which breaks off can be completed. The folder still counts as used.
 pub(crate) fn begin_anew(dir: &Path) -> Result<(), Failure> {
-    replace(&dir.join(FILE), "", PUBLIC)
+    replace(&dir.join(FILE), "", PUBLIC)?;
+    // The record counts even if this fails.
+    _ = fs::remove_file(dir.join(UNUSED));
+    Ok(())
 }
 
 /// Records `cluster` as the newest, unless it is known.
@@ -60,6 +70,7 @@ pub(crate) fn sign(top: &Top<'_>, now: SystemTime) -> Result<Option<String>, Fai
         Some(file) => format!("it has {file}"),
         None if top.folders.keys().any(|id| is_later(*id) || has_grown(*id)) => "it has added a node or renewed a certificate".into(),
         None if now > written + SETUP_UNUSED_FOR => "it is more than a week old".into(),
+        None if !top.dir.join(UNUSED).exists() => return Ok(Some("may have founded a cluster (its release kept no record)".into())),
         None => return Ok(None),
     };
     Ok(Some(format!("seems to have founded a cluster ({reason})")))
@@ -81,6 +92,8 @@ mod tests {
             assert!(shown(now).contains(name));
             fs::remove_file(top.join(name)).unwrap();
         }
+        fs::remove_file(top.join(UNUSED)).unwrap();
+        assert!(shown(now).contains("kept no record"));
         synced(&top, vec![seat(1, "a"), seat(2, "b")]).unwrap();
         assert_eq!(shown(now), "has founded a cluster");
         fs::remove_file(top.join(FILE)).unwrap();

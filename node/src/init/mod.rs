@@ -7,7 +7,7 @@
 //! | `holdfast` | a script that runs one command with these |
 //! | `ca.pem`, `ca.key` | the authority. No node can read its key |
 //! | `cluster.toml` and the secrets | what `holdfast enroll` copies for later nodes, and what a restore needs |
-//! | `founded` | the ids of the clusters that the folder has had |
+//! | `founded` | the ids of the clusters that the folder has had. A new folder has the empty file `unused` instead |
 //! | `node-ID.gone` | nothing: it marks a node that has left |
 //! | `deploy/` | what `holdfast deploy all` writes |
 
@@ -160,6 +160,7 @@ fn write(args: &InitArgs, nodes: &[Member]) -> Result<(), Failure> {
         let secret: Vec<String> = rand::random::<[u8; 32]>().iter().map(|byte| format!("{byte:02x}")).collect();
         write_secret(&top.join(CLUSTER_SECRET), secret.concat() + "\n")?;
         Root::create(&top.join(ACCESS_SECRET)).map_err(|error| Failure::Failed(error.to_string()))?;
+        founded::mark_unused(top)?;
         Authority::create(top, &[], now)?
     };
     for member in nodes {

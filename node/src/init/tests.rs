@@ -117,11 +117,12 @@ fn each_node_gets_its_own_certificate_and_only_the_owner_reads_secrets() {
         assert!(!is_trusted(&top, node, name, 366) && !is_trusted(&top, node % 3 + 1, name, 0));
     }
     let (files, mode) = (tree(&top), |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o077);
-    assert_eq!(files.len(), 8 + 3 * 6);
+    assert_eq!(files.len(), 9 + 3 * 6);
     assert_eq!(files.values().filter(|content| **content == files[&top.join("ca.key")]).count(), 1, "no node has the authority's key");
     assert_ne!(files[&top.join("cluster.secret")], files[&top.join("access.secret")]);
     for path in files.keys() {
-        let is_public = ["cluster.toml", "cert.pem", "ca.pem", "operator.sh", ".gitignore"].iter().any(|name| path.ends_with(name));
+        let is_public =
+            ["cluster.toml", "cert.pem", "ca.pem", "operator.sh", ".gitignore", "unused"].iter().any(|name| path.ends_with(name));
         assert!(mode(path.parent().unwrap()) == 0 && (is_public || mode(path) == 0), "{}", path.display());
     }
 }
