@@ -442,8 +442,9 @@ spec:
             - sh
             - -ec
             - |
-              if [ -z "$FOUNDED" ] && [ -n "$FOUNDED_ALONE$FOUNDED_IN_PARENT" ]; then
-                echo "this release has a cluster under another name: set fullnameOverride to holdfast${FOUNDED_IN_PARENT:+-holdfast}, or furtherCluster"
+              [ -z "$FOUNDED_ALONE$FOUNDED_IN_PARENT" ] || FOUNDED_AS=holdfast${FOUNDED_IN_PARENT:+-holdfast}
+              if [ -z "$FOUNDED" ] && [ -n "$FOUNDED_AS" ] && [ "$FOUNDED_AS" != holdfast ]; then
+                echo "this release has a cluster under another name: set fullnameOverride to $FOUNDED_AS, or furtherCluster"
                 exit 1
               fi
               exec holdfast kubernetes-job "$@"
@@ -476,6 +477,7 @@ spec:
             - { name: FOUNDED, valueFrom: { secretKeyRef: { name: holdfast-founding, key: cluster, optional: true } } }
             - { name: FOUNDED_ALONE, valueFrom: { secretKeyRef: { name: holdfast-founding, key: cluster, optional: true } } }
             - { name: FOUNDED_IN_PARENT, valueFrom: { secretKeyRef: { name: holdfast-holdfast-founding, key: cluster, optional: true } } }
+            - { name: FOUNDED_AS, valueFrom: { secretKeyRef: { name: holdfast-holdfast-name, key: name, optional: true } } }
             # These are no arguments, because the image may be that of 0.6.0.
             - { name: HOLDFAST_JOB_CERTIFICATE_LIFE, value: 730d }
             - { name: HOLDFAST_JOB_LABELS, value: "{\"app.kubernetes.io/component\":\"node\",\"app.kubernetes.io/name\":\"holdfast\",\"app.kubernetes.io/part-of\":\"holdfast\"}" }
@@ -541,8 +543,9 @@ spec:
                 - -ec
                 - |
                   holdfast kubernetes-job --upkeep --help > /dev/null 2>&1 || { echo "the image of 0.6.0 has no upkeep"; exit 0; }
-                  if [ -z "$FOUNDED" ] && [ -n "$FOUNDED_ALONE$FOUNDED_IN_PARENT" ]; then
-                    echo "this release has a cluster under another name: set fullnameOverride to holdfast${FOUNDED_IN_PARENT:+-holdfast}, or furtherCluster"
+                  [ -z "$FOUNDED_ALONE$FOUNDED_IN_PARENT" ] || FOUNDED_AS=holdfast${FOUNDED_IN_PARENT:+-holdfast}
+                  if [ -z "$FOUNDED" ] && [ -n "$FOUNDED_AS" ] && [ "$FOUNDED_AS" != holdfast ]; then
+                    echo "this release has a cluster under another name: set fullnameOverride to $FOUNDED_AS, or furtherCluster"
                     exit 1
                   fi
                   exec holdfast kubernetes-job "$@"
@@ -576,6 +579,7 @@ spec:
                 - { name: FOUNDED, valueFrom: { secretKeyRef: { name: holdfast-founding, key: cluster, optional: true } } }
                 - { name: FOUNDED_ALONE, valueFrom: { secretKeyRef: { name: holdfast-founding, key: cluster, optional: true } } }
                 - { name: FOUNDED_IN_PARENT, valueFrom: { secretKeyRef: { name: holdfast-holdfast-founding, key: cluster, optional: true } } }
+                - { name: FOUNDED_AS, valueFrom: { secretKeyRef: { name: holdfast-holdfast-name, key: name, optional: true } } }
                 # These are no arguments, because the image may be that of 0.6.0.
                 - { name: HOLDFAST_JOB_CERTIFICATE_LIFE, value: 730d }
                 - { name: HOLDFAST_JOB_LABELS, value: "{\"app.kubernetes.io/component\":\"node\",\"app.kubernetes.io/name\":\"holdfast\",\"app.kubernetes.io/part-of\":\"holdfast\"}" }
@@ -632,8 +636,9 @@ spec:
             - sh
             - -ec
             - |
-              if [ -z "$FOUNDED" ] && [ -n "$FOUNDED_ALONE$FOUNDED_IN_PARENT" ]; then
-                echo "this release has a cluster under another name: set fullnameOverride to holdfast${FOUNDED_IN_PARENT:+-holdfast}, or furtherCluster"
+              [ -z "$FOUNDED_ALONE$FOUNDED_IN_PARENT" ] || FOUNDED_AS=holdfast${FOUNDED_IN_PARENT:+-holdfast}
+              if [ -z "$FOUNDED" ] && [ -n "$FOUNDED_AS" ] && [ "$FOUNDED_AS" != holdfast ]; then
+                echo "this release has a cluster under another name: set fullnameOverride to $FOUNDED_AS, or furtherCluster"
                 exit 1
               fi
               # The program refuses a wrong option before it reaches --help.
@@ -649,6 +654,7 @@ spec:
             - { name: FOUNDED, valueFrom: { secretKeyRef: { name: holdfast-founding, key: cluster, optional: true } } }
             - { name: FOUNDED_ALONE, valueFrom: { secretKeyRef: { name: holdfast-founding, key: cluster, optional: true } } }
             - { name: FOUNDED_IN_PARENT, valueFrom: { secretKeyRef: { name: holdfast-holdfast-founding, key: cluster, optional: true } } }
+            - { name: FOUNDED_AS, valueFrom: { secretKeyRef: { name: holdfast-holdfast-name, key: name, optional: true } } }
             - name: OPTIONS
               value: |
                 --node 1

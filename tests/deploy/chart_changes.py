@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
 import httpx
 from harness import TOP, arguments, until
@@ -107,6 +108,10 @@ def a_rollback_heals_a_pod_that_never_started(it: Installation, change: str, pha
 
 
 def a_typo_reaches_no_pod(it: Installation) -> None:
+    def jobs() -> dict[str, Any]:
+        found = json.loads(it.type("kubectl get jobs -l app.kubernetes.io/name=holdfast-job -o json"))["items"]
+        return {job["metadata"]["uid"]: job for job in found}
+
     before = it.uids(), it.plane.all("configmaps")
     good = json.loads(it.type("helm history holdfast -o json"))[-1]["revision"]
     for typo, named in [
@@ -119,12 +124,12 @@ def a_typo_reaches_no_pod(it: Installation) -> None:
         assert done.returncode == 1 and named in done.stderr + it.kubelet.log("holdfast-check"), done
     assert it.attempt(it.rollback).returncode == 1, "the previous revision has a typo too"
     assert (it.uids(), it.plane.all("configmaps")) == before
-    back = it.attempt(f"{it.rollback.strip()} {good}")
-    # Helm 3.19 objects to an object that exists though the latest revision lacks it.
-    assert "no Job with the name" in back.stderr if it.type("helm version --short").startswith("v3.19") else back.returncode == 0, back
+    earlier = jobs()
+    it.type(f"{it.rollback.strip()} {good}")
+    assert [job["status"].get("succeeded") for uid, job in jobs().items() if uid not in earlier] == [1], "its Job runs again"
     it.type(it.upgrade)
     assert (it.uids(), it.plane.all("configmaps")) == before
-    print("ok: a wrong key, name, value or option changes nothing, nor does a rollback to one; the manual leads to the next upgrade")
+    print("ok: a wrong key, name, value or option changes nothing, nor does a rollback to one; a rollback to a good one runs its Job")
 
 
 def upgrade(it: Installation, commit: str) -> None:
@@ -140,11 +145,13 @@ def upgrade(it: Installation, commit: str) -> None:
 
 
 def template(it: Installation) -> None:
+    render = "helm template stock deploy/helm/holdfast -f values.yaml"
+
     def deploy(tag: str) -> None:
         def count() -> int:
             return sum(pod["spec"]["containers"][0]["image"].endswith(f":{tag}") for pod in it.nodes())
 
-        it.type(f"helm template holdfast deploy/helm/holdfast -f values.yaml --set image.tag={tag} | kubectl apply -f -")
+        it.type(f"{render} --set fullnameOverride=holdfast,image.tag={tag} | kubectl apply -f -")
         until(f"a pod with image {tag}", count)
         until(f"all pods with image {tag}", lambda: count() == 3)
         it.serving(3)
@@ -158,6 +165,10 @@ def template(it: Installation) -> None:
         deploy("b")
         deploy("a")
         print("ok: the pods follow the images a, b, a, though nothing is pruned")
+        it.type(f"{render} --set fullnameOverride=other -s templates/job.yaml -s templates/config.yaml | kubectl apply -f -")
+        until("the refusal", lambda: "set fullnameOverride to holdfast," in it.kubelet.log("other-job"))
+        assert "other-founding" not in it.plane.all("secrets")
+        print("ok: a changed custom name founds no second cluster")
         time.sleep(max(0, first_end + 10 - time.time()))
     assert any("is valid until" in log.read_text() for log in it.kubelet.site.dir.glob("holdfast-upkeep-*.log"))
     print("ok: the CronJob has renewed the certificate, and the first one has ended")

@@ -37,7 +37,7 @@ pub(super) struct Api {
     pub(super) name: String,
     server: String,
     namespace: String,
-    /// How long a call about a Secret is repeated.
+    /// How long a call about a Secret or a Job is repeated.
     patience: Duration,
     /// For the Secrets that it writes.
     labels: Value,
@@ -93,6 +93,13 @@ impl Api {
         self.call(Method::DELETE, "api/v1", &format!("pods/{pod}"), Some(&options), None).await.map(drop)
     }
 
+    /// Deletes a Job with its pods, if it exists. Its name is free at once.
+    pub(super) async fn delete_job(&self, job: &str) -> Result<(), Failure> {
+        let (path, options) = (format!("jobs/{job}"), json!({ "propagationPolicy": "Background" }));
+        let delete = async || self.call(Method::DELETE, "apis/batch/v1", &path, Some(&options), Some(StatusCode::NOT_FOUND)).await;
+        until(Some(self.patience), delete).await.map(drop)
+    }
+
     /// Reads a Secret. `suffix` follows the name of the stateful set.
     pub(super) async fn secret(&self, suffix: &str) -> Result<Option<Secret>, Failure> {
         let path = format!("secrets/{}{suffix}", self.name);
@@ -103,7 +110,10 @@ impl Api {
 
     /// Creates a Secret unless it exists. Returns whether it did.
     pub(super) async fn create_secret(&self, suffix: &str, entries: &[(&str, &[u8])]) -> Result<bool, Failure> {
-        let name = format!("{}{suffix}", self.name);
+        self.create_named_secret(&format!("{}{suffix}", self.name), entries).await
+    }
+
+    pub(super) async fn create_named_secret(&self, name: &str, entries: &[(&str, &[u8])]) -> Result<bool, Failure> {
         let secret = json!({ "metadata": { "name": name, "labels": self.labels }, "data": encoded(entries) });
         let is_created = self.insist(Method::POST, "secrets", Some(&secret), Some(StatusCode::CONFLICT)).await?.is_some();
         if is_created {

@@ -51,7 +51,7 @@ pub(crate) struct JobArgs {
     #[arg(long)]
     name: String,
     /// The nodes' configuration.
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", default_value = CONFIG)]
     config: PathBuf,
     /// A name for the nodes' certificate. Without any, another program must provide the certificate.
     #[arg(long, value_name = "NAME")]
@@ -68,6 +68,12 @@ pub(crate) struct JobArgs {
     /// Let the upkeep leave outdated pods alone.
     #[arg(long, requires = "upkeep")]
     no_restart: bool,
+    /// Only delete this Job, so that a rollback runs it again.
+    #[arg(long, value_name = "JOB", conflicts_with = "upkeep")]
+    delete: Option<String>,
+    /// Record the name in this Secret after the founding, where the chart finds it under any other name.
+    #[arg(long, env = "HOLDFAST_JOB_NAME_RECORD", value_name = "SECRET")]
+    name_record: Option<String>,
     /// Life of a new certificate.
     #[arg(long, env = "HOLDFAST_JOB_CERTIFICATE_LIFE", value_name = "TIME", default_value = "730d", value_parser = read_duration)]
     certificate_life: Duration,
@@ -84,6 +90,9 @@ struct Nodes {
 
 pub(crate) async fn run(args: JobArgs) -> Result<(), Failure> {
     let api = Api::of_this_pod(&args.name, args.patience, args.labels.clone())?;
+    if let Some(job) = &args.delete {
+        return Box::pin(api.delete_job(job)).await;
+    }
     let nodes = Nodes::read(&args.config)?;
     if args.upkeep {
         return Box::pin(keep_up(&api, &nodes, &args)).await;
@@ -99,6 +108,9 @@ pub(crate) async fn run(args: JobArgs) -> Result<(), Failure> {
         Ok(nodes.client()?.cluster().await?.cluster_id)
     });
     secrets::record_founding(&api, &cluster.await?).await?;
+    if let Some(record) = &args.name_record {
+        api.create_named_secret(record, &[("name", args.name.as_bytes())]).await?;
+    }
     secrets::provide_keys(&api, &nodes).await?;
     pods::restart_outdated(&api, &nodes, args.patience).await?;
     output::line("all pods are up to date and ready")

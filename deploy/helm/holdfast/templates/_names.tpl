@@ -1,6 +1,6 @@
 {{/*
 The name with which the names of all objects begin. Volumes and Secrets are found by it, so another name would found a second cluster.
-An installation therefore keeps its name. `helm template` cannot see one: holdfast.refuseRenaming covers the default names.
+An installation therefore keeps its name. `helm template` cannot see one: holdfast.refuseRenaming covers that.
 */}}
 {{- define "holdfast.name" -}}
 {{- /* The context keeps the result, because each lookup is a request. */}}
@@ -35,19 +35,21 @@ An installation therefore keeps its name. `helm template` cannot see one: holdfa
 {{- .holdfastName }}
 {{- end }}
 
-{{/* Variables for holdfast.refuseRenaming. Each is set if a cluster was founded: under the present name, or under a default one. */}}
+{{/* Variables for holdfast.refuseRenaming. Each is set if a cluster was founded: under the present name, a default one, or a custom one. */}}
 {{- define "holdfast.foundings" -}}
 {{- $names := dict "FOUNDED" (include "holdfast.name" .) "FOUNDED_ALONE" .Release.Name "FOUNDED_IN_PARENT" (printf "%s-holdfast" .Release.Name) -}}
 # Whether these names have a cluster.
 {{- range $variable, $name := $names }}
 - { name: {{ $variable }}, valueFrom: { secretKeyRef: { name: {{ $name }}-founding, key: cluster, optional: true } } }
 {{- end }}
+- { name: FOUNDED_AS, valueFrom: { secretKeyRef: { name: {{ .Release.Name }}-holdfast-name, key: name, optional: true } } }
 {{- end }}
 
 {{- define "holdfast.refuseRenaming" -}}
 {{- if not .Values.furtherCluster -}}
-if [ -z "$FOUNDED" ] && [ -n "$FOUNDED_ALONE$FOUNDED_IN_PARENT" ]; then
-  echo "this release has a cluster under another name: set fullnameOverride to {{ .Release.Name }}${FOUNDED_IN_PARENT:+-holdfast}, or furtherCluster"
+[ -z "$FOUNDED_ALONE$FOUNDED_IN_PARENT" ] || FOUNDED_AS={{ .Release.Name }}${FOUNDED_IN_PARENT:+-holdfast}
+if [ -z "$FOUNDED" ] && [ -n "$FOUNDED_AS" ] && [ "$FOUNDED_AS" != {{ include "holdfast.name" . }} ]; then
+  echo "this release has a cluster under another name: set fullnameOverride to $FOUNDED_AS, or furtherCluster"
   exit 1
 fi
 {{ end }}

@@ -64,6 +64,9 @@ template:
           {{- include "holdfast.foundings" . | nindent 10 }}
           # These are no arguments, because the image may be that of 0.6.0.
           - { name: HOLDFAST_JOB_CERTIFICATE_LIFE, value: {{ .Values.tls.lifetime | default "730d" }} }
+          {{- if not (has $name (list .Release.Name (printf "%s-holdfast" .Release.Name))) }}
+          - { name: HOLDFAST_JOB_NAME_RECORD, value: {{ .Release.Name }}-holdfast-name }
+          {{- end }}
           {{- /* Argo CD may track by the label `instance`, and would then prune the Secrets. */}}
           {{- $labels := omit (include "holdfast.labels" (list . $name "node") | fromJson) "app.kubernetes.io/instance" }}
           - { name: HOLDFAST_JOB_LABELS, value: {{ toJson $labels | quote }} }
