@@ -9,10 +9,11 @@ import signal
 import subprocess
 import tempfile
 import threading
-from contextlib import closing
+from collections.abc import Iterator
+from contextlib import ExitStack, closing, contextmanager
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar
 
 from harness import HOST, PATIENCE_SECONDS, TOP, Cluster, blocks, run, until
 
@@ -80,6 +81,8 @@ def postgresql(cluster: Cluster) -> Path:
 class Server:
     """One process of Vendure. It is started again when it has killed itself."""
 
+    started: ClassVar[list["Server"]] = []
+
     def __init__(self, cluster: Cluster, settings: dict[str, Any], how: str) -> None:
         self.port: int = settings["port"]
         self.shop, self.log = cluster.dir / "shop", cluster.dir / f"vendure-{self.port}.log"
@@ -88,6 +91,16 @@ class Server:
         self.lock = threading.Lock()
         self.start(how)
         cluster.callback(self.stop)
+        self.started.append(self)
+
+    @classmethod
+    @contextmanager
+    def all_frozen(cls) -> Iterator[None]:
+        with ExitStack() as thaw:
+            for server in cls.started:
+                server.process.send_signal(signal.SIGSTOP)
+                thaw.callback(server.process.send_signal, signal.SIGCONT)
+            yield
 
     def stop(self) -> None:
         self.process.kill()

@@ -1,83 +1,59 @@
-// Finds the paid orders that a call-off has cancelled in Holdfast. The plugin has no address for the whole feed, so it reads availability.
+// Decides what a paid order gets when Holdfast has cancelled its units: a refund for the unshipped ones of a call-off, and otherwise a note.
 
 import { Inject, Injectable } from "@nestjs/common";
-import { Order, ProductVariant, type RequestContext, TransactionalConnection } from "@vendure/core";
+import { type RequestContext, TransactionalConnection } from "@vendure/core";
 import { Holdfast, type Order as Sold } from "holdfast-sdk";
-import { In } from "typeorm";
-import { linesOf } from "./goods.js";
-import { AVAILABILITY_KEPT_MS } from "./limits.js";
-import { due, HoldfastLink, PLACED } from "./link.js";
-import { lost } from "./settle.js";
+import { CallOffWatch } from "./call-off-watch.js";
+import { surplus, total } from "./goods.js";
+import { due, HoldfastLink } from "./link.js";
+import { Refunds } from "./refund.js";
+import { calledOff, lost } from "./settle.js";
 import { Staff } from "./staff.js";
 import { Stock, UNAVAILABLE } from "./stock.js";
+import { unshipped, withParcels } from "./unshipped.js";
 
 export const REFUND_SINCE = Symbol("refundCallOffsSince");
 
+const BY_HAND = "Cancel them, and refund them unless that was done.";
+const SHIPPED = "They have a fulfillment, so nothing was refunded.";
+
 @Injectable()
 export class CallOffs {
-  /** By SKU, the log index of the call-off whose rows this process has handed to the outbox. */
-  readonly #found = new Map<string, number>();
-
   constructor(
     @Inject(Holdfast) private readonly holdfast: Holdfast,
     @Inject(Stock) private readonly stock: Stock,
-    @Inject(REFUND_SINCE) private readonly refundSinceMs: number,
+    @Inject(REFUND_SINCE) private readonly refundSinceMs: number | null,
+    @Inject(CallOffWatch) private readonly watch: CallOffWatch,
+    @Inject(Refunds) private readonly refunds: Refunds,
     @Inject(Staff) private readonly staff: Staff,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
   ) {}
 
-  /** Hands the placed orders of each new call-off to the outbox. */
-  async find(signal: AbortSignal): Promise<void> {
-    const database = this.connection.rawConnection;
-    const skus = await database
-      .getRepository(ProductVariant)
-      .createQueryBuilder("variant")
-      .select("variant.customFields.holdfastSku", "sku")
-      .distinct()
-      .where("variant.customFields.holdfastSku <> ''")
-      .getRawMany<{ sku: string }>();
-    for (const { sku } of skus) {
-      // The next round asks again.
-      const units = await this.holdfast.skus.availability(sku, {}, { signal }).catch(() => signal.throwIfAborted());
-      const halt = units?.halt;
-      if (halt?.kind !== "called_off" || this.#found.get(sku) === halt.index) continue;
-      // On SQLite's one connection, the update would roll back with a request's transaction.
-      if (database.createQueryRunner().isTransactionActive) return;
-      await this.#links
-        .createQueryBuilder()
-        .update()
-        // By then no process reuses an availability from before the call-off.
-        .set({ ...due(), dueMs: Date.now() + 2 * AVAILABILITY_KEPT_MS })
-        .where({ status: In(PLACED) })
-        // Wildcards stand for what would need escaping. A row too many does no harm.
-        .andWhere("goods LIKE :sku", { sku: `%"sku":"${sku.replace(/[^\w.-]/g, "%")}"%` })
-        .execute();
-      this.#found.set(sku, halt.index);
-    }
+  /** Compares a confirmed row with Holdfast's order. Returns whether to look again, because a call-off may still cancel units. */
+  async review(ctx: RequestContext, link: HoldfastLink, sold: Sold, signal: AbortSignal): Promise<boolean> {
+    if (lost(sold, link.goods).length > 0) await this.#settle(ctx, link, sold, signal);
+    const kept = surplus(link.goods, lost(sold, link.goods));
+    const skus = kept.map((line) => line.sku).filter((sku) => !sold.retired?.includes(sku));
+    return (await this.stock.whyUnread(skus)) === UNAVAILABLE || !!(await this.stock.callOff(skus));
   }
 
-  /** Compares a confirmed row with Holdfast's order. Returns whether to look again, because a call-off may still cancel it. */
-  async review(ctx: RequestContext, { id, revision, goods }: HoldfastLink, order: Order, sold: Sold): Promise<boolean> {
-    const skus = linesOf(goods).map((line) => line.sku);
-    if ((await this.stock.whyUnread(skus)) === UNAVAILABLE) return true;
-    const [halt, missing] = [await this.stock.callOff(skus), lost(sold, goods)];
-    if (missing.length === 0) return !!halt;
-
-    const { lines, fulfillments } = await this.connection.rawConnection
-      .getRepository(Order)
-      .findOneOrFail({ where: { id: order.id }, relations: { lines: true, fulfillments: true } });
-    const isEmpty = sold.status === "cancelled" && lines.every((line) => line.quantity === 0 || line.productVariantId in goods);
-    const unchanged = { id, revision, status: "confirmed" as const };
-    if (halt && Date.parse(halt.since) >= this.refundSinceMs && isEmpty && fulfillments.every(({ state }) => state === "Cancelled"))
-      await this.#links.update(unchanged, { status: "refunding", ...due() });
-    else if (await this.#links.existsBy(unchanged)) {
-      const units = missing.map(({ sku, quantity }) => `${quantity} of ${sku}`).join(", ");
-      await this.staff.alertOnce(ctx, order, `Holdfast has cancelled ${units} in order ${order.code}. Cancel them, and refund them once.`);
+  async #settle(ctx: RequestContext, link: HoldfastLink, sold: Sold, signal: AbortSignal): Promise<void> {
+    const [missing, sinceMs] = [lost(sold, link.goods), this.refundSinceMs ?? (await this.watch.firstStartMs())];
+    const doubtful = surplus(missing, await calledOff(this.holdfast.orders, sold, sinceMs, signal));
+    const order = await withParcels(this.connection, ctx, link.orderId);
+    // The row is due again when staff have finished.
+    if (order.state === "Modifying") return;
+    // A SKU with doubtful units waits for staff. After a refund of its other units, the doubtful ones would look called off.
+    const certain = missing.filter(({ sku }) => !doubtful.some((other) => other.sku === sku));
+    const lines = unshipped(order, link.goods, certain);
+    const links = this.connection.rawConnection.getRepository(HoldfastLink);
+    const unchanged = { id: link.id, revision: link.revision, status: "confirmed" as const };
+    if (total(lines) === order.totalQuantity) await links.update(unchanged, { status: "refunding", ...due() });
+    else if (lines.length > 0) await this.refunds.refundPart(ctx, link, order, lines);
+    else if (await links.existsBy(unchanged)) {
+      const [units, advice] = doubtful.length > 0 ? [doubtful, BY_HAND] : [missing, SHIPPED];
+      const named = units.map(({ sku, quantity }) => `${quantity} of ${sku}`).join(", ");
+      await this.staff.alertOnce(ctx, order, `Holdfast has cancelled ${named} in order ${order.code}. ${advice}`);
     }
-    return false;
-  }
-
-  get #links() {
-    return this.connection.rawConnection.getRepository(HoldfastLink);
   }
 }

@@ -23,6 +23,7 @@ import { isDropped, isRefusal } from "./place.js";
 import { buyerOf, goodsOf, soon } from "./request.js";
 import { exchange, lost, newest } from "./settle.js";
 import { LOG, Stock, UNAVAILABLE } from "./stock.js";
+import { unshipped, withParcels } from "./unshipped.js";
 
 const UNCONFIRMED = "Holdfast has not confirmed this order.";
 const NOTHING_TO_REPLACE = "This order has no units of Holdfast, so it cannot get more units from it. Create another order.";
@@ -98,21 +99,25 @@ export class Changes implements OnModuleInit {
   async refuseUnconfirmed(ctx: RequestContext, orders: Order[]): Promise<void> {
     const links = await this.#links(ctx).findBy({ orderId: In(orders.map((order) => order.id)) });
     if (links.some((link) => link.status !== "confirmed")) throw new IllegalOperationError(UNCONFIRMED);
-    const sku = (await Promise.all(links.map((link) => this.#withdrawn(link)))).find(Boolean);
+    const sku = (await Promise.all(links.map((link) => this.#withdrawn(ctx, link)))).find(Boolean);
     if (!sku) return;
-    // The outbox adds the note that an automatic fulfillment would not leave.
+    // The outbox makes the refund or the note, even if the poll has missed the call-off.
     for (const order of orders) await this.#lock(ctx, order);
-    throw new IllegalOperationError(`${sku} is called off or cancelled in Holdfast. Cancel its units, then ship the rest.`);
+    throw new IllegalOperationError(`${sku} is called off or cancelled in Holdfast. The rest can ship once its units are cancelled here.`);
   }
 
   /** A SKU of a confirmed order that must not ship. An outage of Holdfast stops no shipping. */
-  async #withdrawn({ holdId, goods }: HoldfastLink): Promise<string | undefined> {
-    const skus = linesOf(goods).map((line) => line.sku);
+  async #withdrawn(ctx: RequestContext, { orderId, holdId, goods }: HoldfastLink): Promise<string | undefined> {
+    const skus = unshipped(await withParcels(this.connection, ctx, orderId), goods, linesOf(goods)).map((line) => line.sku);
     if (holdId === null || skus.length === 0 || (await this.stock.whyUnread(skus)) === UNAVAILABLE) return;
     try {
-      return (await this.stock.callOff(skus))?.sku ?? lost(await newest(this.holdfast.orders, holdId, soon()), goods)[0]?.sku;
+      const sold = await newest(this.holdfast.orders, holdId, soon());
+      // The name of a retired SKU may belong to other goods by now.
+      const halt = await this.stock.callOff(skus.filter((sku) => !sold.retired?.includes(sku)));
+      return halt?.sku ?? lost(sold, goods).find(({ sku }) => skus.includes(sku))?.sku;
     } catch (error) {
-      if (!isDropped(error)) Logger.warn(`Holdfast's order ${holdId} ships unchecked: ${error}`, LOG);
+      if (!isDropped(error)) Logger.warn(`Holdfast's order ${holdId} cannot be read before it ships: ${error}`, LOG);
+      return (await this.stock.callOff(skus))?.sku;
     }
   }
 

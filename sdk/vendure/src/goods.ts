@@ -8,7 +8,7 @@ export interface Units {
 /** Units by the id of their variant. */
 export type Goods = Record<string, Units>;
 
-export function total(units: readonly Units[]): number {
+export function total(units: readonly { quantity: number }[]): number {
   return units.reduce((sum, { quantity }) => sum + quantity, 0);
 }
 

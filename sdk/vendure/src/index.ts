@@ -9,7 +9,8 @@
 // request, stock, gate                             what those share
 // intents, webhooks, providers                     around the plugins of Stripe and Mollie
 // deletions                                        around the deletion of an order
-// link, outbox, sales, call-offs, refund           an order's row, and the work after its commit
+// link, outbox, sales, refund                      an order's row, and the work after its commit
+// call-off-watch, call-offs, unshipped             the orders of a call-off
 // staff, confirmed, search                         alerts, the event for other plugins, and the search index
 // hold, place, settle, goods                       the calls to Holdfast, which know nothing of Vendure
 

@@ -6,6 +6,7 @@ import { Inject, Injectable, type OnApplicationBootstrap, type OnModuleDestroy }
 import { Logger, Order, type RequestContext, RequestContextService, TransactionalConnection } from "@vendure/core";
 import { Holdfast } from "holdfast-sdk";
 import { type FindOptionsWhere, In, LessThanOrEqual, Not } from "typeorm";
+import { CallOffWatch } from "./call-off-watch.js";
 import { CallOffs } from "./call-offs.js";
 import { held } from "./hold.js";
 import { ALERT_AFTER_TRIES, BACKOFF_STEP_MS, CALL_OFF_POLL_MS, MAX_BACKOFF_MS, MAX_SENT_AT_ONCE, POLL_MS } from "./limits.js";
@@ -29,6 +30,7 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
     @Inject(Refunds) private readonly refunds: Refunds,
     @Inject(Staff) private readonly staff: Staff,
     @Inject(Sales) private readonly sales: Sales,
+    @Inject(CallOffWatch) private readonly watch: CallOffWatch,
     @Inject(CallOffs) private readonly callOffs: CallOffs,
     @Inject(RequestContextService) private readonly contexts: RequestContextService,
     @Inject(TransactionalConnection) private readonly connection: TransactionalConnection,
@@ -64,7 +66,7 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
   async #findCallOffs(): Promise<void> {
     const { signal } = this.#stop;
     while (await sleep(CALL_OFF_POLL_MS, true, { signal }).catch(() => false))
-      await this.callOffs.find(signal).catch((error) => signal.aborted || Logger.warn(`Cannot look for call-offs: ${error}`, LOG));
+      await this.watch.poll(signal).catch((error) => signal.aborted || Logger.warn(`Cannot look for call-offs: ${error}`, LOG));
   }
 
   async #due(status: Filter, take: number): Promise<HoldfastLink[]> {
@@ -112,11 +114,12 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
     const { signal } = this.#stop;
     const { holdId, status } = link;
     const ctx = await this.#context(order);
+    await this.refunds.checkPart(ctx, link, order);
     if (status === "abandoned" || status === "refunding") await release(this.holdfast.orders, holdId, signal);
     if (status === "refunding") await this.refunds.refund(ctx, link, order);
     if (status === "held" || status === "abandoned") await this.staff.checkPayments(ctx, order);
     const sold = PLACED.includes(status) && (await this.sales.send(ctx, link, order, signal));
-    return !!sold && this.callOffs.review(ctx, link, order, sold);
+    return !!sold && this.callOffs.review(ctx, link, sold, signal);
   }
 
   #context(order: Order): Promise<RequestContext> {

@@ -4,6 +4,7 @@ import { Inject, type OnApplicationBootstrap, type OnModuleDestroy, type OnModul
 import { APP_INTERCEPTOR } from "@nestjs/core";
 import { ConfigService, EventBus, Logger, PluginCommonModule, ProductVariantService, VendurePlugin } from "@vendure/core";
 import { Holdfast, type HoldfastOptions } from "holdfast-sdk";
+import { CallOffWatch } from "./call-off-watch.js";
 import { CallOffs, REFUND_SINCE } from "./call-offs.js";
 import { Changes } from "./changes.js";
 import { Checkout, LONG_HOLD, type LongHold } from "./checkout.js";
@@ -27,11 +28,11 @@ import { Webhooks } from "./webhooks.js";
 export interface HoldfastPluginOptions extends HoldfastOptions {
   /** Whether a buyer's checkout gets the longest hold that its SKUs allow, as for a bank transfer. Default: no. */
   longHold?: LongHold;
-  /** The plugin cancels and refunds the paid orders of call-offs from this time on. Default: each order only gets a note. */
+  /** Units that a call-off has cancelled before this time get a note, and no refund. Default: the first start of 0.7.0 or later. */
   refundCallOffsSince?: Date;
 }
 
-const SERVICES = [Stock, Staff, Search, Checkout, Payments, Changes, Providers, Deletions, Sales, CallOffs, Refunds, Outbox];
+const SERVICES = [Stock, Staff, Search, Checkout, Payments, Changes, Providers, Deletions, Sales, CallOffWatch, CallOffs, Refunds, Outbox];
 
 let settings: HoldfastOptions | undefined;
 let longHold: LongHold | undefined;
@@ -51,7 +52,7 @@ function connect(): Holdfast {
   providers: [
     { provide: Holdfast, useFactory: connect },
     { provide: LONG_HOLD, useFactory: (): LongHold => longHold ?? (() => false) },
-    { provide: REFUND_SINCE, useFactory: () => refundCallOffsSince?.getTime() ?? Infinity },
+    { provide: REFUND_SINCE, useFactory: () => refundCallOffsSince?.getTime() ?? null },
     { provide: APP_INTERCEPTOR, useClass: Intents },
     { provide: APP_INTERCEPTOR, useClass: Webhooks },
     ...SERVICES,

@@ -29,6 +29,23 @@ export function lost(order: Order, wanted: Goods): Units[] {
   return surplus(wanted, order.status === "cancelled" ? [] : order.lines);
 }
 
+/** The units of this order that call-offs have cancelled from `sinceMs` on. None if Holdfast cannot tell, as for an erased buyer. */
+export async function calledOff(orders: Pick<Orders, "page">, order: Order, sinceMs: number, signal?: AbortSignal): Promise<Units[]> {
+  for (let cursor: string | undefined; !order.erased; ) {
+    const page = await orders.page({ buyer: order.buyer, facts: true, cursor }, { signal });
+    const [listed, facts] = [page.orders.find(({ id }) => id === order.id), page.facts?.find(({ id }) => id === order.id)];
+    if (listed && facts) {
+      if (surplus(listed.lines, order.lines).length > 0 || (order.status === "cancelled" && !facts.ended_at))
+        throw new Error("This node has not recorded the cancel yet.");
+      const cancels = [...(facts.returns ?? []), { ...facts, at: facts.ended_at ?? "", lines: listed.lines }];
+      return linesOf(cancels.filter(({ in_call_off, at }) => in_call_off && Date.parse(at) >= sinceMs).flatMap(({ lines }) => lines));
+    }
+    if (!page.next) break;
+    cursor = page.next;
+  }
+  return [];
+}
+
 /** Cancels the units that a confirmed order has beyond `wanted`. */
 export async function reduce(orders: Pick<Orders, "cancel" | "cancelUnits">, order: Order, wanted: Goods, signal?: AbortSignal) {
   const { id } = order;

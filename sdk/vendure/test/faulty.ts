@@ -57,7 +57,7 @@ const how = process.argv[2];
 const longHold: HoldfastPluginOptions["longHold"] = (_, order) => !!order.customer?.emailAddress.startsWith("transfer");
 const store: Store = {
   plugins: [
-    HoldfastPlugin.init({ api, key, fetch: watched, ...(how !== "new" && { longHold, refundCallOffsSince: new Date() }) }),
+    HoldfastPlugin.init({ api, key, fetch: watched, ...(how !== "new" && { longHold }) }),
     StripePlugin.init({}),
     MolliePlugin.init({ vendureHost: `http://127.0.0.1:${port}` }),
     DefaultJobQueuePlugin.init({ pollInterval: (queue) => (queue === "update-search-index" ? 100 : 5000) }),

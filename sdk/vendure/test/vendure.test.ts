@@ -17,12 +17,12 @@ import {
   VendurePlugin,
 } from "@vendure/core";
 import { Holdfast, UnavailableError } from "holdfast-sdk";
-import { MoreThan } from "typeorm";
+import { MoreThan, Not } from "typeorm";
 import { type Result, Session } from "../example/session.js";
 import { open } from "../example/store.js";
-import { CallOffs } from "../src/call-offs.js";
+import { CallOffWatch } from "../src/call-off-watch.js";
 import { HoldfastLink, HoldfastPlugin } from "../src/index.js";
-import { AVAILABILITY_KEPT_MS, POLL_MS } from "../src/limits.js";
+import { POLL_MS } from "../src/limits.js";
 import { fakeOrders, refusal } from "./fake.js";
 
 const [TEE, SOCKS, INSTANT, GONE] = [1, 2, 3, 4];
@@ -151,20 +151,43 @@ test("an order ships only after the confirm, which is repeated", async (t) => {
   assert.equal((await ship()).state, "Pending");
 });
 
-test("by default a call-off gives a paid order one note, and moves no money", async (t) => {
-  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+/** Pays an order. A call-off then cancels it at this time, and is over before the next poll. */
+async function calledOff(t: TestContext, units: Record<number, number>, at: Date) {
+  const { guest, order, hold } = await atCheckout(units);
   await guest.pay("card");
   await sent(order);
-  const hasOneAlert = alerts(t);
-  const halt = { kind: "called_off", sku: "tee", since: "2027-01-01T00:00:00Z", index: 9 };
-  const calledOff = t.mock.method(holdfast.skus, "availability", async (sku: string) => ({ sku, halt }));
   hold().status = "cancelled";
-  await app.get(CallOffs).find(t.signal);
+  const facts = [{ id: hold().id, ended_at: at.toISOString(), in_call_off: true }];
+  t.mock.method(holdfast.orders, "page", async () => ({ orders: [hold()], facts }));
+  const reopened = t.mock.method(holdfast.skus, "availability", async (sku: string) => ({ sku, call_off_index: guests }));
+  await app.get(CallOffWatch).poll(t.signal);
+  reopened.mock.restore();
+  await links().update({ status: "confirmed", orderId: Not(order.id) }, { dueMs: null });
+  return order;
+}
+
+test("a call-off from before the plugin's first start gives a paid order one note, and moves no money", async (t) => {
+  const hasOneAlert = alerts(t);
+  const order = await calledOff(t, { [TEE]: 1 }, new Date(performance.timeOrigin));
   assert.deepEqual([await sent(order), (await read(order)).payments[0]?.refunds], ["confirmed", []]);
   await hasOneAlert(order, /has cancelled 1 of tee/);
-  calledOff.mock.restore();
-  await links().update({ status: "confirmed" }, { dueMs: null, revision: () => "revision + 1" });
-  await sleep(AVAILABILITY_KEPT_MS);
+});
+
+test("a later one refunds only its own units of a mixed order", async (t) => {
+  const order = await calledOff(t, { [TEE]: 2, [SOCKS]: 1 }, new Date());
+  assert.equal(await sent(order), "confirmed");
+  const { state, payments, history } = await read(order);
+  assert.deepEqual([state, payments[0]?.refunds, history.items], ["PaymentSettled", [{ state: "Settled", total: 23_800 }], []]);
+});
+
+test("the refund of a part whose outcome is unknown gets a note, and no second try", async (t) => {
+  const hasOneAlert = alerts(t);
+  const refund = t.mock.method(provider(), "createRefund", () => Promise.reject(new Error("planted")));
+  const order = await calledOff(t, { [TEE]: 1, [SOCKS]: 1 }, new Date());
+  while (refund.mock.callCount() === 0) await sleep(50);
+  await hurry(order, 0);
+  assert.deepEqual([await sent(order), refund.mock.callCount()], ["confirmed", 1]);
+  await hasOneAlert(order, /may not have been returned/);
 });
 
 test("a fulfillment at the payment ships nothing, and keeps the payment", async (t) => {
