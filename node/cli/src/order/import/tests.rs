@@ -51,6 +51,13 @@ fn outline(options: &str, bytes: impl AsRef<[u8]>) -> Vec<String> {
 }
 
 #[test]
+fn a_column_that_an_option_reads_is_not_listed_as_unread() {
+    let text = "Order,Status,Email,SKU,Quantity,Gone at,Flag,Event,Colour\n1,paid,ann,tee,1,,,gala,red\n";
+    let (file, hints) = prepared("--unpaid-if Gone_at --unpaid-if Flag=x --where Event=gala", text);
+    assert_eq!(Sheet::open(file.path(), &hints).unwrap().header.unread(), ["Colour"]);
+}
+
+#[test]
 fn the_rows_of_an_order_are_joined_wherever_they_are() {
     let text =
         format!("{HEAD}7,paid,ann,tee,2\n8,Refunded,bob,tee,1\n9,PAID,cy,cap,1\n9,,,pin,3\n#007,,ann,cap,1\n7.0,paid,,tee,1\nTotal,,,,9\n");
