@@ -21,6 +21,9 @@ pub struct ClusterHealth {
     /// What an operator should look at in the sales, as sentences: draws that are overdue or can serve nobody, and capacities that refuse buyers.
     #[serde(default)]
     pub alarms: Vec<String>,
+    /// What may lose orders or stop sales, as sentences: an overdue backup, an unsafe level, lasting overload. Absent if there is none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// The latest erasure of a buyer, if there was one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_erasure: Option<LastErasure>,

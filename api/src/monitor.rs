@@ -138,6 +138,33 @@ impl fmt::Display for MonitorKind {
 }
 
 impl Monitor {
+    /// If the work is overdue: what that means, and what an operator can do.
+    pub fn trouble(&self) -> Option<(String, &'static str)> {
+        let (name, done) = (&self.name, self.done_at.map_or_else(|| "the start".to_owned(), |at| at.to_string()));
+        let trouble = match self.kind {
+            MonitorKind::BackupCheck if self.due_at.0 == 0 => (
+                format!("the backup {name} has lost a part, so some earlier times cannot be restored"),
+                "`holdfast restore --check` on its folder names the files: docs/operating/alerts.md#holdfastbackupdamaged",
+            ),
+            MonitorKind::BackupCheck => {
+                (format!("the backup {name} has not read its files back since {done}"), "read `journalctl -u holdfast-backup`")
+            }
+            MonitorKind::BackupBase => {
+                (format!("the backup {name} has got no new base since {done}"), "read `journalctl -u holdfast-backup`")
+            }
+            MonitorKind::Offsite => (
+                format!("the copy {name} at another site lacks the orders since {done}"),
+                "read `journalctl -u holdfast-restic -u holdfast-backup`",
+            ),
+            MonitorKind::Webhook => (
+                format!("the webhook sender {name} is dead or behind: it may not have sent the events since {done}"),
+                "read `journalctl -u 'holdfast-webhook@*'`",
+            ),
+            _ => (format!("the backup {name} may lack the orders since {done}"), "read `journalctl -u holdfast-backup`"),
+        };
+        self.overdue.then_some(trouble)
+    }
+
     /// A monitor as it is `now`.
     pub fn new(kind: MonitorKind, name: String, done_at: Option<Time>, due_at: Time, now: Time) -> Self {
         Self { kind, name, done_at, due_at, overdue: now.0 > due_at.0 }

@@ -37,6 +37,10 @@ pub struct NodeFacts {
     pub election_timeout_ms: u64,
     /// Memory that it may still take, if known.
     pub memory_free_bytes: Option<u64>,
+    /// About how many more confirmed orders fit into its memory, if known. `null` before release 0.7.0.
+    pub memory_room_orders: Option<u64>,
+    /// The kinds of requests that it has kept refusing for half a minute or more, as sentences.
+    pub lasting_refusals: Vec<String>,
     /// Free bytes on the file system of its data directory.
     pub disk_free_bytes: u64,
     /// Its disk counts as nearly full below this many free bytes.

@@ -133,7 +133,7 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
         ProblemType::Refilling => ("enough units exist and are being moved to this node", "`sku`, `retry_after_ms`"),
         ProblemType::Stale => ("the node is starting, or cannot confirm that its data is current", "`retry_after_ms`"),
         ProblemType::Capacity => (
-            "a [capacity](capacities.md) of the cluster or of the buyer has no room, or the disks are nearly full",
+            "a [capacity](capacities.md) of the cluster or of the buyer has no room, or disks or memory are nearly full",
             "`rule`, `retry_after_ms`",
         ),
         ProblemType::OutcomeUnknown => ("the request was forwarded and no answer came in time", "`retry_after_ms`"),

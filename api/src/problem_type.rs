@@ -94,7 +94,7 @@ pub enum ProblemType {
     Refilling,
     /// The node cannot confirm that its data is current.
     Stale,
-    /// A capacity of the cluster or of the buyer has no room, or the disks are nearly full.
+    /// A capacity of the cluster or of the buyer has no room, or disks or memory are nearly full.
     Capacity,
     /// It is not known yet whether the request took effect.
     OutcomeUnknown,

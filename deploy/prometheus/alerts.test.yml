@@ -262,7 +262,7 @@ tests:
         alertname: HoldfastOrdersStopped
         exp_alerts:
           - exp_labels: {severity: page}
-            exp_annotations: {summary: "New orders are refused, because too many disks are nearly full.", manual: "docs/operating/alerts.md#holdfastordersstopped"}
+            exp_annotations: {summary: "New orders are refused, because disks or memory are nearly full.", manual: "docs/operating/alerts.md#holdfastordersstopped"}
   # Node 1's clock is an hour ahead. From minute 5 node 3 is down, and from minute 10 all clocks agree and cluster time is ahead.
   - interval: 1m
     input_series:
@@ -348,6 +348,26 @@ tests:
               manual: "docs/operating/alerts.md#holdfastmajoritylost"
           - exp_labels: {severity: page, job: west}
             exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
+  # The memory of a small node fills, and then orders stop.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_memory_free_bytes{node="1"}', values: '268435456x5'}
+      - {series: 'holdfast_memory_fill_ratio{node="1"}', values: '0.7 0.7 0.8 0.9 1 1'}
+      - {series: 'holdfast_memory_orders_stopped{node="1"}', values: '0x3 1 1'}
+      - {series: 'holdfast_disk_orders_stopped{node="1"}', values: '0x5'}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: HoldfastMemoryLow, exp_alerts: []}
+      - eval_time: 3m
+        alertname: HoldfastMemoryLow
+        exp_alerts:
+          - exp_labels: {severity: page, node: "1"}
+            exp_annotations: {summary: "Node 1 has only 256MiB of memory left. New orders may stop soon.", manual: "docs/operating/alerts.md#holdfastmemorylow"}
+      - {eval_time: 3m, alertname: HoldfastOrdersStopped, exp_alerts: []}
+      - eval_time: 5m
+        alertname: HoldfastOrdersStopped
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations: {summary: "New orders are refused, because disks or memory are nearly full.", manual: "docs/operating/alerts.md#holdfastordersstopped"}
   # Node 1 runs out of memory and file descriptors at minute 3. So does a program that is no node.
   - interval: 1m
     input_series:
@@ -366,7 +386,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, node: "1"}
             exp_annotations:
-              summary: "Node 1 has only 256MiB of memory left. Its next snapshot may not fit."
+              summary: "Node 1 has only 256MiB of memory left. New orders may stop soon."
               manual: "docs/operating/alerts.md#holdfastmemorylow"
       - eval_time: 5m
         alertname: HoldfastFileDescriptorsLow

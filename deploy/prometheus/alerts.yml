@@ -440,11 +440,11 @@ groups:
           manual: docs/operating/alerts.md#holdfastlevelunsafe
 
       - alert: HoldfastMemoryLow
-        expr: holdfast_memory_free_bytes < process_resident_memory_bytes / 2
+        expr: holdfast_memory_free_bytes < process_resident_memory_bytes / 2 or holdfast_memory_free_bytes and holdfast_memory_fill_ratio >= 0.8
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: "Node {{ $labels.node }} has only {{ $value | humanize1024 }}B of memory left. Its next snapshot may not fit."
+          summary: "Node {{ $labels.node }} has only {{ $value | humanize1024 }}B of memory left. New orders may stop soon."
           manual: docs/operating/alerts.md#holdfastmemorylow
 
       - alert: HoldfastFileDescriptorsLow
@@ -473,8 +473,8 @@ groups:
           manual: docs/operating/alerts.md#holdfastdiskfullsoon
 
       - alert: HoldfastOrdersStopped
-        expr: max by (job, cluster) (holdfast_disk_orders_stopped) == 1
+        expr: max by (job, cluster) (holdfast_disk_orders_stopped == 1 or holdfast_memory_orders_stopped == 1)
         labels: { severity: page }
         annotations:
-          summary: "New orders are refused, because too many disks are nearly full."
+          summary: "New orders are refused, because disks or memory are nearly full."
           manual: docs/operating/alerts.md#holdfastordersstopped

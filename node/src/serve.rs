@@ -123,7 +123,8 @@ pub(crate) async fn run(args: ServeArgs, disk: Disk, slow_build: Option<&str>) -
     let data = args.data.unwrap_or_else(|| data_beside(&args.config, node));
     let (bootstrap, join, clock_offset_ms) = (args.bootstrap, args.join.wanted(), args.clock_offset_ms);
     let founding_level = Level(args.founding_level);
-    serve(ServeOptions { config, node, data, disk, bootstrap, join, founding_level, clock_offset_ms, test_clock, stop })
+    let release_memory = || mimalloc::collect(true);
+    serve(ServeOptions { config, node, data, disk, bootstrap, join, founding_level, clock_offset_ms, test_clock, release_memory, stop })
         .await
         .map_err(of_node)
 }

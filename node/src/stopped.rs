@@ -28,7 +28,7 @@ pub(crate) fn open(path: &Path, command: &str) -> Result<DataDir, Failure> {
     }
     DataDir::open(path, OpenMode::Existing).map_err(|error| match error {
         OpenError::InUse(path) => of_node(ServeError::DataDirectory(format!(
-            "data directory {} is in use: stop its node, {command}, and start the node again; the other nodes sell meanwhile",
+            "data directory {} is in use: stop its node, {command}, and start the node again; a cluster of three or more sells meanwhile",
             path.display()
         ))),
         other => of_node(other),

@@ -20,7 +20,11 @@ impl RaftNode {
     /// for the timeouts (on the leader only, since a follower's measurements are stale), and problems of the order log.
     pub fn alarms(&self) -> Vec<String> {
         let leads = self.0.leader.borrow().is_self;
-        let alarms = [self.0.dialer.gate.vetting.alarm(), self.0.starvation.alarm(leads), self.voters().too_far().filter(|_| leads)];
+        let alarms = [
+            self.0.dialer.gate.vetting.alarm(),
+            self.0.starvation.alarm(leads && !self.0.dialer.others().is_empty()),
+            self.voters().too_far().filter(|_| leads),
+        ];
         alarms.into_iter().flatten().chain(self.0.orders.alarms()).collect()
     }
 

@@ -163,6 +163,7 @@ impl Cluster {
             founding_level: self.founding_level,
             clock_offset_ms: 0,
             test_clock: false,
+            release_memory: || (),
             stop: tokio_util::sync::CancellationToken::new(),
         }
     }

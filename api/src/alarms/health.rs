@@ -2,7 +2,7 @@
 
 use super::limits::ALARM_CERTIFICATE_LEFT;
 use super::{Alarm, Cause};
-use crate::{ClusterHealth, ClusterStatus, HistoryGap, MemberHealth, Role, Standing, Time};
+use crate::{CapacityUse, ClusterHealth, ClusterStatus, HistoryGap, MemberHealth, Role, Standing, Time};
 
 /// The sentences of [`of_health`].
 pub fn health_alarms(cluster: &ClusterStatus, health: &ClusterHealth) -> Vec<String> {
@@ -20,6 +20,12 @@ pub fn of_health(cluster: &ClusterStatus, health: &ClusterHealth) -> Vec<Alarm> 
     }
     alarms.extend(health.alarms.iter().map(|text| Cause::Other.alarm(text)));
     alarms
+}
+
+/// The warnings of the cluster, with those of its capacities. Unlike alarms, they do not fail `holdfast status --check`.
+pub fn warnings(health: &ClusterHealth) -> Vec<String> {
+    let capacities = health.capacities.iter().filter(|capacity| !capacity.alarm).filter_map(CapacityUse::sentence);
+    capacities.chain(health.warnings.iter().cloned()).collect()
 }
 
 /// One alarm for each member whose certificate, or an authority above it, has ended or ends soon after `now`.

@@ -4,7 +4,7 @@ mod health;
 pub mod limits;
 pub mod wall_clocks;
 
-pub use health::{health_alarms, in_words, of_certificates, of_health};
+pub use health::{health_alarms, in_words, of_certificates, of_health, warnings};
 
 use crate::{ClusterStatus, Member, Role, Standing};
 
@@ -58,12 +58,15 @@ pub fn of_cluster(cluster: &ClusterStatus) -> Vec<Alarm> {
     let mut alarms: Vec<Alarm> = cluster.members.iter().flat_map(member_alarms).collect();
     let clock = |member: &Member| WallClock { node: member.id, votes: member.role == Role::Voter, offset_ms: member.clock_offset_ms };
     alarms.extend(WallClocks::new(cluster.members.iter().map(clock)).findings().iter().map(|found| Cause::Clocks.alarm(found.to_string())));
+    let is_alone = cluster.members.len() == 1;
     if cluster.leader.is_none() {
-        let text = format!("node {} knows no leader and cannot sell: check that a majority of the nodes is running", cluster.node);
+        let check = if is_alone { "check its disk, and read its log" } else { "check that a majority of the nodes is running" };
+        let text = format!("node {} knows no leader and cannot sell: {check}", cluster.node);
         alarms.push(Cause::NoLeader.alarm(text));
     }
     if cluster.space.orders_stopped {
-        let text = "new orders are refused until a majority of the voters is up and has disk space; holds can still be confirmed";
+        let who = if is_alone { "the node" } else { "a majority of the voters is up and" };
+        let text = format!("new orders are refused until {who} has disk space; holds can still be confirmed");
         alarms.push(Cause::Disk.alarm(text));
     }
     let short = |node| Cause::Disk.alarm(format!("the disk of node {node} is nearly full: make room or enlarge it"));
@@ -140,6 +143,14 @@ mod tests {
     #[test]
     fn a_sound_cluster_raises_no_alarm() {
         assert_eq!(cluster_alarms(&cluster(vec![member(1), member(2), member(3)])), Vec::<String>::new());
+    }
+
+    #[test]
+    fn a_single_node_is_not_sent_to_its_peers() {
+        let mut status = cluster(vec![member(1)]);
+        (status.leader, status.space.orders_stopped) = (None, true);
+        let alarms = cluster_alarms(&status);
+        assert!(alarms.len() == 2 && !alarms.concat().contains("majority"), "{alarms:?}");
     }
 
     #[test]

@@ -1,9 +1,9 @@
 //! `holdfast status`: shows the state of the cluster.
 
 use clap::Args;
-use holdfast_api::alarms::{in_words, of_certificates};
+use holdfast_api::alarms::{in_words, of_certificates, warnings};
 use holdfast_client::Client;
-use holdfast_client::api::{AccessInfo, AccessMode, AuditInfo, CapacityUse, ClusterHealth, ClusterStatus, Member, MemberChange, Standing};
+use holdfast_client::api::{AccessInfo, AccessMode, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, Standing};
 use holdfast_node_process::stop;
 use serde::Serialize;
 
@@ -41,7 +41,7 @@ struct Status {
     /// The audit of each SKU. Empty if the stock cannot be read now; `alarms` then says why.
     audits: Vec<AuditInfo>,
     alarms: Vec<String>,
-    /// Warnings about the cluster's capacities: each is either nearly full, or is full but does not keep buyers from ordering.
+    /// What may lose orders or stop sales later, and lasting overload.
     warnings: Vec<String>,
     /// The membership changes that are still in progress.
     changes: Vec<MemberChange>,
@@ -97,8 +97,7 @@ async fn read(endpoints: &Endpoints, (client, for_health): &(Client, Client)) ->
     let ClusterState { cluster, audits, alarms, changes, access, health, .. } = state;
     let alarms = alarms.into_iter().map(|alarm| alarm.text).collect();
     let access = access.filter(|access| access.mode != AccessMode::Open);
-    let capacities = health.iter().flat_map(|health| &health.capacities);
-    let warnings = capacities.filter(|capacity| !capacity.alarm).filter_map(CapacityUse::sentence).collect();
+    let warnings = health.iter().flat_map(warnings).collect();
     Ok(Status { cluster, audits, alarms, warnings, changes, access, health, peer_traffic, unscrubbed })
 }
 

@@ -1,7 +1,7 @@
 //! The table of all capacities that fill up over time, each with its remedy. Metrics, warnings, alarms, refusals and the reference are made
 //! from it.
 //!
-//! It leaves out the limits per request and per buyer, the rules of a sale, and disk space, which has its own alarms.
+//! It leaves out the limits per request and per buyer, the rules of a sale, and disk space and memory, which have their own alarms.
 
 use holdfast_api::CapacityUse;
 use holdfast_api::alarms::limits::WARN_CAPACITY_PERCENT;
@@ -184,8 +184,9 @@ pub fn capacity_reference() -> String {
         "# Capacities\n\nThese fill up over time. `holdfast settings show` and the metrics `holdfast_capacity_*` show how full each is. From \
          {WARN_CAPACITY_PERCENT} % on,\n`holdfast status`, `holdfast doctor`, the console and \
          [an alert](../operating/alerts.md#holdfastcapacitynear) warn. A warning does not fail\n`status --check`. An *alarm* does, and \
-         [an alert pages](../operating/alerts.md#holdfastcapacityfull).\n\nA refusal over HTTP has the name in `rule`. Check \
-         [the memory](../operating/sizing.md#memory) before you raise [a setting](../operating/settings.md).\n\n\
+         [an alert pages](../operating/alerts.md#holdfastcapacityfull).\n\nA refusal over HTTP has the name in `rule`. New orders \
+         also stop for lack of\n[`disks`](../operating/failures.md#the-disks-are-nearly-full) or \
+         [`memory`](../operating/failures.md#memory-is-short).\n\n\
          | name | counts | limit by default | refused at the limit | to make room |\n|---|---|---|---|---|\n"
     );
     let new = Reading { state: Inventory::new().fills(), policy: PolicyDoc::default(), policy_bytes: 0, now_ms: 0 };

@@ -101,6 +101,13 @@ pub const LANE_PART: u32 = 4;
 pub const MAX_LANE_CHARGE: Duration = Duration::from_millis(250);
 /// Responses to reads above this length count towards [`LARGE_ANSWER_BYTES_PER_SECOND`].
 pub const LARGE_ANSWER_BYTES: u64 = 16 << 10;
+/// Interval at which a node looks for alarms, warnings and lasting refusals, to log them.
+pub const WATCH_EVERY: Duration = Duration::from_secs(10);
+/// A lasting alarm or warning is logged again after this many of those looks.
+pub const WATCH_REPEAT_LOOKS: u64 = 360;
+/// Refusals are a warning when this many looks in a row have found new ones.
+pub const LASTING_LOOKS: u64 = 3;
+
 /// Rate at which a listener sends large answers to reads, for each worker thread.
 pub const LARGE_ANSWER_BYTES_PER_SECOND: u32 = 128 << 20;
 /// Burst allowance: reads wait only when they have overdrawn their time budget by more than this.

@@ -97,8 +97,8 @@ pub trait Port: Send + Sync + 'static {
     /// Whether the node is overloaded, and must shed this kind of work.
     fn sheds(&self, work: Work) -> bool;
 
-    /// Whether new orders are refused because too many disks are nearly full.
-    fn is_out_of_space(&self) -> bool;
+    /// The resource for whose lack new orders are refused, if they are.
+    fn shortage(&self) -> Option<Resource>;
 
     /// Whether this node can accept orders now; otherwise the reason.
     fn readiness(&self) -> Result<(), String>;
@@ -234,6 +234,15 @@ impl SentFacts {
     }
 }
 
+/// What a node needs room in for new orders.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Resource {
+    /// The file system of its data directory.
+    Disk,
+    /// The memory of its machine or control group.
+    Memory,
+}
+
 /// The reads that an overloaded node may shed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Work {
@@ -304,6 +313,8 @@ pub struct ClusterView {
     pub cleanliness: Cleanliness,
     /// Memory that this node may still take, if known.
     pub memory_free_bytes: Option<u64>,
+    /// The memory that this node takes and reserves, in percent of what it can have.
+    pub memory_percent: Option<u64>,
     /// Typical duration of recent syncs of this node's Raft log, if measured.
     pub sync: Option<Duration>,
     /// The round-trip times to the members that answer. Only the leader measures them.

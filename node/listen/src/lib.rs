@@ -69,6 +69,7 @@ pub use kinds::Ordinary;
 pub use memory::{MemoryFull, RequestMemory};
 pub use pauses::Throttled;
 pub use peer::{peer, with_peer};
+pub use refusal::refused_connections;
 pub use room::set_urgent;
 pub use tls::validity::of as validity;
 pub use tls::{Tls, TlsError, TlsSection, TlsStatus};

@@ -1,6 +1,7 @@
 //! The error responses that a listener sends itself before it closes a connection.
 
 use std::fmt::Write as _;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use axum::body::Body;
 use holdfast_api::{Problem, ProblemType, headers};
@@ -68,7 +69,15 @@ fn body(problem: Problem, id: &str) -> String {
     serde_json::to_string(&Problem { request_id: Some(id.to_owned()), ..problem }).unwrap_or_default()
 }
 
+static REFUSED_CONNECTIONS: AtomicU64 = AtomicU64::new(0);
+
+/// How many connections the listeners of this process have told that they are full.
+pub fn refused_connections() -> u64 {
+    REFUSED_CONNECTIONS.load(Ordering::Relaxed)
+}
+
 fn answer(refusal: Refusal) -> String {
+    REFUSED_CONNECTIONS.fetch_add(matches!(refusal, Refusal::TooManyConnections).into(), Ordering::Relaxed);
     let problem = match refusal {
         Refusal::TooManyConnections => Problem::new(
             ProblemType::Overloaded,

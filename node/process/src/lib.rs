@@ -10,7 +10,7 @@
 //! | `log`, `terminal`, `stop` | the log on standard error; escaping what could manipulate a terminal; signals |
 //! | `systemd` | reporting a successful start; priorities in the journal |
 //! | `confined` | a child process with limits on memory and time |
-//! | `bounded_file`, `platform` | reading small files; the limit on open files |
+//! | `bounded_file`, `platform` | reading small files; the limit on open files, and huge pages |
 
 pub mod bounded_file;
 pub mod confined;
@@ -26,4 +26,4 @@ pub mod systemd;
 pub mod terminal;
 
 pub use leave::leave;
-pub use platform::raise_open_files;
+pub use platform::{disable_huge_pages, raise_open_files};

@@ -18,6 +18,14 @@ pub fn raise_open_files() -> usize {
     limit.current.map_or(usize::MAX, |most| usize::try_from(most).unwrap_or(usize::MAX))
 }
 
+/// Gives this process no further huge pages. Only Linux has them by default.
+pub fn disable_huge_pages() {
+    #[cfg(all(target_os = "linux", not(holdfast_portable)))]
+    if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {
+        tracing::debug!(%error, "cannot disable huge pages");
+    }
+}
+
 /// The limit to ask for. `None` means unlimited.
 fn most_open_files(limit: Rlimit, grants_hard_limit: bool) -> Option<u64> {
     if grants_hard_limit {

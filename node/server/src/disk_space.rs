@@ -26,7 +26,7 @@ pub fn free_bytes(directory: &Path) -> u64 {
 /// What is wrong with a running node's data directory, apart from its size. Blocks.
 pub(crate) fn directory_alarm(data: &Path) -> Option<String> {
     if matches!(data.join("identity").try_exists(), Ok(false)) {
-        let way_out = "mount it again if it was unmounted, or else replace this node before it stops";
+        let way_out = "mount it again if it was unmounted, or else try `holdfast backup --out FILE` and replace this node before it stops";
         return Some(format!("its data directory {} is gone: {way_out}", data.display()));
     }
     let lacks = rustix::fs::statvfs(data).is_ok_and(|stat| lacks_inodes(&stat));

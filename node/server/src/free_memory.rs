@@ -1,51 +1,93 @@
-//! How much more memory this process may take: the least of what the machine and each control group above the process have left.
+//! Measures the memory of the machine, and of each control group above this process. The tightest of them counts.
+//!
+//! Cache that the kernel can drop is free. Swap is not: a node reads its orders in random order.
 
 use std::fs::read_to_string;
 use std::path::Path;
 
-/// Where one version of Linux's control groups has its memory figures. `limit` and `usage` are file names. `cache` is the label, in
-/// `memory.stat`, of the page cache that the kernel would drop first.
+/// The memory of a machine or a control group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Pool {
+    pub(crate) total_bytes: u64,
+    pub(crate) free_bytes: u64,
+}
+
+/// Where one version of Linux's control groups has its figures.
 struct Layout {
     folder: &'static str,
-    limit: &'static str,
-    usage: &'static str,
-    cache: &'static str,
+    /// The files with limits. Above `memory.high` the kernel slows a process down to a standstill.
+    limits: &'static [&'static str],
+    /// The lines of `memory.stat` for what the kernel cannot drop. The usage minus the cache would come from two files, and a large file
+    /// that is deleted between the two reads would look like a shortage.
+    kept: &'static [&'static str],
 }
 
-const VERSION_2: Layout = Layout { folder: "sys/fs/cgroup", limit: "memory.max", usage: "memory.current", cache: "inactive_file " };
-const VERSION_1: Layout = Layout {
-    folder: "sys/fs/cgroup/memory",
-    limit: "memory.limit_in_bytes",
-    usage: "memory.usage_in_bytes",
-    cache: "total_inactive_file ",
+const VERSION_2: Layout = Layout {
+    folder: "sys/fs/cgroup",
+    limits: &["memory.max", "memory.high"],
+    kept: &["anon ", "shmem ", "sock ", "kernel_stack ", "pagetables ", "slab_unreclaimable "],
 };
+const VERSION_1: Layout =
+    Layout { folder: "sys/fs/cgroup/memory", limits: &["memory.limit_in_bytes"], kept: &["total_rss ", "total_shmem "] };
 
 /// The bytes of memory that this process may still take. `None` if the system does not report that. Blocks.
-pub(crate) fn bytes() -> Option<u64> {
-    below(Path::new("/"))
+pub fn bytes() -> Option<u64> {
+    tightest().map(|pool| pool.free_bytes)
 }
 
-fn below(root: &Path) -> Option<u64> {
-    let machine = number(&root.join("proc/meminfo"), "MemAvailable:").map(|kib| kib.saturating_mul(1_024));
+/// The pool with the least free memory. Blocks.
+pub(crate) fn tightest() -> Option<Pool> {
+    pools(Path::new("/")).into_iter().min_by_key(|pool| pool.free_bytes)
+}
+
+/// The size of the smallest pool. Blocks.
+pub(crate) fn total_bytes() -> Option<u64> {
+    pools(Path::new("/")).iter().map(|pool| pool.total_bytes).min()
+}
+
+/// The memory of this process that the kernel cannot drop. Blocks.
+pub(crate) fn own_bytes() -> Option<u64> {
+    kibibytes(&read_to_string("/proc/self/status").ok()?, "RssAnon:")
+}
+
+fn pools(root: &Path) -> Vec<Pool> {
+    let mut pools: Vec<Pool> = machine(root).into_iter().collect();
     let groups = read_to_string(root.join("proc/self/cgroup")).unwrap_or_default();
-    let of_group = |line: &str| {
-        let (controllers, path) = line.split_once(':')?.1.split_once(':')?;
-        let layout =
-            if controllers.is_empty() { &VERSION_2 } else { controllers.split(',').any(|one| one == "memory").then_some(&VERSION_1)? };
-        Path::new(path.trim_start_matches('/')).ancestors().filter_map(|group| left_in(&root.join(layout.folder).join(group), layout)).min()
-    };
-    groups.lines().filter_map(of_group).chain(machine).min()
+    for (controllers, path) in groups.lines().filter_map(|line| line.split_once(':')?.1.split_once(':')) {
+        if controllers.is_empty() || controllers.split(',').any(|one| one == "memory") {
+            let layout = if controllers.is_empty() { &VERSION_2 } else { &VERSION_1 };
+            let above = Path::new(path.trim_start_matches('/')).ancestors();
+            pools.extend(above.filter_map(|name| group(&root.join(layout.folder).join(name), layout)));
+        }
+    }
+    pools
 }
 
-/// The bytes left below a control group's limit, counting droppable page cache as free. `None` if the group has no limit.
-fn left_in(group: &Path, layout: &Layout) -> Option<u64> {
-    let (limit, usage) = (number(&group.join(layout.limit), "")?, number(&group.join(layout.usage), "")?);
-    Some(limit.saturating_sub(usage.saturating_sub(number(&group.join("memory.stat"), layout.cache).unwrap_or(0))))
+fn machine(root: &Path) -> Option<Pool> {
+    let figures = read_to_string(root.join("proc/meminfo")).ok()?;
+    // ZFS has a cache of its own, which shrinks on demand but does not count as available.
+    let zfs = read_to_string(root.join("proc/spl/kstat/zfs/arcstats")).unwrap_or_default();
+    let cache = number(&zfs, "size ").zip(number(&zfs, "c_min ")).map_or(0, |(size, least)| size.saturating_sub(least));
+    let total_bytes = kibibytes(&figures, "MemTotal:")?;
+    Some(Pool { total_bytes, free_bytes: kibibytes(&figures, "MemAvailable:")?.saturating_add(cache).min(total_bytes) })
 }
 
-/// The number in the first line of `file` that begins with `label`.
-fn number(file: &Path, label: &str) -> Option<u64> {
-    read_to_string(file).ok()?.lines().find_map(|line| line.strip_prefix(label))?.split_whitespace().next()?.parse().ok()
+/// `None` if the group has no limit. Version 1 then shows a number near the largest signed one.
+fn group(folder: &Path, layout: &Layout) -> Option<Pool> {
+    let limits = layout.limits.iter().filter_map(|file| number(&read_to_string(folder.join(file)).ok()?, ""));
+    let total_bytes = limits.min().filter(|limit| *limit < u64::MAX / 4)?;
+    let figures = read_to_string(folder.join("memory.stat")).ok()?;
+    let kept: u64 = layout.kept.iter().filter_map(|label| number(&figures, label)).sum();
+    Some(Pool { total_bytes, free_bytes: total_bytes.saturating_sub(kept) })
+}
+
+fn kibibytes(text: &str, label: &str) -> Option<u64> {
+    number(text, label).map(|kib| kib.saturating_mul(1_024))
+}
+
+/// The last number in the first line that begins with `label`.
+fn number(text: &str, label: &str) -> Option<u64> {
+    text.lines().find_map(|line| line.strip_prefix(label))?.split_whitespace().rev().find_map(|word| word.parse().ok())
 }
 
 #[cfg(test)]
@@ -53,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_tightest_limit_counts_and_the_page_cache_is_free() {
+    fn the_tightest_limit_counts_and_caches_are_free() {
         let root = tempfile::tempdir().unwrap();
         let with = |files: &[(&str, &str)]| {
             for (name, text) in files {
@@ -61,17 +103,21 @@ mod tests {
                 std::fs::create_dir_all(file.parent().unwrap()).unwrap();
                 std::fs::write(file, text).unwrap();
             }
-            below(root.path())
+            pools(root.path()).iter().map(|pool| pool.free_bytes).min()
         };
         assert_eq!(with(&[]), None);
         assert_eq!(with(&[("proc/meminfo", "MemTotal: 99 kB\nMemAvailable:      8 kB\n")]), Some(8_192));
+        assert_eq!(with(&[("proc/spl/kstat/zfs/arcstats", "c_min   4    192\nsize    4    1000\n")]), Some(9_000));
         let own =
-            [("sys/fs/cgroup/a/b/memory.max", "max\n"), ("sys/fs/cgroup/a/b/memory.current", "1\n"), ("proc/self/cgroup", "0::/a/b\n")];
-        assert_eq!(with(&own), Some(8_192));
-        assert_eq!(with(&[("sys/fs/cgroup/a/memory.max", "5000\n"), ("sys/fs/cgroup/a/memory.current", "3000\n")]), Some(2_000));
-        assert_eq!(with(&[("sys/fs/cgroup/a/memory.stat", "anon 1\ninactive_file 500\n")]), Some(2_500));
-        let older = [("sys/fs/cgroup/memory/memory.limit_in_bytes", "900"), ("sys/fs/cgroup/memory/memory.usage_in_bytes", "800")];
-        with(&older);
+            [("sys/fs/cgroup/a/b/memory.max", "max\n"), ("sys/fs/cgroup/a/b/memory.stat", "anon 1\n"), ("proc/self/cgroup", "0::/a/b\n")];
+        assert_eq!(with(&own), Some(9_000));
+        let figures = "anon 2000\nfile 2900\nshmem 500\nanon_thp 999\nactive_file 2400\nslab_reclaimable 100\n";
+        assert_eq!(with(&[("sys/fs/cgroup/a/memory.max", "5000\n"), ("sys/fs/cgroup/a/memory.stat", figures)]), Some(2_500));
+        assert_eq!(with(&[("sys/fs/cgroup/a/memory.high", "4000\n")]), Some(1_500));
+        with(&[
+            ("sys/fs/cgroup/memory/memory.limit_in_bytes", "900"),
+            ("sys/fs/cgroup/memory/memory.stat", "total_cache 99\ntotal_rss 800"),
+        ]);
         assert_eq!(with(&[("proc/self/cgroup", "3:cpu:/x\n4:memory:/docker/1\n")]), Some(100));
     }
 }

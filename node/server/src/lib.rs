@@ -14,15 +14,17 @@
 //! | `config`, `wiring` | reads `cluster.toml`; passes its values to the components |
 //! | `runtime` | connects requests, the Desk and Raft |
 //! | `descriptors`, `disk_space`, `last_resort`, `pid_file` | keep a node able to write, and able to end |
+//! | `free_memory`, `memory_room` | measures memory; how much of it a node must keep free |
 //! | `simulated` | a node for `simulation/` |
 
 pub mod config;
 mod descriptors;
 pub mod disk_space;
 mod error;
-mod free_memory;
+pub mod free_memory;
 mod last_resort;
 pub mod limits;
+mod memory_room;
 mod options;
 pub mod pid_file;
 pub mod runtime;
@@ -32,6 +34,7 @@ pub mod simulated;
 mod wiring;
 
 pub use error::ServeError;
+pub use memory_room::avoid_huge_pages;
 pub use options::ServeOptions;
 pub use serve::{check_files, serve};
 pub use wiring::peer_node;

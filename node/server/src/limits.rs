@@ -35,6 +35,25 @@ pub const SPACE_RESERVE_INODES: u64 = 16;
 /// A disk that was nearly full counts as having room again once it has this many bytes more than its reserve.
 pub const SPACE_RESUME_BYTES: u64 = 16 << 20;
 
+/// Free memory that every node needs, for the orders that arrive until all nodes refuse them, and for a backup command beside it.
+pub const MEMORY_RESERVE_BYTES: u64 = 32 << 20;
+/// Free memory for sealing a volume and for large requests, on a large machine. Full caches take about as much again.
+pub const MEMORY_BUFFER_BYTES: u64 = 384 << 20;
+/// Memory of a busy node that does not shrink on a small machine.
+pub const MEMORY_WORKING_BYTES: u64 = 96 << 20;
+/// Memory of a confirmed order with its key and its buyer.
+pub const MEMORY_ORDER_BYTES: u64 = 200;
+/// Free memory for each order or place. Records that change while a snapshot or a backup is written are in memory twice.
+pub const MEMORY_ORDER_RESERVE_BYTES: u64 = 85;
+/// Free memory for each SKU, which the check of a snapshot loads a second time.
+pub const MEMORY_SKU_RESERVE_BYTES: u64 = 512;
+/// Free memory for each hold if there are seats. That check also loads the holds with seats.
+pub const MEMORY_HOLD_RESERVE_BYTES: u64 = 400;
+/// A node that was short of memory has room again when its reserve is free, and the reserve divided by this number more.
+pub const MEMORY_RESUME_PART: u64 = 8;
+/// A process with less memory uses no huge pages, of which many are nearly empty.
+pub const HUGE_PAGES_FROM_BYTES: u64 = 3 << 29;
+
 /// How long a stopping node keeps accepting orders after it has stopped accepting connections. Clients with a busy connection move to
 /// another node meanwhile.
 pub const BUYERS_LEAVE_WITHIN: Duration = Duration::from_millis(250);

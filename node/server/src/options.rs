@@ -30,6 +30,8 @@ pub struct ServeOptions {
     pub clock_offset_ms: i64,
     /// Whether the parent process may advance the clock, through the socket that is standard output.
     pub test_clock: bool,
+    /// Makes the program's allocator return its unused memory to the system.
+    pub release_memory: fn(),
     /// Stops the node cleanly when cancelled.
     pub stop: CancellationToken,
 }

@@ -16,7 +16,7 @@ use std::time::Duration;
 use futures_util::future::LocalBoxFuture;
 use holdfast_node_http::Gate;
 use holdfast_node_http::metrics::Metrics;
-use holdfast_node_http::{Cors, Entrance, FastOrders, Front, Origin};
+use holdfast_node_http::{Cors, Entrance, FastOrders, Front, Origin, run_alarm_log};
 use holdfast_node_listen as listen;
 use holdfast_node_listen::{Dismissal, ListenConfig, NoFastPath, Tls};
 use holdfast_node_process::{log, systemd};
@@ -36,7 +36,7 @@ use crate::limits::{
 use crate::options::ServeOptions;
 use crate::pid_file::PidFile;
 use crate::runtime::{Answers, Runtime, Serving, outvoted};
-use crate::{last_resort, wiring};
+use crate::{last_resort, memory_room, wiring};
 
 struct Listeners {
     api: TcpListener,
@@ -115,6 +115,7 @@ async fn run(mut options: ServeOptions) -> Result<(), ServeError> {
     let share = descriptors::divide(&options.config.http);
     // Admission control and the buyers' event streams take their parts of the connections that there really are.
     options.config.http.max_connections = u32::try_from(share.api).unwrap_or(u32::MAX);
+    memory_room::fit(&mut options.config, options.node);
     let data = DataDir::open(&options.data, OpenMode::Create)?.on_disk(options.disk.clone());
     let is_first_start = data.peek()?.is_none_or(|identity| identity.cluster.is_none());
     if is_first_start {
@@ -153,6 +154,9 @@ async fn run(mut options: ServeOptions) -> Result<(), ServeError> {
 
     tokio::spawn(Arc::clone(&gate).warn_if_open(reachable, http_stop.clone()));
     tokio::spawn(Arc::clone(&gate).run_dismissal(entrances.dismissal.clone(), http_stop.clone()));
+    if let Some(port) = Serving::new(&runtime) {
+        tokio::spawn(run_alarm_log(port, Arc::clone(&metrics), http_stop.clone()));
+    }
     metrics.listeners.follow(&common);
     let upkeep = tokio::spawn(metrics.run_upkeep(http_stop.clone()));
     entrances.open(&gate, &options.config);

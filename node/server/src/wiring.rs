@@ -15,6 +15,7 @@ use holdfast_raft::{PeerListener, PeerNode, RaftConfig, SnapshotPolicy, Timing};
 use crate::config::HttpSection;
 use crate::config::{Config, Member, duration};
 use crate::error::ServeError;
+use crate::memory_room::nodes_beside;
 use crate::options::ServeOptions;
 use crate::runtime::RuntimeConfig;
 
@@ -60,6 +61,9 @@ pub(crate) fn runtime_config(options: &ServeOptions) -> RuntimeConfig {
         named_params: named_params(config),
         election_timeout: config.raft.election_timeout_min_ms,
         tls_only: config.tls.only,
+        nodes_on_machine: nodes_beside(config, options.node),
+        reserve_memory: orders.reserve_memory,
+        release_memory: options.release_memory,
     }
 }
 

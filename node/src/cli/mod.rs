@@ -66,6 +66,8 @@ const UNOPTIMIZED: &str = "this program is not optimized, and several times slow
 
 /// Runs the program with the arguments of this process.
 pub fn main() -> ExitCode {
+    // For every command: a backup beside a small node takes that node's memory.
+    holdfast_node_server::avoid_huge_pages(1);
     holdfast_storage::use_full_sizes();
     run(Disk::default(), (env!("HOLDFAST_OPT_LEVEL") == "0").then_some(UNOPTIMIZED))
 }

@@ -181,6 +181,10 @@ impl<'a> Upkeep<'a> {
         for alarm in of_certificates(&health, health.now.unwrap_or_default()) {
             output::warning(&format!("warning: {}", alarm.text));
         }
+        let kept = health.members.iter().filter_map(|member| member.facts.as_ref());
+        if let Some(orders) = kept.filter_map(|facts| Some(facts.remembered_orders + facts.memory_room_orders?)).min() {
+            output::line(&format!("The memory can keep about {:.1} million orders at a time.", orders as f64 / 1e6))?;
+        }
         let first = health.members.iter().filter_map(|member| member.facts.as_ref()?.certificate_ends_at).min().filter(|_| !renews);
         first.map_or(Ok(()), |end| output::line(&format!("The first certificate ends at {end}: run `holdfast setup` again before that.")))
     }

@@ -7,7 +7,7 @@ use crate::output::word;
 
 /// The overdue monitors of this kind.
 pub(super) fn overdue(state: &ClusterState, kind: MonitorKind) -> Vec<Finding> {
-    of_kind(state, kind).filter(|monitor| monitor.overdue).map(finding).collect()
+    of_kind(state, kind).filter_map(finding).collect()
 }
 
 /// Findings for off-site copies that have never succeeded, but are not overdue yet.
@@ -21,26 +21,7 @@ pub(super) fn of_kind(state: &ClusterState, kind: MonitorKind) -> impl Iterator<
     state.health.iter().flat_map(|health| &health.monitors).filter(move |monitor| monitor.kind == kind)
 }
 
-fn finding(monitor: &Monitor) -> Finding {
-    let (name, done) = (&monitor.name, monitor.done_at.map_or_else(|| "the start".to_owned(), |at| at.to_string()));
-    let (problem, fix) = match monitor.kind {
-        MonitorKind::BackupCheck if monitor.due_at.0 == 0 => (
-            format!("the backup {name} has lost a part, so some earlier times cannot be restored"),
-            "`holdfast restore --check` on its folder names the files: docs/operating/alerts.md#holdfastbackupdamaged",
-        ),
-        MonitorKind::BackupCheck => {
-            (format!("the backup {name} has not read its files back since {done}"), "read `journalctl -u holdfast-backup`")
-        }
-        MonitorKind::BackupBase => (format!("the backup {name} has got no new base since {done}"), "read `journalctl -u holdfast-backup`"),
-        MonitorKind::Offsite => (
-            format!("the copy {name} at another site lacks the orders since {done}"),
-            "read `journalctl -u holdfast-restic -u holdfast-backup`",
-        ),
-        MonitorKind::Webhook => (
-            format!("the webhook sender {name} is dead or behind: it may not have sent the events since {done}"),
-            "read `journalctl -u 'holdfast-webhook@*'`",
-        ),
-        _ => (format!("the backup {name} may lack the orders since {done}"), "read `journalctl -u holdfast-backup`"),
-    };
-    Finding::fault(problem, format!("{fix}. If it is gone for good: `holdfast monitor remove {}`", word(name)))
+fn finding(monitor: &Monitor) -> Option<Finding> {
+    let (problem, fix) = monitor.trouble()?;
+    Some(Finding::fault(problem, format!("{fix}. If it is gone for good: `holdfast monitor remove {}`", word(&monitor.name))))
 }

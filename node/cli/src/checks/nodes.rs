@@ -30,6 +30,9 @@ fn treatment(state: &ClusterState, cause: Cause) -> (Check, String) {
             (Check::Nodes, format!("`holdfast member resume {node}`"))
         }
         Cause::Unready(node) | Cause::Behind(node) => (Check::Nodes, format!("if it lasts, `journalctl -u holdfast@{node}` says why")),
+        Cause::NoLeader if state.members().count() == 1 => {
+            (Check::Nodes, format!("`journalctl -u holdfast@{}` says why", state.cluster.node))
+        }
         Cause::NoLeader => (Check::Nodes, "`systemctl start holdfast@ID` for each voter that is down".into()),
         Cause::Clocks => (Check::Clocks, "`timedatectl set-ntp true` there, or a sale may open and holds may end at a wrong time".into()),
         Cause::Disk => (Check::Disk, "enlarge the disk, or remove other files: `df -h DIR` shows the room for a data directory".into()),
@@ -56,6 +59,8 @@ pub(super) fn voters(state: &ClusterState) -> Vec<Finding> {
         return (!is_known).then(|| Finding::unchecked("it is not known which voters run", REPEAT_WITH_LEADER)).into_iter().collect();
     }
     let fix = match learners.iter().find(|learner| !is_standby(learner) && !state.is_down(learner.id)) {
+        // No node can join without a running voter.
+        _ if voters.len() == 1 && running == 0 => "repair the only voter, or restore a backup: docs/operating/failures.md".into(),
         _ if !down.is_empty() => format!("start {}, or replace a lost node: `holdfast serve --join --replace ID`", named(&down)),
         _ if !stuck.is_empty() => {
             format!("repair {}, or replace a node that stays stuck: `holdfast serve --join --replace ID`", named(&stuck))

@@ -65,10 +65,17 @@ fn cap(state: &ClusterState, orders: u64) -> Vec<Finding> {
 pub(super) fn memory(state: &ClusterState, orders: u64) -> Vec<Finding> {
     let needed = orders.saturating_mul(DOCTOR_ORDER_MEMORY_BYTES).saturating_add(DOCTOR_BUFFER_BYTES);
     let mut findings = Finding::unknown(state);
-    for (node, free) in state.facts().filter_map(|(node, facts)| Some((node, facts.memory_free_bytes?))).filter(|(_, free)| *free < needed)
-    {
+    for (node, facts) in state.facts() {
+        let problem = match (facts.memory_room_orders, facts.memory_free_bytes) {
+            (Some(room), _) if room < orders => format!("its memory has room for about {room} of {orders} expected orders"),
+            // An older build makes no forecast, and keeps no reserve.
+            (None, Some(free)) if free < needed => {
+                format!("{} of memory are free, and {orders} orders need {}, so it would be killed", size(free), size(needed))
+            }
+            _ => continue,
+        };
         findings.push(Finding::fault(
-            format!("node {node}: {} of memory are free, and {orders} orders need {}, so it would be killed", size(free), size(needed)),
+            format!("node {node}: {problem}"),
             format!("add memory, or raise its limit: `systemctl set-property holdfast@{node} MemoryMax=infinity`. {OR_FEWER}"),
         ));
     }

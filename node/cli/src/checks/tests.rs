@@ -107,6 +107,7 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
         ("round-trips: node 2", |case| health(case).members[0].facts.as_mut().unwrap().round_trips[0].us += 1),
         ("cap: max_orders leaves room for 999999 of", |case| facts(case).remembered_orders += 1),
         ("memory: node 2", |case| facts(case).memory_free_bytes = Some(469_999_999)),
+        ("memory: node 2", |case| facts(case).memory_room_orders = Some(999_999)),
         ("disk: node 2", |case| facts(case).disk_reserve_bytes += 1),
         ("level: the cluster is at level 12 of 14: a power cut", |case| case.state.cluster.level = 12),
         ("level: node 2: its history from before", |case| facts(case).is_journaled = false),

@@ -176,7 +176,7 @@ impl ReachedReadIndex {
 }
 
 impl<P: Port> App<P> {
-    /// Creates the state that the handlers share. Only the gate calls this, so that no handler can bypass authentication.
+    /// Creates the state that the handlers share. Handlers get it only from the gate, so that none can bypass authentication.
     pub(crate) fn new(port: P, metrics: Arc<Metrics>, limits: HttpLimits) -> Arc<Self> {
         let workers = lane::workers();
         Arc::new(Self {

@@ -12,7 +12,7 @@ use crate::app::App;
 use crate::app::gap_to_api;
 use crate::capacities;
 use crate::gate::Caller;
-use crate::port::{HealthReply, Port};
+use crate::port::{HealthReply, Port, Resource};
 use crate::reply::json_answer;
 
 /// Reports the cluster's health. Needs no leader.
@@ -33,12 +33,18 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health.alarms.extend(crate::skus::halt::alarms(app));
     health.capacities = capacities::read(&app.port);
     health.alarms.extend(health.capacities.iter().filter(|capacity| capacity.alarm).filter_map(CapacityUse::sentence));
+    if app.port.shortage() == Some(Resource::Memory) {
+        health.alarms.push("new orders are refused for lack of memory; holds can still be confirmed".to_owned());
+    }
     health.members = replies.into_iter().map(|(node, reply)| member(node, reply, &accepted)).collect();
     for member in &mut health.members {
         member.facts = facts.iter().find(|(node, _)| node.0 == member.id).map(|(_, facts)| facts.clone());
     }
     (health.monitors, health.now) = (super::monitors::read(app), Some(Time(app.port.time().now.0)));
     health.last_erasure = app.port.inventory().last_erasure().map(|last| LastErasure::new(last.index.0, Time(last.stamp.0)));
+    // A node that has applied nothing does not know the level.
+    let level = Some(app.port.inventory()).filter(|state| state.is_bootstrapped()).map(|state| state.level());
+    health.warnings = level.map(|level| super::warnings::of(&health, level)).unwrap_or_default();
     health
 }
 

@@ -1,5 +1,6 @@
 //! The endpoints about the cluster and this node.
 
+mod alarm_log;
 mod backup;
 mod backup_log;
 mod gaps;
@@ -15,7 +16,9 @@ mod settings;
 mod sku_table;
 mod status;
 mod survey;
+mod warnings;
 
+pub use alarm_log::run_alarm_log;
 pub use settings::params_by_name;
 
 use holdfast_api::{

@@ -13,7 +13,7 @@ use crate::gate::Caller;
 use crate::limits::SKUS_PER_LOCK;
 use crate::line::board;
 use crate::metrics::{MAX_SKU_SERIES, MemberVote, ProcessUse, Scrape, SkuNumbers};
-use crate::port::{ClusterView, MemberView, Port};
+use crate::port::{ClusterView, MemberView, Port, Resource};
 use crate::reply::NO_STORE;
 use crate::skus::is_unlimited;
 
@@ -106,6 +106,8 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
         disk_free: view.free_bytes,
         space: view.space.clone(),
         memory_free: view.memory_free_bytes,
+        memory_percent: view.memory_percent,
+        lacks_memory: caller.port.shortage() == Some(Resource::Memory),
         process,
     }
 }

@@ -6,6 +6,7 @@ use holdfast_inventory::Level;
 use http::StatusCode;
 
 use super::members;
+use crate::app::App;
 use crate::gate::Caller;
 use crate::port::{ClusterView, MemberView, Port};
 use crate::reply::json_answer;
@@ -16,14 +17,14 @@ pub(crate) async fn cluster<P: Port>(caller: Caller<P>) -> Response {
 }
 
 /// The cluster as this node sees it.
-pub(crate) async fn read<P: Port>(caller: &Caller<P>) -> ClusterStatus {
-    let view = caller.port.cluster().await;
+pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterStatus {
+    let view = app.port.cluster().await;
     let (digest, level) = {
-        let inventory = caller.port.inventory();
+        let inventory = app.port.inventory();
         let digest = Digest { index: inventory.last_index().0, value: format!("{:032x}", inventory.digest()) };
         (digest, inventory.level())
     };
-    status(view, caller.port.node().0, digest, level)
+    status(view, app.port.node().0, digest, level)
 }
 
 fn status(view: ClusterView, node: u64, digest: Digest, level: Level) -> ClusterStatus {

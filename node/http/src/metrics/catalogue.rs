@@ -231,6 +231,10 @@ metrics! {
         "1 while new orders are refused because too many disks are nearly full, else 0.";
     MEMORY_FREE = "holdfast_memory_free_bytes", Gauge, "",
         "Memory that the node may still take: the least of what the machine and its control groups have left. Only on Linux.";
+    MEMORY_FILL = "holdfast_memory_fill_ratio", Gauge, "",
+        "Memory that the node takes and reserves, divided by what it can have. At 1 it has no room for new orders. Only on Linux.";
+    MEMORY_ORDERS_STOPPED = "holdfast_memory_orders_stopped", Gauge, "",
+        "1 while new orders are refused because too many nodes are short of memory, else 0.";
     RESIDENT = "process_resident_memory_bytes", Gauge, "",
         "Memory of the process that is in RAM. Only on Linux.";
     OPEN_FDS = "process_open_fds", Gauge, "",

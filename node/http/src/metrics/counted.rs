@@ -34,7 +34,7 @@ impl Metrics {
 }
 
 /// Finds each line `name{label="value"} count` in the Prometheus text `page`, and returns its label value and its count.
-fn series<'a>(page: &'a str, name: &'a str) -> impl Iterator<Item = (&'a str, u64)> {
+pub(super) fn series<'a>(page: &'a str, name: &'a str) -> impl Iterator<Item = (&'a str, u64)> {
     page.lines().filter_map(move |line| {
         let (_label, rest) = line.strip_prefix(name)?.strip_prefix('{')?.split_once('"')?;
         let (value, count) = rest.split_once("\"} ")?;

@@ -10,12 +10,13 @@ mod labelled;
 mod listeners;
 mod process;
 pub mod processor;
+mod refusals;
 mod scrape;
 #[cfg(test)]
 mod tests;
 mod times;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use holdfast_api::ProblemKind;
@@ -95,6 +96,7 @@ pub struct Metrics {
     pub probes: Counter,
     /// Sessions that this node opened. See [`c::SESSIONS`].
     pub sessions: Counter,
+    streaks: Mutex<refusals::Streaks>,
     handle: PrometheusHandle,
 }
 
@@ -135,6 +137,7 @@ impl Metrics {
             refills: counter(&c::REFILLS),
             probes: counter(&c::PROBES),
             sessions: counter(&c::SESSIONS),
+            streaks: Mutex::default(),
             handle,
         })
     }

@@ -106,6 +106,10 @@ pub struct Scrape {
     pub space: holdfast_api::Space,
     /// Bytes of memory that the node may still take, if known. See [`c::MEMORY_FREE`].
     pub memory_free: Option<u64>,
+    /// How full the node's memory is, with its reserve. See [`c::MEMORY_FILL`].
+    pub memory_percent: Option<u64>,
+    /// Whether new orders are refused for lack of memory.
+    pub lacks_memory: bool,
     /// The memory and file descriptors in use.
     pub process: ProcessUse,
 }
@@ -226,6 +230,8 @@ impl Scrape {
         }
         if_known(page, &c::SYNC, self.sync.map(|time| time.as_secs_f64()));
         if_known(page, &c::MEMORY_FREE, self.memory_free);
+        if_known(page, &c::MEMORY_FILL, self.memory_percent.map(|percent| percent as f64 / 100.0));
+        single(page, &c::MEMORY_ORDERS_STOPPED, u64::from(self.lacks_memory));
         if_known(page, &c::RESIDENT, self.process.resident_bytes);
         if_known(page, &c::OPEN_FDS, self.process.open_fds);
         if_known(page, &c::MAX_FDS, self.process.max_fds);

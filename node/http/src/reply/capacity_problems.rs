@@ -25,6 +25,12 @@ pub(crate) fn disks() -> Reply {
     named(ProblemType::Capacity, "disks", detail.to_owned())
 }
 
+pub(crate) fn memory() -> Reply {
+    let detail = "The memory of the cluster is nearly full. To make room, add memory where `holdfast status` says, or end other programs \
+                  there. Then repeat the same request.";
+    named(ProblemType::Capacity, "memory", detail.to_owned())
+}
+
 pub(crate) fn orders_of_buyer() -> Reply {
     let detail = "This buyer has the most orders that one buyer may have at a time. To make room, run `holdfast settings set \
                   max_orders_per_buyer=NUMBER`, or wait until their keys are forgotten. Then repeat the same request.";
@@ -81,7 +87,7 @@ mod tests {
     /// here.
     #[test]
     fn every_text_is_short() {
-        let others = [disks(), orders_of_buyer(), of_return(true, true), tickets_of_line()];
+        let others = [disks(), memory(), orders_of_buyer(), of_return(true, true), tickets_of_line()];
         for reply in capacities::ALL.iter().map(|capacity| full(ProblemType::Capacity, capacity)).chain(others) {
             assert!(reply.problem.detail.len() < 300 && reply.problem.rule.is_some(), "{reply:?}");
         }

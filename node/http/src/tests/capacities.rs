@@ -1,8 +1,6 @@
 //! The cluster's capacities, such as the most waiting lines it can have: how health and metrics show their use, and which capacity a
 //! refusal names as full. `tests/tests/capacities.rs` runs the commands that those refusals recommend.
 
-use std::sync::atomic::Ordering;
-
 use holdfast_inventory::{
     Answer, Command, DrawSecret, Level, LineCommand, LineOrder, LineTerms, LogIndex, MAX_LINES, Refusal, SettingsPatch, SkuId, Stamp,
 };
@@ -15,7 +13,7 @@ use super::line::{LINE, join};
 use super::sales::{basket, create};
 use super::settings::set;
 use super::{Reply, Shop, json, one, order};
-use crate::port::Port;
+use crate::port::{Port, Resource};
 
 fn refusal(reply: &Reply) -> (u16, &str, &str) {
     (reply.status.as_u16(), reply.problem(), reply.body["rule"].as_str().unwrap_or_default())
@@ -57,14 +55,18 @@ async fn orders_warn_first_and_are_an_alarm_only_while_they_are_refused() {
 }
 
 #[tokio::test]
-async fn full_disks_are_not_blamed_on_the_cap_nor_a_wrong_value_on_the_skus() {
+async fn full_disks_and_memory_are_not_blamed_on_the_cap_nor_a_wrong_value_on_the_skus() {
     let shop = Shop::selling(9);
     shop.admin(json("PUT", LINE, &[], r#"{"order":"arrival"}"#)).await;
-    shop.node.is_out_of_space.store(true, Ordering::Relaxed);
-    for request in [order("k", &one("ann")), join("ann")] {
-        refuse_next(&shop, Refusal::Capacity { of_buyer: false });
-        assert_eq!(refusal(&shop.api(request).await), (503, "capacity", "disks"));
+    for (resource, rule) in [(Resource::Disk, "disks"), (Resource::Memory, "memory")] {
+        *shop.node.shortage.lock().unwrap() = Some(resource);
+        for request in [order("k", &one("ann")), join("ann")] {
+            refuse_next(&shop, Refusal::Capacity { of_buyer: false });
+            assert_eq!(refusal(&shop.api(request).await), (503, "capacity", rule));
+        }
     }
+    assert!(worries(&shop).await.1.to_string().contains("new orders are refused for lack of memory"));
+    assert!(shop.get("/metrics").await.body.as_str().unwrap().contains("\nholdfast_memory_orders_stopped 1"));
     let backwards = value!({ "sku": "cap", "stock": 1, "opens_at": "2040-01-02T00:00:00Z", "closes_at": "2040-01-01T00:00:00Z" });
     assert_eq!(refusal(&shop.admin(create(&backwards)).await), (400, "malformed", ""));
 }

@@ -21,7 +21,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::overload::{Admission, AdmissionConfig, Flow, Waiting};
-use crate::port::{Answered, HealthReply, Readiness, Unavailable, Work};
+use crate::port::{Answered, HealthReply, Readiness, Resource, Unavailable, Work};
 use crate::throttle::Meter;
 
 const BATCH: usize = 2_048;
@@ -63,7 +63,7 @@ pub(crate) struct Fake {
     /// If set, raising the cluster's level fails, as if a member ran an older build.
     pub(crate) has_older_member: AtomicBool,
     /// Whether the node reports full disks. The fake node still accepts orders then.
-    pub(crate) is_out_of_space: AtomicBool,
+    pub(crate) shortage: Mutex<Option<Resource>>,
     /// If set, a health request takes its whole timeout, as if one member never answered.
     pub(crate) has_hanging_member: AtomicBool,
     /// The records of three members. Member commands change only these records, because the fake node has no Raft membership to update.
@@ -114,7 +114,7 @@ impl Fake {
             is_fresh: AtomicBool::new(true),
             read_index_comes: AtomicBool::new(true),
             has_older_member: AtomicBool::new(false),
-            is_out_of_space: AtomicBool::new(false),
+            shortage: Mutex::default(),
             has_hanging_member: AtomicBool::new(false),
             records: Mutex::new(three_members()),
             member_error: Mutex::default(),

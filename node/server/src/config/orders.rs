@@ -11,6 +11,8 @@ pub struct OrdersSection {
     pub request_ttl_ms: Millis,
     /// Most admitted requests that may wait for a commit on one node. A quarter is reserved for the steps of existing orders.
     pub max_waiting: u32,
+    /// Whether this node's lack of memory counts towards stopping new orders. Its alarm does not depend on this.
+    pub reserve_memory: bool,
     /// How long an order is held before it expires, if its SKU has no hold time of its own. Read when the cluster is created;
     /// `holdfast settings set` changes it later.
     pub default_hold_ttl_ms: Millis,
@@ -54,6 +56,7 @@ impl Default for OrdersSection {
         Self {
             request_ttl_ms: Millis(2_000),
             max_waiting: 65_536,
+            reserve_memory: true,
             default_hold_ttl_ms: params.default_hold_ttl,
             max_hold_ttl_ms: params.max_hold_ttl,
             idempotency_ttl_ms: params.idempotency_ttl,

@@ -15,6 +15,7 @@ use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use holdfast_inventory::reconcile::AdjustmentWait;
 use holdfast_inventory::{Command, NodeId, SkuId, codec};
+use holdfast_node_http::port::Resource;
 use holdfast_node_process::locks::{locked, read};
 use holdfast_raft::{ProposeError, RaftNode, Service};
 use tokio::time::{Instant, sleep};
@@ -58,7 +59,8 @@ impl Runtime {
             Ok(Message::Status) => self.statuses(raft),
             Ok(Message::RaiseLevel(to)) => self.log_level(raft, to, None).await,
             Ok(Message::RaiseLevelBy(to, by)) => self.log_level(raft, to, Some(by)).await,
-            Ok(Message::Space { is_short }) => self.take_space(from, is_short),
+            Ok(Message::Space { is_short }) => self.take_space(from, Resource::Disk, is_short),
+            Ok(Message::Memory { is_short }) => self.take_space(from, Resource::Memory, is_short),
             Err(error) => Reply::Refused(error.to_string()),
         }
     }

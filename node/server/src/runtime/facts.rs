@@ -9,7 +9,7 @@ use holdfast_api::{MemberLag, NodeFacts, RoundTrip, Time};
 use holdfast_inventory::{Level, NodeId};
 use holdfast_node_http::Gate;
 use holdfast_node_http::port::SentFacts;
-use holdfast_node_process::locks::read;
+use holdfast_node_process::locks::{locked, read};
 use holdfast_raft::{PeerTraffic, RaftNode};
 use tokio::time::timeout;
 
@@ -17,6 +17,7 @@ use super::message::{Message, Reply};
 use super::{Runtime, Serving, limits};
 use crate::disk_space::free_bytes;
 use crate::free_memory;
+use crate::memory_room::MemoryRoom;
 
 impl Runtime {
     /// Gives the runtime the HTTP gate, which knows the access mode that this node enforces. Only the first call has an effect.
@@ -59,6 +60,8 @@ impl Runtime {
             (facts.disk_free_bytes, facts.memory_free_bytes) = holdfast_raft::blocking(measure).await.ok()?;
         }
         facts.disk_reserve_bytes = self.space_view().reserve_bytes;
+        facts.memory_room_orders = locked(&self.memory).room.map(MemoryRoom::further_orders);
+        facts.lasting_refusals = self.metrics.lasting_refusals();
         if let Some(tls) = self.metrics.listeners.tls() {
             (facts.certificate_ends_at, facts.tls_files_unusable) = (Some(tls.expires), tls.has_unusable_files);
             facts.certificate_alarm_at = Some(tls.alarm_at);

@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
 use holdfast_inventory::{Level, NodeId};
 use holdfast_node_http::port::{Condition, HealthReply};
-use holdfast_node_process::locks::read;
+use holdfast_node_process::locks::{locked, read};
 use holdfast_raft::{BadLink, LinkFault, RaftNode};
 use holdfast_storage::{set_aside_in, why_set_aside};
 use tokio::time::timeout;
@@ -60,6 +60,7 @@ impl Runtime {
     /// The alarms that only this node can detect, as texts for operators.
     async fn own_alarms(&self, raft: &RaftNode) -> Vec<String> {
         let mut alarms = self.other_alarms(raft).await;
+        alarms.extend(locked(&self.memory).alarm());
         alarms.extend(meeting_alarm(raft).into_iter().chain(self.link_alarms(raft)));
         alarms.extend(Self::comparisons(raft).into_iter().filter_map(|compared| self.alarm_of(compared)));
         let set_aside = self.set_aside().await;

@@ -86,7 +86,7 @@ pub const SLOWEST_PACE: Millis = Millis(1_000);
 pub const SHED_READS_AT_PART: u64 = 8;
 /// Lists of orders are shed above a wait for a processor of `orders.request_ttl_ms` divided by this.
 pub const SHED_LISTS_AT_PART: u64 = 2;
-/// Interval at which a node measures its free disk space, and tells the leader whether it is short of space.
+/// Interval at which a node measures its free disk space and memory, and tells the leader whether it is short of them.
 pub const SPACE_LOOK: Duration = Duration::from_millis(250);
 /// A member that is silent for this many [`SPACE_LOOK`] intervals no longer counts as having disk space. A restart or an election takes
 /// less.

@@ -44,6 +44,8 @@ pub(crate) enum Message {
     Facts,
     /// The sender's digest at an index, with the request for the receiver's. An older build answers [`Reply::Refused`].
     Digest { index: LogIndex, digest: u128 },
+    /// Whether the sender is short of memory. An older build answers [`Reply::Refused`].
+    Memory { is_short: bool },
 }
 
 /// A node's report to the leader.
@@ -135,8 +137,8 @@ pub(crate) enum Reply {
     },
     /// The reply to [`Message::Charges`].
     Charged,
-    /// The reply to [`Message::Space`].
-    Space(super::space::Disks),
+    /// The reply to [`Message::Space`] and to [`Message::Memory`].
+    Space(super::space::Rooms),
     /// The reply to [`Message::Health`].
     Health(Condition),
     /// The reply to [`Message::Facts`].

@@ -19,7 +19,8 @@
 //! | `readiness`, `health`, `level` | whether this node can sell; asks the members how they are; raises the cluster's level |
 //! | `facts`, `settings` | what each node reports of its set-up; warns of settings that differ from its file |
 //! | `digests` | compares the state with that of the other members |
-//! | `space`, `superseded` | stopping new orders before the disks are full; stopping all when a restored cluster has replaced this one |
+//! | `space`, `memory` | stopping new orders before disks or memory are full |
+//! | `superseded` | stopping all when a restored cluster has replaced this one |
 
 mod alarm;
 mod answers;
@@ -38,6 +39,7 @@ mod leader_side;
 mod level;
 pub mod limits;
 mod links;
+mod memory;
 mod message;
 mod peer_reports;
 mod port;
@@ -108,6 +110,12 @@ pub struct RuntimeConfig {
     pub election_timeout: Millis,
     /// Whether the HTTP listeners require TLS. Only reported to operators.
     pub tls_only: bool,
+    /// The members on this node's machine, itself included.
+    pub nodes_on_machine: u64,
+    /// Whether this node's lack of memory counts towards stopping new orders.
+    pub reserve_memory: bool,
+    /// Makes the allocator return its unused memory to the system.
+    pub release_memory: fn(),
 }
 
 /// The runtime of a node. A process has one, which all tasks and handlers share.
@@ -146,6 +154,7 @@ pub struct Runtime {
     policy_wanted: Notify,
     reports: Mutex<PeerReports>,
     space: Mutex<space::Space>,
+    memory: Mutex<memory::Memory>,
     /// The function that answers `/readyz`. The HTTP gate supplies it later, because the gate is created after the runtime.
     readiness: OnceLock<Readiness>,
     /// The HTTP gate. The reference is weak, because the gate owns the runtime.
@@ -218,6 +227,7 @@ impl Runtime {
             policy_wanted: Notify::new(),
             reports: Mutex::new(PeerReports::default()),
             space: Mutex::default(),
+            memory: Mutex::default(),
             readiness: OnceLock::new(),
             gate: OnceLock::new(),
             leads: AtomicBool::new(false),
@@ -265,9 +275,10 @@ impl Runtime {
         if !self.config.named_params.is_empty() {
             self.spawn(Self::run_settings(Arc::clone(self)));
         }
-        // Skipped in a simulation: simulated disks have no size, and the real disk must not influence a run.
+        // Skipped in a simulation: simulated disks have no size, and the real machine must not influence a run.
         if !cfg!(feature = "simulation") {
             self.spawn(Self::run_own_space(Arc::clone(self)));
+            self.spawn(Self::run_own_memory(Arc::clone(self)));
             self.spawn(Self::run_space(Arc::clone(self)));
         }
         self.with_desk(|desk, records, now| desk.wake(now, records));
@@ -307,7 +318,7 @@ impl Runtime {
             self.close_session().await;
         };
         if tokio::time::timeout(limit, done).await.is_err() {
-            tracing::warn!("the drain timed out: the other nodes will reclaim this node's remaining units");
+            tracing::warn!("the drain timed out: a leader, or this node's next start, will reclaim its remaining units");
         }
     }
 

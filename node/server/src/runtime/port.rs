@@ -7,7 +7,7 @@ use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, BuyerRequest, ClusterTime};
 use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Stamp, Who};
 use holdfast_node_http::overload::Admission;
-use holdfast_node_http::port::{Answered, ClusterView, HealthReply, Port, RaiseError, Readiness, Unavailable, Work};
+use holdfast_node_http::port::{Answered, ClusterView, HealthReply, Port, RaiseError, Readiness, Resource, Unavailable, Work};
 use holdfast_node_http::throttle::Meter;
 use holdfast_node_process::locks::read;
 use holdfast_raft::backup::LogSource;
@@ -153,8 +153,8 @@ impl Port for Serving {
         &self.runtime.meter
     }
 
-    fn is_out_of_space(&self) -> bool {
-        self.runtime.space_view().orders_stopped
+    fn shortage(&self) -> Option<Resource> {
+        self.runtime.shortage()
     }
 
     fn admission(&self) -> &Admission {

@@ -1,4 +1,4 @@
-//! Stops new orders before the disks of a majority are full.
+//! Stops new orders before the disks or the memory of a majority are full.
 //!
 //! Replicas grow alike, so their disks fill together, and a full disk stops its node. A node also stores the orders that others accept, so
 //! it gains nothing by refusing its own. Therefore one node that is short of space only raises an alarm. New orders stop on all nodes when
@@ -7,12 +7,15 @@
 //! Each node tells the leader whether it is short of space, and copies what the leader knows. So the next leader begins with the same
 //! knowledge. None of this is in the Raft log, so it needs no cluster level, and orders resume by themselves when there is space again. A
 //! member of an older build counts as having space.
+//!
+//! Memory works the same way. It has a message of its own, because an older build would blame the disk.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::NodeId;
+use holdfast_inventory::{Level, NodeId};
+use holdfast_node_http::port::Resource;
 use holdfast_node_process::locks::locked;
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
@@ -21,25 +24,47 @@ use super::message::{Message, Reply};
 use super::{Runtime, limits};
 use crate::disk_space::Headroom;
 
-/// What this node knows about disk space.
+/// What this node knows about its own disk, and about the disks and memory of all members.
 #[derive(Debug, Default)]
 pub(super) struct Space {
     is_short: bool,
     reserve_bytes: u64,
-    disks: Disks,
-    orders_stopped: bool,
+    disks: Rooms,
+    memories: Rooms,
+    stopped_for: Option<Resource>,
+    /// The same at the check before, for the refusals that are still on their way when orders resume.
+    was_stopped_for: Option<Resource>,
 }
 
-/// What the leader knows about the disks of the members. Nodes exchange this type, so the serialized layout is frozen: never add a field.
+/// What the leader knows about one resource of the members. Nodes exchange this type, so its layout is frozen: never add a field.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Disks {
-    /// Members whose last report said that they are short of disk space.
+pub(crate) struct Rooms {
+    /// Members whose last report said that they are short of it.
     short: BTreeSet<NodeId>,
     /// Members that do not report, each with the number of checks since its last report.
     silent: BTreeMap<NodeId, u32>,
 }
 
-impl Disks {
+impl Space {
+    fn of(&mut self, resource: Resource) -> &mut Rooms {
+        match resource {
+            Resource::Disk => &mut self.disks,
+            Resource::Memory => &mut self.memories,
+        }
+    }
+
+    /// Why new orders must stop. A voter has room only if it has both resources.
+    fn shortage(&self, voters: &[NodeId]) -> Option<Resource> {
+        if self.disks.stop_orders(voters) {
+            return Some(Resource::Disk);
+        }
+        let mut both = self.disks.clone();
+        both.short.extend(&self.memories.short);
+        both.stop_orders(voters).then_some(Resource::Memory)
+    }
+}
+
+impl Rooms {
     fn note(&mut self, node: NodeId, is_short: bool) {
         self.short.remove(&node);
         self.short.extend(is_short.then_some(node));
@@ -94,53 +119,67 @@ impl Runtime {
         }
     }
 
-    /// Tells the leader whether this disk is short of space, copies what the leader knows of all disks, and stops or resumes new orders.
+    /// Tells the leader what this node is short of, copies what the leader knows of all members, and stops or resumes new orders.
     pub(crate) async fn run_space(self: Arc<Self>) {
         loop {
             sleep(limits::SPACE_LOOK).await;
-            let is_short = locked(&self.space).is_short;
-            let reply = self.ask_leader(&Message::Space { is_short }, limits::REPORT_TIMEOUT).await;
+            let disk = Message::Space { is_short: locked(&self.space).is_short };
+            let memory = Message::Memory { is_short: self.config.reserve_memory && locked(&self.memory).is_short };
+            let replies = tokio::join!(self.ask_leader(&disk, limits::REPORT_TIMEOUT), self.ask_leader(&memory, limits::REPORT_TIMEOUT));
             let Some((members, voters)) = self.state().map(|state| (state.members().to_vec(), state.voters().to_vec())) else { continue };
-            match reply {
-                _ if self.leads.load(Ordering::Acquire) => {
-                    let now = self.clock.moment();
-                    locked(&self.space).disks.look(&members, |node| locked(&self.reports).recent(node, now).is_some());
+            for (resource, reply) in [(Resource::Disk, replies.0), (Resource::Memory, replies.1)] {
+                match reply {
+                    _ if self.leads.load(Ordering::Acquire) => {
+                        let now = self.clock.moment();
+                        locked(&self.space).of(resource).look(&members, |node| locked(&self.reports).recent(node, now).is_some());
+                    }
+                    Ok(Reply::Space(rooms)) => *locked(&self.space).of(resource) = rooms,
+                    // A leader of an older build refuses the message, and would never report that there is room again. So forget the
+                    // shortages.
+                    Ok(Reply::Refused(_)) => *locked(&self.space).of(resource) = Rooms::default(),
+                    _ => {}
                 }
-                Ok(Reply::Space(disks)) => locked(&self.space).disks = disks,
-                // A leader of an older build refuses the message, and would never report that there is space again. So forget the
-                // shortages.
-                Ok(Reply::Refused(_)) => locked(&self.space).disks = Disks::default(),
-                _ => {}
             }
             self.decide_on_orders(&voters);
         }
     }
 
     fn decide_on_orders(&self, voters: &[NodeId]) {
-        let (was_stopped, stop) = {
-            let space = locked(&self.space);
-            (space.orders_stopped, space.disks.stop_orders(voters))
+        let (before, shortage) = {
+            let space = &mut *locked(&self.space);
+            (space.was_stopped_for, space.stopped_for) = (space.stopped_for, space.shortage(voters));
+            (space.was_stopped_for, space.stopped_for)
         };
-        if stop == was_stopped {
+        if shortage == before {
             return;
         }
-        self.with_desk(|desk, _, _| desk.set_out_of_space(stop));
-        locked(&self.space).orders_stopped = stop;
-        if stop {
-            tracing::warn!("alarm: new orders are refused until a majority of the voters has disk space");
-        } else {
-            tracing::info!("a majority of the voters has disk space: new orders are accepted again");
+        self.with_desk(|desk, _, _| desk.set_out_of_space(shortage.is_some()));
+        match shortage {
+            Some(Resource::Disk) => tracing::warn!("alarm: new orders are refused for lack of disk space"),
+            Some(Resource::Memory) => tracing::warn!("alarm: new orders are refused for lack of memory"),
+            None => tracing::info!("there is room: new orders are accepted again"),
         }
     }
 
-    /// Answers [`Message::Space`].
-    pub(super) fn take_space(&self, from: NodeId, is_short: bool) -> Reply {
+    /// The resource for whose lack new orders are refused.
+    pub(super) fn shortage(&self) -> Option<Resource> {
+        let space = locked(&self.space);
+        space.stopped_for.or(space.was_stopped_for)
+    }
+
+    /// Answers [`Message::Space`] and [`Message::Memory`].
+    pub(super) fn take_space(&self, from: NodeId, resource: Resource, is_short: bool) -> Reply {
         if !self.leads.load(Ordering::Acquire) {
             return Reply::NotLeader(None);
         }
-        let disks = &mut locked(&self.space).disks;
-        disks.note(from, is_short);
-        Reply::Space(disks.clone())
+        // A member that was put back to an older build would never report that it has memory again.
+        let is_older = self.consensus().and_then(|raft| raft.known_level(from)).is_some_and(|level| level < Level::L14_REMEDIES);
+        let mut space = locked(&self.space);
+        if is_older {
+            space.memories.note(from, false);
+        }
+        space.of(resource).note(from, is_short);
+        Reply::Space(space.of(resource).clone())
     }
 
     /// The disk space status for operators. It includes this node's own disk even without a leader.
@@ -149,7 +188,7 @@ impl Runtime {
         let mut disks = space.disks.clone();
         disks.note(self.config.node, space.is_short);
         let short = disks.short.iter().map(|node| node.0).collect();
-        holdfast_api::Space { short, orders_stopped: space.orders_stopped, reserve_bytes: space.reserve_bytes }
+        holdfast_api::Space { short, orders_stopped: space.stopped_for == Some(Resource::Disk), reserve_bytes: space.reserve_bytes }
     }
 }
 
@@ -159,8 +198,8 @@ mod tests {
 
     const THREE: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
-    fn short(nodes: &[u64]) -> Disks {
-        Disks { short: nodes.iter().copied().map(NodeId).collect(), ..Disks::default() }
+    fn short(nodes: &[u64]) -> Rooms {
+        Rooms { short: nodes.iter().copied().map(NodeId).collect(), ..Rooms::default() }
     }
 
     #[test]
@@ -169,6 +208,15 @@ mod tests {
         assert!(!short(&[1, 4, 5]).stop_orders(&THREE), "learners do not count");
         assert!(short(&[1]).stop_orders(&THREE[..1]) && short(&[1]).stop_orders(&THREE[..2]));
         assert!(!short(&[]).stop_orders(&[]));
+    }
+
+    #[test]
+    fn a_voter_needs_both_disk_and_memory() {
+        let with =
+            |disks: &[u64], memories: &[u64]| Space { disks: short(disks), memories: short(memories), ..Space::default() }.shortage(&THREE);
+        assert_eq!([with(&[], &[1]), with(&[1], &[1]), with(&[], &[1, 4])], [None; 3]);
+        assert_eq!([with(&[], &[1, 2]), with(&[1], &[2])], [Some(Resource::Memory); 2]);
+        assert_eq!(with(&[1, 2], &[3]), Some(Resource::Disk));
     }
 
     #[test]

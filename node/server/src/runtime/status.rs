@@ -12,6 +12,7 @@ use super::message::{Message, Reply, ReportedStatus};
 use super::{Runtime, limits};
 use crate::disk_space::{directory_bytes, free_bytes};
 use crate::free_memory;
+use crate::memory_room::MemoryRoom;
 
 pub(super) fn cluster_id(raft: &RaftNode) -> u128 {
     raft.identity().cluster.as_ref().map_or(0, |roster| roster.cluster.0)
@@ -29,6 +30,7 @@ impl Runtime {
         let data = self.config.data.clone();
         let measure = move || (directory_bytes(&data), free_bytes(&data), free_memory::bytes());
         let (used_bytes, free_bytes, memory_free_bytes) = holdfast_raft::blocking(measure).await.unwrap_or_default();
+        let memory_percent = locked(&self.memory).room.map(MemoryRoom::percent);
         let links = raft.links();
         let records = Arc::clone(read(raft.inventory()).member_records());
         let members = status.members.iter().map(|(&node, member)| self.member_view(raft, &records, node, member, statuses.as_deref()));
@@ -52,6 +54,7 @@ impl Runtime {
             space: self.space_view(),
             cleanliness: raft.cleanliness(),
             memory_free_bytes,
+            memory_percent,
             sync: links.sync,
             round_trips: links.round_trips.into_iter().collect(),
         }

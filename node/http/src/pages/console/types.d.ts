@@ -42,6 +42,7 @@ export interface Overview {
 export interface Health {
   members: { id: number; reason?: string }[];
   capacities: { warning?: string; alarm: boolean; way_out: string }[];
+  warnings?: string[];
   lost: { from: number; through: number; accepted_at?: string }[];
   history_begin?: HistoryBegin;
 }

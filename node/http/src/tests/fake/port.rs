@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Fake, NODE};
 use crate::overload::Admission;
-use crate::port::{Answered, ClusterView, Condition, HealthReply, MemberView, Port, RaiseError, Readiness, Unavailable, Work};
+use crate::port::{Answered, ClusterView, Condition, HealthReply, MemberView, Port, RaiseError, Readiness, Resource, Unavailable, Work};
 use crate::throttle::Meter;
 
 impl Port for Arc<Fake> {
@@ -113,8 +113,8 @@ impl Port for Arc<Fake> {
         &self.meter
     }
 
-    fn is_out_of_space(&self) -> bool {
-        self.is_out_of_space.load(Ordering::Relaxed)
+    fn shortage(&self) -> Option<Resource> {
+        *self.shortage.lock().unwrap()
     }
 
     fn admission(&self) -> &Admission {
@@ -189,6 +189,7 @@ impl Port for Arc<Fake> {
             space: holdfast_api::Space::default(),
             cleanliness: Cleanliness::default(),
             memory_free_bytes: None,
+            memory_percent: None,
             sync: None,
             round_trips: Vec::new(),
         }

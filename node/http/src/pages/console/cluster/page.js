@@ -38,6 +38,7 @@ export function clusterView() {
     const begin = health.history_begin ? ` History begins on ${moment(health.history_begin.at)}. Older orders were dropped.` : "";
     const history = begin + gaps.join("");
     const filling = health.capacities.filter((capacity) => capacity.warning && !capacity.alarm);
+    const warnings = [...filling.map(({ warning, way_out }) => `${warning}. To make room, ${way_out}`), ...(health.warnings ?? [])];
     patch(
       top,
       heading("Cluster", { below: `The machines that sell, as node ${cluster.node} saw them at ${clock(now_ms)}.${history}` }),
@@ -47,11 +48,11 @@ export function clusterView() {
           { id: "alarms", class: "notice", "data-tone": "bad" },
           alarms.map((alarm) => h("li", {}, alarm)),
         ),
-      filling.length > 0 &&
+      warnings.length > 0 &&
         h(
           "ul",
           { id: "warnings", class: "notice", "data-tone": "warn" },
-          filling.map(({ warning, way_out }) => h("li", {}, `${warning}. To make room, ${way_out}`)),
+          warnings.map((warning) => h("li", {}, warning)),
         ),
       figures(
         [number(sample?.accepted), "orders a second", "accepted"],
