@@ -1,4 +1,10 @@
 //! Snapshots: built from a cheap copy of the state while entries are applied, and installed from a file.
+//!
+//! A snapshot that could not be loaded is never published. The node stops instead, and a start rebuilds the state from the last good
+//! snapshot and the log. An operator must start it, because the corrupted state may have accepted orders that the replay refuses.
+//!
+//! If the rebuilt state is refused too, the cause is a defect, which all nodes share and no restart fixes. So the node then keeps selling,
+//! and keeps its log, but makes no more snapshots.
 
 use std::io;
 
@@ -40,6 +46,21 @@ impl SnapshotBuilder {
         let is_background = !is_urgent && gauges.orders + gauges.places >= limits::SNAPSHOT_TURN_LEAST_RECORDS;
         Self { chunks: Some(state.into_snapshot()), meta, replica, is_background }
     }
+
+    /// Stops the node, unless that has not helped before. Returns whether it stops.
+    async fn stop_once(&mut self, reason: &str) -> io::Result<bool> {
+        let snapshots = self.replica.snapshots.clone();
+        let is_first = blocking(move || snapshots.note_refused()).await??;
+        if is_first {
+            self.replica.alarm.fault(format!(
+                "the state in memory is corrupted, so a new snapshot was discarded ({reason}). Check the data directory with `holdfast \
+                 verify --data`, then start the node: docs/operating/failures.md#a-snapshot-is-refused"
+            ));
+        } else {
+            tracing::error!(reason, "alarm: a new snapshot was discarded again, so this node makes none until it restarts");
+        }
+        Ok(is_first)
+    }
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
@@ -52,7 +73,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         let (cancelled, is_background) = (CancellationToken::new(), self.is_background);
         // When the node stops, this future is dropped, and the thread below gives up.
         let _cancels = cancelled.clone().drop_guard();
-        let info = blocking(move || {
+        let written = blocking(move || {
             // The order matters: sync the order log up to `last`, then list the snapshot, then purge the Raft log up to it. Otherwise a
             // crash could lose events of the order log that the purged Raft log can no longer reproduce.
             if let Some(last) = last.as_ref().filter(|_| !planted::is(Planted::SnapshotBeforeOrders)) {
@@ -61,8 +82,8 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
             let (index, term) = last.map_or((LogIndex(0), 0), |last| (log_index(&last), last.committed_leader_id().term));
             let mut writer = snapshots.writer(index.0, term, stored_meta)?;
             let write = move || {
-                for chunk in chunks {
-                    writer.chunk(&chunk)?;
+                for chunk in chunks.checked() {
+                    writer.chunk(&chunk.map_err(no_state)?)?;
                     if cancelled.is_cancelled() {
                         return Err(io::Error::other("the node is stopping"));
                     }
@@ -70,11 +91,19 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
                 Ok(writer)
             };
             let writer = if is_background { holdfast_storage::in_background(write) } else { write() }?;
+            snapshots.note_passed()?;
             writer.finish()
         })
-        .await?
+        .await?;
+        let refusal = written.as_ref().err().and_then(|error| Some(error.get_ref()?.downcast_ref::<SnapshotError>()?.to_string()));
+        if let Some(reason) = refusal
+            && !self.stop_once(&reason).await?
+        {
+            // openraft stops on any error, but begins no snapshot while one is being built.
+            return std::future::pending().await;
+        }
         // openraft also stops on the error, but its message does not say what failed.
-        .inspect_err(|error| self.replica.alarm.fault(format!("cannot write a snapshot: {error}")))?;
+        let info = written.inspect_err(|error| self.replica.alarm.fault(format!("cannot write a snapshot: {error}")))?;
         self.replica.trail.note_snapshot(LogIndex(info.index));
         self.replica.snapshot_made.notify_one();
         Ok(SnapshotOf::<TypeConfig, SnapshotFile> { meta: self.meta.clone(), snapshot: SnapshotFile::Stored(info) })

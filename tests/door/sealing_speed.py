@@ -1,7 +1,8 @@
 """Joined purchases through two sealings, with a continuous backup ÷ those of another build, from 0.5.0 on.
 
 Both clusters sell at the same time, so a change of the machine's speed affects them alike. Each runs in a session of its own, with its load
-generator and its backup: Linux divides the processors equally among sessions. They sell in rounds, until all nodes have sealed enough.
+generator and its backup: Linux divides the processors equally among sessions. They sell in rounds, until all nodes have sealed enough,
+and have written enough snapshots.
 """
 
 import json
@@ -25,6 +26,11 @@ def sell(program: Path, base_port: int, seconds: int) -> None:
         until("the first base", lambda: any(cluster.dir.glob("kept/base-*")))
         term, failed = cluster.metric(cluster.leader(), "holdfast_raft_term"), 0
         seen = {node: set[Path]() for node in NODES}
+        snapshots = {node: set[Path]() for node in NODES}
+
+        def written(node: int) -> int:
+            snapshots[node] |= set(cluster.dir.glob(f"node-{node}/snapshots/*.snap"))
+            return len(snapshots[node])
 
         def sealed(node: int) -> int:
             """A sealing ends when its database is removed."""
@@ -44,6 +50,7 @@ def sell(program: Path, base_port: int, seconds: int) -> None:
                 "failed": failed,
                 "elections": int(max(cluster.metric(node, "holdfast_raft_term") for node in NODES) - term),
                 "sealings": min(map(sealed, NODES)),
+                "snapshots": min(map(written, NODES)),
                 "log_files": len(list(cluster.dir.glob("kept/**/log-*"))),
                 "bases": len(list(cluster.dir.glob("kept/base-*"))),
             }
@@ -59,7 +66,8 @@ def main() -> None:
     parser = arguments(__doc__)
     parser.add_argument("other", type=Path, nargs="?", help="path of the build to divide by. Without it, the script is one half")
     parser.add_argument("--seconds", type=int, default=20, help="of a round")
-    parser.add_argument("--sealings", type=int, default=2, help="with 0 there is one round")
+    parser.add_argument("--sealings", type=int, default=2, help="of each node, at least")
+    parser.add_argument("--snapshots", type=int, default=0, help="of each node, at least")
     args, checks = parser.parse_args(), Checks()
     if not args.other:
         sell(args.holdfast, args.base_port, args.seconds)
@@ -77,12 +85,13 @@ def main() -> None:
                 print(file=half.stdin, flush=True)
             rounds.append([read(half) for half in halves])
             print(f"this build: {rounds[-1][0]}\nthe other:  {rounds[-1][1]}", flush=True)
-            if all(figures["sealings"] >= args.sealings for figures in rounds[-1]):
+            if all(figures["sealings"] >= args.sealings and figures["snapshots"] >= args.snapshots for figures in rounds[-1]):
                 break
     new, other = rounds[-1]
     checks.that(not new["elections"], f"{new['elections']} elections; the other build had {other['elections']}")
     checks.that(not new["failed"], f"{new['failed']} requests failed")
     checks.that(min(new["sealings"], other["sealings"]) >= args.sealings, f"{new['sealings']} and {other['sealings']} sealings a node")
+    checks.that(min(new["snapshots"], other["snapshots"]) >= args.snapshots, f"{new['snapshots']} and {other['snapshots']} snapshots")
     checks.that(new["bases"] == 1 and new["log_files"] > 0, f"the backup has {new['bases']} base and {new['log_files']} log files")
     rate, other_rate = (mean(figures["rate"] for figures in side) for side in zip(*rounds, strict=True))
     checks.aim(rate >= RATE_RATIO * other_rate, f"{rate:.0f} purchases a second, {rate / other_rate:.3f} of the other build's")

@@ -1,7 +1,9 @@
 //! Used and free disk space.
 
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
+use holdfast_storage::Snapshots;
 use rustix::fs::StatVfs;
 
 use crate::limits::{SPACE_ORDER_BYTES, SPACE_RESERVE_BYTES, SPACE_RESERVE_INODES, SPACE_RESUME_BYTES, SPACE_SNAPSHOT_GROWTH_PART};
@@ -21,6 +23,28 @@ pub fn directory_bytes(directory: &Path) -> u64 {
 /// Free bytes on the file system of `directory`, or 0 if unknown.
 pub fn free_bytes(directory: &Path) -> u64 {
     rustix::fs::statvfs(directory).map_or(0, |stat| stat.f_bavail.saturating_mul(stat.f_frsize))
+}
+
+/// Names the file system of `directory`, alike for all processes and containers of one machine. Only on Linux.
+pub fn file_system(directory: &Path) -> Option<String> {
+    /// Btrfs and ZFS, whose subvolumes have their own device numbers but share their free space.
+    const POOLED: [i128; 2] = [0x9123_683e, 0x2fc1_2fc1];
+    let machine = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
+    let kind = i128::from(rustix::fs::statfs(directory).ok()?.f_type);
+    let device = if POOLED.contains(&kind) { kind } else { directory.metadata().ok()?.dev().into() };
+    Some(format!("{}/{device:x}", machine.trim()))
+}
+
+/// The alarm of a node whose state has failed the check of a snapshot. Blocks.
+pub(crate) fn snapshot_alarm(data: &Path) -> Option<String> {
+    let [now, earlier] = [Snapshots::REFUSED, Snapshots::REFUSED_EARLIER].map(|name| data.join("snapshots").join(name));
+    if now.exists() {
+        let what = "its last snapshot could not be loaded and was discarded, so its log grows until one succeeds";
+        return Some(format!("{what}: docs/operating/failures.md#a-snapshot-is-refused"));
+    }
+    let what = "its state was corrupted in memory, and a restart has rebuilt it";
+    let checks = "test the machine's memory, check its orders with `holdfast verify`";
+    earlier.exists().then(|| format!("{what}: {checks}, then delete the empty file {}", earlier.display()))
 }
 
 /// What is wrong with a running node's data directory, apart from its size. Blocks.

@@ -25,8 +25,10 @@ pub(super) fn verify(data: &Path) -> Result<Report, Failure> {
         drop(copying);
         let _progress = Progress::of_time("replaying the log and checking the orders");
         let (node, replay) = (copy.peek()?.map(|identity| identity.node), replay(copy)?);
-        refuse_lasting_gap(node, &replay).map(|()| report(node, &replay))
-    })
+        refuse_lasting_gap(node, &replay)?;
+        Ok(replay.inventory.snapshot().checked().try_for_each(|chunk| chunk.map(drop)).map(|()| report(node, &replay)))
+    })?
+    .map_err(|error| Failure::Unsound(format!("the node could not load its next snapshot, because {error}")))
 }
 
 /// A gap in history is no fault while a peer can fill it, or once an operator has accepted it.

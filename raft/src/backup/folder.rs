@@ -226,10 +226,12 @@ impl Folder {
         }
     }
 
-    /// Validates all checksums of a base, and that its name matches its index. Blocks.
+    /// Validates all checksums of a base, that its state can be loaded, and that its name matches its index. Blocks.
     pub fn check_base(&self, index: LogIndex) -> Result<Link, BackupError> {
-        let Manifest { cluster, index: through, clock, digest, .. } = Manifest::of_whole(open(&self.base(index))?)?;
-        if through == index {
+        let Manifest { cluster, index: through, clock, digest, level, .. } = Manifest::of_whole(open(&self.base(index))?)?;
+        if !level.is_known() {
+            Err(BackupError::Level(level))
+        } else if through == index {
             Ok(Link { cluster, after: None, continues: None, through, clock, digest })
         } else {
             Err(BackupError::Renamed)

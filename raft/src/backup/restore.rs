@@ -168,7 +168,7 @@ impl Founder {
         let membership = Membership::new(vec![members.keys().copied().collect()], members.clone()).map_err(io::Error::other)?;
         let meta = SnapshotMeta { last_log_id: Some(last.into()), last_membership: StoredMembership::new(Some(last.into()), membership) };
         let mut snapshot = self.data.snapshots()?.writer(at.0, FIRST_TERM, to_disk(&SnapshotMetaV1::from(&meta)))?;
-        state.snapshot().try_for_each(|chunk| snapshot.chunk(&chunk))?;
+        state.snapshot().checked().try_for_each(|chunk| snapshot.chunk(&chunk.map_err(io::Error::other)?))?;
         snapshot.finish()?;
 
         if !state.member_records().is_empty() {

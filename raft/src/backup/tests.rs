@@ -121,6 +121,21 @@ fn every_cut_and_every_changed_byte_is_refused() {
 }
 
 #[test]
+fn a_state_that_cannot_be_loaded_is_refused_although_the_checksums_are_right() {
+    let sound = small_file();
+    let (mut parts, mut writer, mut changed) = (file::PartReader::open(&sound[..]).unwrap(), file::PartWriter::default(), Vec::new());
+    while changed.len() < sound.len() {
+        let (kind, mut body) = parts.part().unwrap();
+        if kind == file::Kind::State {
+            *body.last_mut().unwrap() ^= 1;
+        }
+        changed.extend(writer.part(kind, &body).unwrap());
+    }
+    let error = Manifest::of_whole(&changed[..]).unwrap_err();
+    assert!(error.is_damage() && error.to_string().contains("records are missing or changed"), "{error}");
+}
+
+#[test]
 fn a_file_that_is_exchanged_during_the_restore_is_refused() {
     let (root, (state, _, events)) = (tempdir().unwrap(), history());
     let backup = Backup::read(&small_file()[..]).unwrap();

@@ -172,6 +172,10 @@ impl Snapshots {
         self.inner.dir.join(format!("{}.{PART_SUFFIX}", state.parts))
     }
 
+    pub(super) fn dir(&self) -> &Path {
+        &self.inner.dir
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         self.inner.state.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -5,6 +5,7 @@
 //! | `info` | the first bytes of a snapshot file, and the description of a complete one |
 //! | `files` | the snapshots of a directory, and which are kept |
 //! | `writer`, `reader` | writing and reading one snapshot |
+//! | `refusal` | remembering that a snapshot has failed its check |
 //! | `direct` | reading and writing with direct I/O |
 //!
 //! A snapshot consists of chunks, each with a checksum, and a checksum of the whole file. It is written under another name, synced and
@@ -18,4 +19,5 @@ pub(crate) mod direct;
 pub(crate) mod files;
 pub(crate) mod info;
 pub(crate) mod reader;
+mod refusal;
 pub(crate) mod writer;

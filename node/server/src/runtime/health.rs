@@ -17,7 +17,7 @@ use tokio::time::timeout;
 use super::Runtime;
 use super::message::{Message, Reply};
 use super::superseded::meeting_alarm;
-use crate::disk_space::directory_alarm;
+use crate::disk_space::{directory_alarm, snapshot_alarm};
 
 impl Runtime {
     /// What each member says about itself, ordered by id. Waits at most `within` for each.
@@ -82,7 +82,13 @@ impl Runtime {
         // Simulated disks are not in the file system.
         if !cfg!(feature = "simulation") {
             let data = self.config.data.clone();
-            alarms.extend(holdfast_raft::blocking(move || directory_alarm(&data)).await.unwrap_or_default());
+            alarms.extend(
+                holdfast_raft::blocking(move || [directory_alarm(&data), snapshot_alarm(&data)])
+                    .await
+                    .unwrap_or_default()
+                    .into_iter()
+                    .flatten(),
+            );
         }
         alarms
     }
