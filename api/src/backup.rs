@@ -40,6 +40,10 @@ pub struct BackupReader {
     /// How long the node shall keep the entries after that one. It keeps each for ten minutes at most, and none below level 12.
     #[serde(deserialize_with = "whole::number")]
     pub keep_for_ms: u64,
+    /// The room that its further bases will take. Send it only to a node that has named the backup's own file system.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
+    #[schema(value_type = u64)]
+    pub growth_bytes: Option<u64>,
 }
 
 /// Answer to `POST /v1/backup/reader`.
@@ -60,6 +64,19 @@ pub struct BackupSource {
     /// Whether only time has passed since that entry, so that the reader needs no new log file yet. A majority has confirmed that lately.
     #[serde(default)]
     pub is_idle: bool,
+    /// The node's disk. From release 0.7.0 on, on Linux.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disk: Option<BackupDisk>,
+}
+
+/// What a backup must know of a node's disk, in case they share it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct BackupDisk {
+    /// Identifies the machine and the file system, until the machine restarts.
+    pub file_system: String,
+    /// The disk counts as nearly full below this many free bytes.
+    pub reserve_bytes: u64,
 }
 
 /// Body of `POST /v1/backup/receipts`: a backup is stored, and was checked.
@@ -98,14 +115,21 @@ impl BackupLogQuery {
 impl BackupReader {
     /// A reader at this index.
     pub fn new(id: u32, after: Option<u64>, keep_for_ms: u64) -> Self {
-        Self { id, after, keep_for_ms }
+        Self { id, after, keep_for_ms, growth_bytes: None }
     }
 }
 
 impl BackupSource {
     /// The answer of a node.
     pub fn new(cluster_id: String, level: u16, applied: u64, has_entries: bool) -> Self {
-        Self { cluster_id, level, applied, has_entries, digest: None, is_idle: false }
+        Self { cluster_id, level, applied, has_entries, digest: None, is_idle: false, disk: None }
+    }
+}
+
+impl BackupDisk {
+    /// The disk of a node.
+    pub fn new(file_system: String, reserve_bytes: u64) -> Self {
+        Self { file_system, reserve_bytes }
     }
 }
 

@@ -45,6 +45,8 @@ pub struct NodeFacts {
     pub disk_free_bytes: u64,
     /// Its disk counts as nearly full below this many free bytes.
     pub disk_reserve_bytes: u64,
+    /// The room that the further bases of a continuous backup will take; `null` if none shares its file system.
+    pub backup_growth_bytes: Option<u64>,
     /// Orders that count towards `max_orders`.
     pub remembered_orders: u64,
     /// The cluster's setting `max_orders`.

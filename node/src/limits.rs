@@ -132,3 +132,11 @@ pub(crate) const KUBERNETES_RESPONSE_BYTES: usize = 16 << 20;
 pub(crate) const KUBERNETES_POLL: Duration = Duration::from_secs(2);
 /// The Job stops no pod while a member has been silent for this long.
 pub(crate) const KUBERNETES_SILENCE_MS: u64 = 2_000;
+
+/// The bases that the folder of a continuous backup has at most, with the default options: two, and a new one before the oldest expires.
+pub(crate) const FOLLOW_USUAL_BASES: usize = 3;
+
+/// A backup leaves this much free above the reserve of a node on its disk, so that it gives way before the node stops orders.
+pub(crate) const BACKUP_MARGIN_BYTES: u64 = 24 << 20;
+/// A base also leaves the reserve divided by this.
+pub(crate) const BACKUP_BASE_MARGIN_PART: u64 = 4;

@@ -83,6 +83,9 @@ pub const DOCTOR_BUFFER_BYTES: u64 = 300_000_000;
 /// Disk space that `doctor` plans for each order: 550 bytes in history, 120 in the Raft log, 120 in each of two snapshots, and 200 in the
 /// space that a node keeps free.
 pub const DOCTOR_ORDER_DISK_BYTES: u64 = 1_110;
+
+/// What it adds if a continuous backup shares the disk: 430 bytes in each of three bases, and 250 in log files.
+pub const DOCTOR_ORDER_BACKUP_BYTES: u64 = 1_540;
 /// Most SKUs that one finding of `doctor` names.
 pub const DOCTOR_NAMED_SKUS: usize = 5;
 /// Most SKUs that one warning or error names.

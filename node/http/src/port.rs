@@ -9,7 +9,7 @@ use std::future::Future;
 use std::sync::RwLockReadGuard;
 use std::time::Duration;
 
-use holdfast_api::{NodeCounters, NodeFacts};
+use holdfast_api::{BackupDisk, NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, BuyerRequest, ClusterTime};
 use holdfast_inventory::{
     Applied, Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Seats, SessionId, Stamp,
@@ -54,6 +54,9 @@ pub trait Port: Send + Sync + 'static {
 
     /// The order log. Reads may access the disk, so handlers call them on a blocking thread.
     fn orders(&self) -> &OrderLog;
+
+    /// Describes this node's disk to a backup. A backup on the same file system says how much it will grow.
+    fn share_disk(&self, growth_bytes: Option<u64>) -> Option<BackupDisk>;
 
     /// The Raft log, for continuous backups.
     fn log_source(&self) -> &LogSource;

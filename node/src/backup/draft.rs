@@ -10,12 +10,15 @@ use holdfast_node_cli::whole_file::{UNFINISHED, folder_of, sync_folder};
 use holdfast_raft::backup::BackupError;
 use tempfile::NamedTempFile;
 
+use super::reserve::Reserve;
+
 /// Only its owner can read it, and dropping it removes it. Its calls block.
 pub(super) struct Draft {
     file: NamedTempFile,
     /// What errors name.
     shown: PathBuf,
     progress: Option<Progress>,
+    reserve: Option<Reserve>,
 }
 
 /// A draft that is durable, and whose checksums are right.
@@ -28,20 +31,26 @@ impl Draft {
             return Err(Failure::Failed(format!("{} exists already: name a new file", out.display())));
         }
         let file = NamedTempFile::with_prefix_in(UNFINISHED, folder_of(out)).map_err(|error| unwritable(out, &error))?;
-        Ok(Self { file, shown: out.to_owned(), progress: Some(Progress::of_bytes("writing the backup", None)) })
+        Ok(Self { file, shown: out.to_owned(), progress: Some(Progress::of_bytes("writing the backup", None)), reserve: None })
     }
 
     /// A draft whose name will follow from its content.
     pub(super) fn in_folder(folder: &Path) -> Result<Self, Failure> {
         let file = NamedTempFile::with_prefix_in(UNFINISHED, folder).map_err(|error| unwritable(folder, &error))?;
-        Ok(Self { file, shown: folder.to_owned(), progress: None })
+        Ok(Self { file, shown: folder.to_owned(), progress: None, reserve: None })
+    }
+
+    /// Makes writes fail before they take this reserve.
+    pub(super) fn sparing(self, reserve: Reserve) -> Self {
+        Self { reserve: Some(reserve), ..self }
     }
 
     pub(super) fn write(&self, bytes: &[u8]) -> Result<(), Failure> {
         if let Some(progress) = &self.progress {
             progress.add(bytes.len());
         }
-        self.file.as_file().write_all(bytes).map_err(|error| unwritable(&self.shown, &error))
+        let admitted = self.reserve.as_ref().map_or(Ok(()), |reserve| reserve.admit(bytes.len()));
+        admitted.and_then(|()| self.file.as_file().write_all(bytes)).map_err(|error| unwritable(&self.shown, &error))
     }
 
     pub(super) async fn fill(&self, mut stream: BackupStream) -> Result<(), Failure> {

@@ -5,6 +5,7 @@
 //! | `take` | writes a backup of a running cluster or a stopped node |
 //! | `follow` | keeps the folder of a continuous backup up to date |
 //! | `download`, `draft` | fetches a backup, and lets the cluster record it; a file until it is checked |
+//! | `reserve` | the room that a node on the same disk needs |
 //! | `losses` | the names by which a folder remembers a lost part |
 //! | `source` | reads the file or the folder that is restored |
 //! | `restore`, `keys` | writes the data directories of a new cluster; decides about its access policy |
@@ -19,6 +20,7 @@ mod keys;
 mod lines;
 mod lists;
 mod losses;
+mod reserve;
 pub(crate) mod restore;
 mod seats;
 pub(crate) mod source;

@@ -72,8 +72,9 @@ async fn write(args: &BackupArgs, out: &Path) -> Result<Manifest, Failure> {
     // A node that meets damage breaks the backup off. The next attempt begins with the next node. One address may stand for several nodes,
     // and a single node may have repaired itself.
     let mut attempts_left = config.admin.len().max(BACKUP_ATTEMPTS);
+    let reserve = follow::reserve_beside(out, config.clone()).await?;
     loop {
-        let (client, draft) = (Client::new(config.clone())?, Draft::of(out)?);
+        let (client, draft) = (Client::new(config.clone())?, Draft::of(out)?.sparing(reserve.clone()));
         let downloaded = stop.run_until_cancelled(download(&client, query, &draft)).await;
         attempts_left -= 1;
         match downloaded.ok_or_else(|| Failure::Interrupted("interrupted: no backup was written".into()))? {

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use holdfast_client::api::{SaleState, SkuInfo, SkuKind};
 
 use super::{Case, ClusterState, Finding, Verdict, named};
-use crate::limits::{DOCTOR_BUFFER_BYTES, DOCTOR_ORDER_DISK_BYTES, DOCTOR_ORDER_MEMORY_BYTES};
+use crate::limits::{DOCTOR_BUFFER_BYTES, DOCTOR_ORDER_BACKUP_BYTES, DOCTOR_ORDER_DISK_BYTES, DOCTOR_ORDER_MEMORY_BYTES};
 
 const OR_FEWER: &str = "If you expect fewer orders, say so with --orders";
 
@@ -101,6 +101,19 @@ pub(super) fn disk(state: &ClusterState, orders: u64) -> Vec<Finding> {
                     size(needed)
                 ),
                 format!("enlarge the disk, or replace the node: `holdfast serve --join --replace {node}`. {OR_FEWER}"),
+            ));
+        }
+        let backup = facts.backup_growth_bytes.map(|growth| growth.saturating_add(orders.saturating_mul(DOCTOR_ORDER_BACKUP_BYTES)));
+        if let Some(backup) = backup.filter(|backup| room < needed.saturating_add(*backup)) {
+            findings.push(Finding::fault(
+                format!(
+                    "node {node}: a backup shares its disk, and needs {} besides the {} for {orders} orders. Only {} are free beyond the \
+                     reserve, so the backup would give up its older bases, and then stop",
+                    size(backup),
+                    size(needed),
+                    size(room)
+                ),
+                format!("enlarge the disk, or mount another one at the folder of `holdfast backup --follow`. {OR_FEWER}"),
             ));
         }
     }

@@ -91,7 +91,7 @@ fn one_machine_is_a_risk_but_a_growth_that_has_stopped_is_a_fault() {
 #[test]
 fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
     type Plant = fn(&mut Case);
-    let faults: [(&str, Plant); 22] = [
+    let faults: [(&str, Plant); 24] = [
         ("voters: 2 of 2 voters up", |case| case.state.cluster.members[2].role = Role::Learner),
         ("access: node 2: no key", |case| facts(case).access = AccessMode::Observe),
         ("traffic: node 2: no TLS", |case| facts(case).certificate_ends_at = None),
@@ -109,6 +109,7 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
         ("memory: node 2", |case| facts(case).memory_free_bytes = Some(469_999_999)),
         ("memory: node 2", |case| facts(case).memory_room_orders = Some(999_999)),
         ("disk: node 2", |case| facts(case).disk_reserve_bytes += 1),
+        ("disk: node 2", |case| facts(case).backup_growth_bytes = Some(0)),
         ("level: the cluster is at level 12 of 14: a power cut", |case| case.state.cluster.level = 12),
         ("level: node 2: its history from before", |case| facts(case).is_journaled = false),
         ("settings: node 2", |case| facts(case).differing_settings = vec!["orders.max_orders".into()]),

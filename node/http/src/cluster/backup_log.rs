@@ -43,6 +43,7 @@ async fn hold<P: Port>(caller: &Caller<P>, request: Request) -> Result<BackupSou
     }
     let log = port.log_source();
     let mut source = BackupSource::new(ClusterId(port.cluster_id()).to_string(), level.0, applied.0, log.has_after(after));
+    source.disk = port.share_disk(reader.growth_bytes);
     if level >= Level::L13_JOURNALS {
         source.digest = log.digest_at(after).map(|digest| format!("{digest:032x}"));
         source.is_idle = port.has_recent_read_index() && log.is_idle_after(after);

@@ -67,6 +67,7 @@ impl Runtime {
             facts.certificate_alarm_at = Some(tls.alarm_at);
         }
         (facts.tls_only, facts.election_timeout_ms) = (self.config.tls_only, self.config.election_timeout.0);
+        facts.backup_growth_bytes = self.shared_disk.growth_bytes();
         facts.newest_level = Level::NEWEST.0;
         add_consensus(&mut facts, raft);
         facts.is_journaled = raft.orders().is_journaled();

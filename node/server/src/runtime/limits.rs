@@ -104,3 +104,6 @@ pub const DROP_SCRUBBED_WITHIN: Millis = Millis(2 * 86_400_000);
 pub const COMPARE_EVERY: Duration = Duration::from_secs(1);
 /// Longest wait for a member's digest. For half of this time the member waits until it has applied the entry.
 pub const COMPARE_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// A backup counts as sharing the node's disk for this long after it has said so. Its rounds are at most two minutes apart.
+pub const SHARED_DISK_KNOWN: Duration = Duration::from_mins(5);

@@ -21,6 +21,7 @@
 //! | `digests` | compares the state with that of the other members |
 //! | `space`, `memory` | stopping new orders before disks or memory are full |
 //! | `superseded` | stopping all when a restored cluster has replaced this one |
+//! | `shared_disk` | a backup on the node's file system |
 
 mod alarm;
 mod answers;
@@ -46,6 +47,7 @@ mod port;
 mod proposals;
 mod readiness;
 mod settings;
+mod shared_disk;
 mod space;
 mod status;
 mod steering;
@@ -152,6 +154,7 @@ pub struct Runtime {
     delay: Delay,
     policy: Mutex<Reconciler>,
     policy_wanted: Notify,
+    shared_disk: shared_disk::SharedDisk,
     reports: Mutex<PeerReports>,
     space: Mutex<space::Space>,
     memory: Mutex<memory::Memory>,
@@ -225,6 +228,7 @@ impl Runtime {
             delay: Delay::default(),
             policy: Mutex::new(Reconciler::new(config.reconcile.clone())),
             policy_wanted: Notify::new(),
+            shared_disk: shared_disk::SharedDisk::default(),
             reports: Mutex::new(PeerReports::default()),
             space: Mutex::default(),
             memory: Mutex::default(),

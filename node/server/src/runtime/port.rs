@@ -105,6 +105,10 @@ impl Port for Serving {
         self.raft.orders()
     }
 
+    fn share_disk(&self, growth_bytes: Option<u64>) -> Option<holdfast_api::BackupDisk> {
+        self.runtime.share_disk(growth_bytes)
+    }
+
     fn log_source(&self) -> &LogSource {
         self.raft.log_source()
     }

@@ -19,11 +19,15 @@ use super::nodes::{Nodes, refuse_other};
 use crate::backup::download::download;
 use crate::backup::draft::{Draft, unwritable};
 use crate::backup::losses;
+use crate::limits::FOLLOW_USUAL_BASES;
 
 pub(super) async fn take_base(client: &Client, nodes: &Nodes, folder: &Folder) -> Result<(), Failure> {
-    let draft = Draft::in_folder(folder.path())?;
+    let draft = Draft::in_folder(folder.path())?.sparing(nodes.reserve().for_base());
     let recorded = download(client, BackupQuery::default(), &draft).await?;
-    let (checked, manifest) = draft.check(Manifest::of_whole)?;
+    let (checked, manifest) = draft.check(Manifest::of_whole).map_err(|failure| match failure {
+        Failure::Unsound(why) => Failure::Unsound(format!("{why}. If that repeats, restart the nodes one by one to rebuild their state")),
+        other => other,
+    })?;
     // Nodes before 0.5.0 name their cluster only in the file.
     refuse_other(nodes.cluster().or_else(|| folder.cluster().ok()?), manifest.cluster)?;
     if nodes.contradict(manifest.index, manifest.digest).await {
@@ -45,12 +49,10 @@ pub(super) fn make_room(folder: &Folder, stop: &CancellationToken) -> Result<(),
     losses::note_missing(folder, base, "the disk was full, so the older base and its log files were deleted")
 }
 
-/// The files that `keep` no longer needs. A base must be old by this machine's clock and by cluster time, because either may jump ahead.
-pub(super) fn expired(folder: &Folder, keep: Duration) -> Vec<PathBuf> {
-    let clock = |index: LogIndex| Some(folder.state_at(index).ok()??.clock.0);
-    let end = folder.last_logged().max(folder.newest_base()).and_then(clock);
-    let lesser_age = |base| Some(age(folder, base)?.ok()?.min(Duration::from_millis(end?.checked_sub(clock(base)?)?)));
-    folder.expired(keep, |base| lesser_age(base).unwrap_or_default())
+/// The room that further bases will take, if they have the size of the newest.
+pub(super) fn growth_bytes(folder: &Folder) -> u64 {
+    let newest = folder.newest_base().and_then(|base| folder.base(base).metadata().ok());
+    newest.map_or(0, |file| file.len()) * FOLLOW_USUAL_BASES.saturating_sub(folder.bases().len()).max(1) as u64
 }
 
 /// Deletes files of the folder, and the directories that they leave empty.

@@ -50,7 +50,7 @@ pub(super) async fn copy(
         }
         stream => stream?,
     };
-    let draft = Draft::in_folder(folder.path())?;
+    let draft = Draft::in_folder(folder.path())?.sparing(nodes.reserve());
     draft.fill(stream).await?;
     let (checked, (head, link)) = draft.check(LogHead::of_whole)?;
     refuse_other(nodes.cluster(), head.cluster)?;

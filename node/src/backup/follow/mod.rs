@@ -6,6 +6,8 @@
 //! * Each round begins with the names in the folder. So a restart needs no special case, and a file that has gone leads to a new base.
 //! * Log files wait neither for a base nor for the check of older files, which other threads do.
 //! * No file is deleted that a restore within `--keep` needs, unless the disk is full. Then the newest base and the log files after it stay.
+//! * A base goes only after a later one is known to load.
+//! * The disk counts as full before the reserve of a node on it is touched.
 //! * No file of another cluster is added, and from level 13 on none of another history.
 //! * While only time passes in the cluster, no log file is written.
 //!
@@ -15,9 +17,11 @@
 //! | `nodes` | finds the nodes that have the next entries, and makes all keep them |
 //! | `log_file` | copies the next entries from one node |
 //! | `chores` | what takes long: a base, making room |
+//! | `ages` | when bases expire |
 //! | `gaps` | notes the losses that the patrol cannot see |
 //! | `patrol` | reads the folder back |
 
+mod ages;
 mod chores;
 mod gaps;
 mod log_file;
@@ -43,7 +47,9 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
 
+use self::ages::Ages;
 use self::log_file::{Copied, Start};
+pub(super) use self::nodes::reserve_beside;
 use self::nodes::{Nodes, Source, digest_of};
 pub(super) use self::options::Options;
 use self::patrol::Patrol;
@@ -70,10 +76,15 @@ struct Follower {
     /// No base is begun before this. Each failure doubles the backoff.
     base_at: Instant,
     base_backoff: Duration,
+    /// Whether the base that is due was unsound, or could not be written.
+    is_base_refused: bool,
+    ages: Ages,
     /// One pass at most. It returns the patrol, and when it began.
     patrols: JoinSet<(Patrol, Result<Instant, Failure>)>,
     /// When the last complete pass began.
     checked_at: Option<Instant>,
+    /// The newest base that the patrol has found sound.
+    proven: Option<LogIndex>,
     /// Why the last pass has failed.
     unread: Option<String>,
     /// The bases that the last round has left in the folder.
@@ -90,7 +101,7 @@ pub(super) async fn run(path: &Path, options: Options, config: ClientConfig) -> 
     gaps::note_at_start(&folder)?;
     let mut follower = Follower {
         name: options.name.clone().unwrap_or_else(|| monitor::default_name(Some(path))),
-        nodes: Nodes::new(config, cluster, options.every * FOLLOW_KEPT_ROUNDS)?,
+        nodes: Nodes::new(config, cluster, options.every * FOLLOW_KEPT_ROUNDS, path)?,
         stop: stop::on_signal()?,
         begin: None,
         current_at: None,
@@ -99,8 +110,11 @@ pub(super) async fn run(path: &Path, options: Options, config: ClientConfig) -> 
         wants_room: false,
         base_at: Instant::now(),
         base_backoff: options.every,
+        is_base_refused: false,
+        ages: Ages::open(&folder),
         patrols: JoinSet::new(),
         checked_at: None,
+        proven: None,
         unread: None,
         bases: Vec::new(),
         warning: None,
@@ -165,8 +179,10 @@ impl Follower {
             };
             let Err(failure) = done.unwrap_or_else(|error| Err(Failure::Failed(error.to_string()))) else {
                 (self.base_at, self.base_backoff) = (Instant::now() + self.options.every, self.options.every);
+                self.is_base_refused = false;
                 return;
             };
+            self.is_base_refused |= matches!(failure, Failure::Unsound(_) | Failure::Io(_));
             output::warning(&self.warning_of(&failure));
             (self.base_at, self.base_backoff) = (Instant::now() + self.base_backoff, FOLLOW_BASE_BACKOFF.min(2 * self.base_backoff));
         }
@@ -180,6 +196,7 @@ impl Follower {
 
     async fn round(&mut self, folder: &Folder) -> Result<(), Failure> {
         let removed = self.expire(folder);
+        self.nodes.growth_bytes = chores::growth_bytes(folder);
         let copied = self.copy(folder).await;
         let folder = list(folder.path())?;
         let named = self.nodes.cluster().map_or(Ok(()), |id| chores::name_cluster(&folder, id, self.current_at.map(|at| at.elapsed())));
@@ -190,6 +207,7 @@ impl Follower {
             }
             Ok(false) => is_older(&folder, self.options.base_every.min(FOLLOW_ONLY_BASE_EVERY)),
         };
+        self.is_base_refused &= is_base_due;
         // A base would only repeat the warning of a round that has reached no node.
         self.begin_chore(&folder, is_base_due && self.nodes.have_answered())?;
         self.patrol(folder);
@@ -200,8 +218,11 @@ impl Follower {
     fn expire(&mut self, folder: &Folder) -> Result<(), Failure> {
         let vanished = self.bases.iter().filter(|base| !folder.bases().contains(base)).map(|base| folder.base(*base));
         let vanished: Vec<_> = vanished.filter(|base| !losses::has_noted(folder, base)).collect();
-        let mut expired = chores::expired(folder, self.options.keep);
-        if !vanished.is_empty() || losses::lacks_base(folder) {
+        let mut expired = self.ages.expired(folder, self.options.keep);
+        if self.proven.is_none_or(|base| !folder.bases().contains(&base) || expired.contains(&folder.base(base))) {
+            // The later bases may not load: an earlier release did not check that, and a file may have rotted since.
+            expired.clear();
+        } else if !vanished.is_empty() || losses::lacks_base(folder) {
             // Its log files count again if the operator puts that base back.
             expired.retain(|path| folder.bases().iter().any(|base| folder.base(*base) == *path));
         }
@@ -322,7 +343,7 @@ impl Follower {
         if let Some(warning) = unread.as_ref().filter(|_| unread != self.unread) {
             output::warning(warning);
         }
-        self.unread = unread;
+        (self.unread, self.proven) = (unread, patrol.newest_base());
         let (cluster, stop, began) = (self.nodes.cluster(), self.stop.clone(), Instant::now());
         self.patrols.spawn_blocking(move || {
             let outcome = patrol.pass(&folder, cluster, &stop).map(|()| began);
@@ -333,7 +354,8 @@ impl Follower {
     /// Tells the cluster the ages of the log files, the base and the check.
     async fn report(&mut self, folder: &Folder) -> Result<(), Failure> {
         let logs = monitor::work(MonitorKind::BackupLog, self.current_at.map(|at| at.elapsed()), self.options.logs_within());
-        let base = monitor::work(MonitorKind::BackupBase, base_age(folder), self.options.base_within());
+        let mut base = monitor::work(MonitorKind::BackupBase, base_age(folder), self.options.base_within());
+        base.failed = self.is_base_refused;
         let mut check = monitor::work(MonitorKind::BackupCheck, self.checked_at.map(|at| at.elapsed()), FOLLOW_READ_EVERY);
         check.failed = self.unread.is_some() || !losses::of(folder).is_empty();
         self.nodes.report(&BackupReport::new(self.name.clone(), vec![logs, base, check])).await

@@ -1,15 +1,19 @@
 //! Finds the nodes that have the entries which a folder lacks. Every node is asked, so that all keep them and any can take over.
 
+use std::collections::BTreeSet;
+use std::path::Path;
 use std::time::Duration;
 
 use holdfast_api::{BackupReader, BackupReport, BackupSource};
 use holdfast_client::{Client, ClientConfig, ClientError};
 use holdfast_inventory::{Level, LogIndex};
 use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::whole_file::folder_of;
 use holdfast_storage::ClusterId;
 use tokio::task::JoinSet;
 
 use crate::backup::download::is_unknown_call;
+use crate::backup::reserve::Reserve;
 use crate::limits::FOLLOW_ATTEMPT;
 
 /// The nodes of the command line.
@@ -25,6 +29,11 @@ pub(super) struct Nodes {
     /// Those that have answered last, if the cluster has monitors.
     monitored: Vec<Client>,
     have_answered: bool,
+    reserve: Reserve,
+    /// The positions of those whose last response named the folder's file system. Older nodes refuse a request with `growth_bytes`.
+    sharing: BTreeSet<usize>,
+    /// The room that further bases will take.
+    pub(super) growth_bytes: u64,
 }
 
 /// Where the next log file comes from.
@@ -37,12 +46,17 @@ pub(super) struct Source {
 }
 
 impl Nodes {
-    pub(super) fn new(config: ClientConfig, cluster: Option<ClusterId>, keep_for: Duration) -> Result<Self, Failure> {
+    pub(super) fn new(config: ClientConfig, cluster: Option<ClusterId>, keep_for: Duration, folder: &Path) -> Result<Self, Failure> {
         let config = ClientConfig { api: Vec::new(), attempt_timeout: FOLLOW_ATTEMPT, ..config };
         let only = |admin: &String| Client::new(ClientConfig { admin: vec![admin.clone()], retry_for: Duration::ZERO, ..config.clone() });
         let clients = config.admin.iter().map(only).collect::<Result<_, _>>()?;
         let reader = BackupReader::new(rand::random(), None, keep_for.as_millis().try_into().unwrap_or(u64::MAX));
-        Ok(Self { config, clients, reader, cluster, monitored: Vec::new(), have_answered: false })
+        let (reserve, sharing) = (Reserve::new(folder), BTreeSet::new());
+        Ok(Self { config, clients, reader, cluster, monitored: Vec::new(), have_answered: false, reserve, sharing, growth_bytes: 0 })
+    }
+
+    pub(super) fn reserve(&self) -> Reserve {
+        self.reserve.clone()
     }
 
     pub(super) fn cluster(&self) -> Option<ClusterId> {
@@ -107,9 +121,10 @@ impl Nodes {
     }
 
     /// The answer of each node with its place, in the order of the command line.
-    async fn ask_all(&self, reader: BackupReader) -> Vec<(usize, Result<BackupSource, ClientError>)> {
+    async fn ask_all(&self, mut reader: BackupReader) -> Vec<(usize, Result<BackupSource, ClientError>)> {
         let mut calls = JoinSet::new();
         for (place, client) in self.clients.iter().cloned().enumerate() {
+            reader.growth_bytes = self.sharing.contains(&place).then_some(self.growth_bytes);
             calls.spawn(async move { (place, client.hold_backup_log(&reader).await) });
         }
         let mut outcomes = calls.join_all().await;
@@ -122,7 +137,11 @@ impl Nodes {
         self.reader.after = after.map(|after| after.0);
         let outcomes = self.ask_all(self.reader).await;
         let (mut answers, mut has_older, mut refusal, mut silence) = (Vec::new(), false, None, None);
+        self.sharing.clear();
         for (place, outcome) in outcomes {
+            if outcome.as_ref().is_ok_and(|source| self.reserve.note(place, source)) {
+                self.sharing.insert(place);
+            }
             match outcome {
                 Ok(source) => match self.admit(&source) {
                     Ok(()) => answers.push((self.clients[place].clone(), source)),
@@ -143,6 +162,14 @@ impl Nodes {
         let cluster = source.cluster_id.parse().map_err(|_| Failure::Failed("a node has answered without the id of its cluster".into()))?;
         refuse_other(Some(*self.cluster.get_or_insert(cluster)), cluster)
     }
+}
+
+/// Asks the nodes once what a single backup file must leave free.
+pub(in crate::backup) async fn reserve_beside(file: &Path, config: ClientConfig) -> Result<Reserve, Failure> {
+    let mut nodes = Nodes::new(config, None, Duration::ZERO, folder_of(file))?;
+    // The download reports a failure better.
+    drop(nodes.hold(None).await);
+    Ok(nodes.reserve.for_base())
 }
 
 /// The digest that a node has after the reader's last entry.

@@ -11,7 +11,7 @@ use std::time::Instant;
 
 use holdfast_inventory::LogIndex;
 use holdfast_node_cli::failure::Failure;
-use holdfast_raft::backup::{BackupError, Folder, Link};
+use holdfast_raft::backup::{BackupError, Folder, Link, Span};
 use holdfast_storage::ClusterId;
 use tokio_util::sync::CancellationToken;
 
@@ -32,19 +32,33 @@ struct Read {
     at: Instant,
 }
 
+#[derive(Clone, Copy)]
+enum Name {
+    Base(LogIndex),
+    Log(Span),
+}
+
 impl Patrol {
+    /// The newest base that the last pass has found sound.
+    pub(super) fn newest_base(&self) -> Option<LogIndex> {
+        self.files.values().filter(|read| read.link.after.is_none()).map(|read| read.link.through).max()
+    }
+
     /// Checks every file of the listing. Blocks.
     pub(super) fn pass(&mut self, folder: &Folder, cluster: Option<ClusterId>, stop: &CancellationToken) -> Result<(), Failure> {
         let mut earlier = std::mem::take(&mut self.files);
-        let bases = folder.bases().iter().map(|index| (folder.base(*index), Err(*index)));
+        let bases = folder.bases().iter().map(|index| (folder.base(*index), Name::Base(*index)));
         let mut ends: BTreeMap<LogIndex, Link> = BTreeMap::new();
         let mut outcome = Ok(());
-        for (path, name) in bases.chain(folder.logs().iter().map(|span| (folder.log(*span), Ok(*span)))) {
+        for (path, name) in bases.chain(folder.logs().iter().map(|span| (folder.log(*span), Name::Log(*span)))) {
             let known = earlier.remove(&path);
             if stop.is_cancelled() {
                 return Ok(());
             }
-            let check = || name.map_or_else(|index| folder.check_base(index), |span| folder.check_log(span));
+            let check = || match name {
+                Name::Base(index) => folder.check_base(index),
+                Name::Log(span) => folder.check_log(span),
+            };
             let read = read(&path, known, check).and_then(|read| match read.link.after.and_then(|after| ends.get(&after)) {
                 Some(before) if read.link.contradicts(before) => Err(BackupError::OtherHistory),
                 _ if cluster.is_some_and(|cluster| cluster != read.link.cluster) => Err(BackupError::OtherHistory),

@@ -73,6 +73,10 @@ impl Port for Arc<Fake> {
         &self.orders
     }
 
+    fn share_disk(&self, _: Option<u64>) -> Option<holdfast_api::BackupDisk> {
+        None
+    }
+
     fn log_source(&self) -> &LogSource {
         &self.log_source
     }
