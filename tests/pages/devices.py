@@ -10,10 +10,13 @@ from stage import Stage
 SHOP = {"token_url": "/token", "sign_in": "/login?next={page}", "checkout": "/pay?order={order}"}
 PICTURE = """<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 800 800"><path fill="#fde3cf" d="M0 0h800v800H0z"/>
 <path fill="#c2410c" d="M170 460l20-160 70 35 70-45 110 95 150 35q50 15 50 40z"/><path fill="#fff" d="M160 460h490v40H160z"/></svg>"""
-# A browser without a screen never hides a tab and shows no notification, so the script plays both.
+# A browser without a screen never hides a tab, shows no notification and has no wake lock, so the script plays them.
 HIDING = """
 Object.defineProperty(document, "hidden", { get: () => window.isHidden ?? false });
 window.hide = (isHidden) => { window.isHidden = isHidden; document.dispatchEvent(new Event("visibilitychange")) };
+Object.assign(navigator.wakeLock ?? {}, {
+  request: async () => (window.lock = { released: false, async release() { this.released = true } }),
+});
 window.notices = [];
 window.Notification = class {
   static permission = "default";
@@ -41,6 +44,10 @@ def device(stage: Stage, url: str, buyer: str = "", locale: str = "en-US", has_t
 
 def never_says(page: Page, text: str) -> None:
     expect(page.locator("main")).not_to_contain_text(text, use_inner_text=True, timeout=1)
+
+
+def is_awake(page: Page) -> bool:
+    return bool(page.evaluate("window.lock?.released === false"))
 
 
 def come_back(page: Page) -> None:

@@ -25,7 +25,7 @@ def a_draw_from_joining_to_the_offer(stage: Stage) -> None:
     choose(page, "Join the draw")
     says(page, "You are in the draw")
     page.reload()
-    says(page, "then an offer waits 60 seconds for you")
+    says(page, "if you get an offer, it waits 60 seconds")
     stage.look(page, "line-before")
     console = visit(stage, f"{stage.url(1, 'admin')}/console")
     expect(console.locator("#sales")).to_contain_text("the draw needs its number")
@@ -34,7 +34,7 @@ def a_draw_from_joining_to_the_offer(stage: Stage) -> None:
     console.close()
 
     stage.run("line", "draw", "drawn", "--beacon", "4 8 15")
-    says(page, "Yours at about")
+    says(page, "for 500 units. You get no offer before")
     stage.look(page, "line-drawn")
     assert not any("/v1/places/" in url for url in asked), "a waiting page asked a node"
     assert json.loads(stage.run("line", "verify", "drawn", "--json", "--api", stage.front))["draw"]["drawn"] == len(others) + 1

@@ -55,6 +55,10 @@ def its_shop_conf_serves_the_new_page(stage: Stage) -> None:
     says(page, "It is yours, for now")
 
 
+def its_shop_conf_serves_the_translations(stage: Stage) -> None:
+    says(device(stage, sell(stage, "german"), locale="de-DE"), "Maschinell übersetzt")
+
+
 def its_copy_joins_a_line_and_a_new_copy_goes_on(stage: Stage) -> None:
     stage.ask_for_keys()
     key = stage.run("key", "create", "web", "--role", "shop")
@@ -160,6 +164,7 @@ def play_with_bundle(stage: Stage, release: str) -> None:
     start_nginx(stage, released(release, "deploy/nginx/shop.conf"))
     set_up_shop(stage, **SHOP)
     stage.play(
+        its_shop_conf_serves_the_translations,
         its_shop_conf_sells_seats_with_the_new_page,
         the_new_page_fills_a_basket_with_its_cached_script,
         its_copy_fills_a_basket_with_the_new_script,
@@ -169,7 +174,8 @@ def play_with_bundle(stage: Stage, release: str) -> None:
 if __name__ == "__main__":
     with staged(__doc__) as running:
         start_nginx(running, released(RELEASE_0_2, "deploy/nginx/shop.conf"))
-        running.play(its_shop_conf_serves_the_new_page, its_copy_joins_a_line_and_a_new_copy_goes_on)
+        running.play(its_shop_conf_serves_the_new_page, its_shop_conf_serves_the_translations)
+        running.play(its_copy_joins_a_line_and_a_new_copy_goes_on)
     with staged(__doc__) as running:
         running.ask_for_keys()
         start_nginx(running, released(RELEASE_0_3, "deploy/nginx/shop.conf"))

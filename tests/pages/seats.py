@@ -297,7 +297,7 @@ def a_pair_in_line_is_promised_no_single_seats(stage: Stage) -> None:
     ann.get_by_label("How many?").select_option("2")
     choose(ann, "Join the line")
     says(ann, "Waiting for 2 together")
-    never_says(ann, "Yours at")
+    never_says(ann, "You are next")
     patch(stage, "scattered", opens_at=None)
 
     # One who comes alone passes her. His hold may come back, but would seat no pair.
@@ -307,7 +307,7 @@ def a_pair_in_line_is_promised_no_single_seats(stage: Stage) -> None:
     says(bob, "Your turn has come.")
     ann.reload()
     says(ann, "Waiting for 2 together\n\nNo two free seats are side by side.")
-    never_says(ann, "Yours at")
+    never_says(ann, "You are next")
     stage.look(ann, "seats-line-pair")
     stage.call("POST", "/v1/skus/scattered/adjustments", {"unblock": ["A-2", "B-2"], "reason": "one camera"})
     says(ann, "2 are yours, for now")

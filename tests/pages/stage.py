@@ -125,8 +125,8 @@ class Stage(Site):
 
 def from_disk(route: Route) -> None:
     path = urlsplit(route.request.url).path
-    if path == "/shop/page/seats.js":
-        return route.fulfill(path=BUNDLE / "seats.js", content_type="text/javascript")
+    if path in ("/shop/page/seats.js", "/shop/page/texts.js"):
+        return route.fulfill(path=BUNDLE / Path(path).name, content_type="text/javascript")
     if path.startswith("/shop/"):
         return route.fallback() if path.startswith("/shop/page/") else route.fulfill(path=BUNDLE / "page.html")
     route.fulfill(path=PAGES / ("console/index.html" if path == "/console" else path[1:]))

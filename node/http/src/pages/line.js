@@ -148,12 +148,8 @@ function inside({ rank, quantity }) {
   if (board.final) return { head: "Sold out", text: `${HOPELESS} You keep your place.` };
   if (ahead < 0) return { head: `Waiting for ${quantity} together`, text: `Your turn has come; ${back}. ${advice}` };
   // Those who were set aside before the front come first, too.
-  const before = ahead + board.aside;
-  if ((before + 1) * board.max_quantity <= Math.min(board.available, quantity > 1 ? (board.together ?? Infinity) : Infinity)) {
-    const at = Math.max(until, board.as_of_ms) + (board.per_second ? (1000 * before) / board.per_second : 0);
-    return { head: `Yours at about ${clock(Math.ceil(at / 1000) * 1000)}`, text: advice, until };
-  }
-  const units = board.available ? `, for ${counted(board.available + board.held, "unit")}` : `; ${back}`;
+  const before = Math.min(ahead + board.aside, Math.max(board.waiting + Math.max(rank - board.joined, -1), 0));
+  const units = board.unlimited ? "" : board.available ? `, for ${counted(board.available + board.held, "unit")}` : `; ${back}`;
   return { head: "You are in line", text: `${before ? `At most ${number(before)} ahead` : "You are next"}${units}. ${advice}`, until };
 }
 

@@ -43,7 +43,9 @@ async fn a_node_has_empty_settings_and_the_script_for_older_copies() {
     let shop = Shop::selling(1);
     let settings = shop.api(get("/shop/page/settings.json")).await;
     assert_eq!((settings.status.as_u16(), settings.header("content-type")), (200, "application/json"));
-    assert_eq!(shop.api(get("/shop/page/line.js?1-2")).await.body, include_str!("../pages/line.js"));
+    let texts = shop.api(get("/shop/page/texts.js")).await.body.as_str().unwrap().to_owned();
+    assert!(texts.contains("Anstellen") && !page().await.contains("Anstellen"));
+    assert_eq!(shop.api(get("/shop/page/line.js?1-2")).await.body, [include_str!("../pages/line.js"), texts.as_str()].concat());
 }
 
 /// The shop page retries an order after a 5xx, a 429 or `key-in-progress`. Any other problem ends the purchase, and the page shows the
@@ -62,7 +64,7 @@ fn the_page_agrees_with_the_contract_about_problems() {
         assert_eq!(is_repeated, kind.retry_may_help(), "{kind}");
         assert!(is_repeated || kind.certainly_no_effect(), "{kind}: the page would say that nothing was ordered");
         let is_about_the_sale = kind.status() == 409 && !is_repeated && kind != ProblemType::OlderMember;
-        // Only an order with `replaces` gets these problems, and the shop page never sends that field.
+        // Only an order with `replaces` gets these problems, and `offer.js` reads the old order after them.
         let is_of_old_order =
             ["order-state", "hold-expired", "order-replaced", "order-erased", "no-write-off", "chain-too-long"].contains(&kind.name());
         assert!(!is_about_the_sale || is_of_old_order || explained.contains(kind.to_string().as_str()), "{kind} needs a text in REFUSALS");

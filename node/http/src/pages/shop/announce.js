@@ -17,7 +17,7 @@ export function announce(title, hold) {
   if (document.title !== whole) document.title = whole;
   if (!offer || offer.id === announced) return;
   announced = offer.id;
-  if (!document.hidden || !("Notification" in window) || Notification.permission !== "granted") return;
+  if (offer.replaces || !document.hidden || !("Notification" in window) || Notification.permission !== "granted") return;
   try {
     // With the tag, two tabs show one notification.
     const notice = new Notification(whole, { body: t("offerNotice", { time: timeText(msOf(offer.expires_at)) }), tag: offer.id });

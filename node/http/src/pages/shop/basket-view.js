@@ -1,6 +1,6 @@
 // Draws the basket: a row with a counter for each of the goods, and above the button what the order will have.
 
-import { basketLines, categoryOf, changeCount, grouped, hasCategories, isGone, unitsOf } from "./basket.js";
+import { basketLines, categoryOf, changeCount, grouped, hasCategories, isGone, tradedFor, unitsOf } from "./basket.js";
 import { element, resize, show, write } from "./dom.js";
 import { t } from "./language.js";
 import { stateText } from "./picker.js";
@@ -57,8 +57,10 @@ function drawKind(row, goods, lines) {
   write(detail, [priceOf(goods), stateText(goods), seatsLeft].filter(Boolean).join(" · "));
   write(count, String(quantity));
   row.classList.toggle("taken", quantity > 0);
-  const left = isTrain(goods) ? Infinity : goods.available;
-  const isFull = isGone(goods) || unitsOf(lines) >= page.most || quantity >= Math.min(goods.per_buyer_limit ?? Infinity, left);
+  // The units of her offer may be among the held ones.
+  const left = isTrain(goods) ? Infinity : goods.available + (page.changing ? goods.held : 0);
+  const hasRoom = unitsOf(lines) < page.most || tradedFor(goods);
+  const isFull = isGone(goods) || !hasRoom || quantity >= Math.min(goods.per_buyer_limit ?? Infinity, left);
   for (const [button, text, isBarred] of /** @type {const} */ ([[fewer, "oneFewer", !quantity], [more, "oneMore", isFull]])) {
     // Unlike `disabled`, this keeps the focus.
     const wanted = { value: goods.sku, ariaLabel: t(text, { name: goodsName(goods.sku) }), ariaDisabled: String(isBarred) };

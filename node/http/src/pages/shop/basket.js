@@ -3,15 +3,17 @@
 // The page counts the tickets, and the script for seats keeps the chosen seats of each category. Only `basketLines` joins the two, so it
 // does not matter in which picture a seat was chosen.
 
-import { allGoods, hasLine, isOver, isTrain } from "./sale.js";
+import { offeredUnits } from "./offer.js";
+import { allGoods, goodsOf, hasLine, isOver, isTrain } from "./sale.js";
 import { seatPicker } from "./seating.js";
 import { page } from "./state.js";
 
 /** @import { Line, Offer } from "./types.js" */
 
+const isForOne = () => (page.changing ? offeredUnits(page.changing) : page.sale?.per_buyer_limit) === 1;
+
 /** A cache may still have the script for seats of 0.3.0, which knows one category at a time. */
-export const hasBasket = () =>
-  !hasLine() && allGoods().length > 1 && page.sale?.per_buyer_limit !== 1 && (!seatPicker || "wishFor" in seatPicker);
+export const hasBasket = () => !hasLine() && allGoods().length > 1 && !isForOne() && (!seatPicker || "wishFor" in seatPicker);
 
 /** The same for all goods that share their seats. @param {Offer} goods */
 export const categoryOf = (goods) => goods.seating?.sku ?? goods.sku;
@@ -53,16 +55,27 @@ export function linesBeside(lines, goods) {
   return lines.filter((line) => allGoods().some((other) => other.sku === line.sku && categoryOf(other) === categoryOf(goods)));
 }
 
+/** In a full offer, the goods that give up a ticket for one more of these: best a kind with the same seats. @param {Offer} goods */
+export function tradedFor(goods) {
+  const lines = page.changing ? basketLines() : [];
+  const others = unitsOf(lines) < page.most ? [] : lines.filter(({ sku }) => sku !== goods.sku);
+  return goodsOf((linesBeside(others, goods)[0] ?? others[0])?.sku);
+}
+
 /**
  * Adds a ticket or takes one out, with a seat that is then too many. An added kind takes over a seat that was only tapped.
  * @param {Offer} goods @param {1 | -1} change
  */
 export function changeCount(goods, change) {
+  const traded = change > 0 ? tradedFor(goods) : undefined;
+  const keepsSeat = traded && categoryOf(traded) === categoryOf(goods);
+  if (traded && !keepsSeat) changeCount(traded, -1);
   const lines = linesBeside(basketLines(), goods);
-  for (const { sku, quantity } of lines) if (change < 0 || sku === goods.sku) page.counts.set(sku, quantity);
+  for (const { sku, quantity } of lines) if (change < 0 || page.changing || sku === goods.sku) page.counts.set(sku, quantity);
+  if (keepsSeat) page.counts.set(traded.sku, (page.counts.get(traded.sku) ?? 0) - 1);
   page.counts.set(goods.sku, (page.counts.get(goods.sku) ?? 0) + change);
   page.picked = [goods.sku];
   if (!goods.seating) return;
   if (!seatPicker?.folded?.().includes(categoryOf(goods))) page.shown = goods.sku;
-  seatPicker?.keepSeats(goods.seating, unitsOf(lines) + change);
+  if (!keepsSeat) seatPicker?.keepSeats(goods.seating, unitsOf(lines) + change);
 }

@@ -1,7 +1,8 @@
 // Requests to the cluster.
 
+import { retryAfter } from "./backoff.js";
 import { now, pause, setClock } from "./clock.js";
-import { session } from "./session.js";
+import { judgeToken, session } from "./session.js";
 
 /** @import { Answer } from "./types.js" */
 
@@ -10,7 +11,11 @@ const CALL_PATIENCE_MS = 10000;
 const CLOCK_LASTS_MS = 60000;
 const RECHECK_PAUSE_MS = 1000;
 const RECHECKS = 5;
+/** A longer pause could cost an offer. */
+const LONGEST_READ_PAUSE_MS = 30000;
 let clockSetAt = 0;
+/** Until when a node or a proxy has asked for no more public reads. */
+export let readsPauseUntil = 0;
 
 /** Whether no proxy may have sent the request twice. `reply/direct.rs` explains the headers. @param {Headers} headers */
 function wasDeliveredOnce(headers) {
@@ -24,6 +29,7 @@ export async function read(path, init = {}) {
   try {
     const answer = await fetch(`/v1/${path}`, { signal: AbortSignal.timeout(CALL_PATIENCE_MS), ...init });
     const { status, headers } = answer;
+    if (!init.method && status >= 429) readsPauseUntil = performance.now() + Math.min(retryAfter(answer), LONGEST_READ_PAUSE_MS);
     // An answer that is not JSON is a proxy's. It says nothing about an order, so it counts as none.
     const body = await answer.json().catch(() => null);
     if (!body) return { status: 0, kind: status === 404 ? "not-passed-on" : "", body: {}, stamp: 0 };
@@ -42,7 +48,7 @@ export async function call(method, path, { json, headers = {}, ...init } = {}) {
   if (session.token) headers.Authorization = `Bearer ${session.token}`;
   if (json) headers["Content-Type"] = "application/json";
   const answer = await read(path, { ...init, method, headers, body: json ? JSON.stringify(json) : undefined });
-  if (answer.status === 401) session.due = 0;
+  judgeToken(answer.status);
   return answer;
 }
 

@@ -2,7 +2,7 @@
 
 import { now } from "./clock.js";
 import { shop } from "./settings.js";
-import { TEXTS } from "./texts/table.js";
+import { BUILT_IN, TEXTS } from "./translations.js";
 
 /** @import { TextName } from "./texts/table.js" */
 
@@ -15,21 +15,61 @@ const formatsOf = (locale) => ({
   locale,
 });
 
-let language = "en";
+const PLURAL_FORMS = /** @type {const} */ (["zero", "one", "two", "few", "many", "other"]);
+const RIGHT_TO_LEFT = /Arab|Hebr|Thaa|Syrc|Nkoo|Adlm|Rohg/;
+
+/** Without script and region. */
+export let language = "en";
+/** The keys of the texts in use, the most specific first. */
+let tags = [language];
+let isRightToLeft = false;
 let formats = formatsOf(language);
 
-/** The link's `lang` comes first, then the shop's language, then the browser's. Returns the language. */
-export function chooseLanguage() {
-  const primary = (tag = "") => tag.toLowerCase().split("-")[0];
-  const isKnown = (tag = "") => /^[a-z]{2,3}$/.test(primary(tag)) && (primary(tag) in TEXTS || primary(tag) in shop.texts());
-  const asked = [new URLSearchParams(location.search).get("lang") ?? "", shop.language()].find(isKnown);
-  language = primary(asked ?? navigator.languages.find(isKnown) ?? "en");
+/** With its likely script and region; nothing for a malformed tag. @param {string} tag */
+function localeOf(tag) {
   try {
-    formats = formatsOf(navigator.languages.find((tag) => primary(tag) === language) ?? (asked ? language : navigator.language));
+    return new Intl.Locale(tag).maximize();
   } catch {
-    formats = formatsOf(language);
+    return undefined;
   }
-  return language;
+}
+
+/** The keys of the texts that suit a reader of `tag`, best first. @param {string} tag */
+function tagsFor(tag) {
+  const { language, script, region } = localeOf(tag) ?? {};
+  const known = [...Object.keys(shop.texts()), ...BUILT_IN].filter((key) => language && localeOf(key)?.language === language);
+  const named = (/** @type {string} */ name) => known.filter((key) => key.toLowerCase() === name.toLowerCase());
+  const hasScript = (/** @type {string} */ key) => localeOf(key)?.script === script;
+  const general = known.filter((key) => !key.includes("-"));
+  // Another region's texts are better than English, or than another script.
+  const others = general.some(hasScript) ? [] : known.filter(hasScript);
+  const specific = tag.includes("-") ? [`${language}-${region}`, `${language}-${script}`] : [];
+  return [...[tag, ...specific].flatMap(named), ...others, ...general];
+}
+
+/** The link's `lang` comes first, then the shop's language, then the browser's. Returns the attributes of the document. */
+export function chooseLanguage() {
+  const isKnown = (/** @type {string} */ tag) => tagsFor(tag).length > 0;
+  const asked = [new URLSearchParams(location.search).get("lang") ?? "", shop.language()].find(isKnown);
+  tags = tagsFor(asked ?? navigator.languages.find(isKnown) ?? "en");
+  const locale = localeOf(tags[0]);
+  language = locale?.language ?? "en";
+  isRightToLeft = RIGHT_TO_LEFT.test(locale?.script ?? "");
+  const own = navigator.languages.find((tag) => localeOf(tag)?.language === language);
+  formats = formatsOf(own ?? asked ?? (localeOf(navigator.language) ? navigator.language : language));
+  return { lang: tags[0], dir: isRightToLeft ? "rtl" : "ltr" };
+}
+
+/** The shop's text of this name in the buyer's language, if it has one. @param {string} name */
+export const ownText = (name) => tags.map((tag) => shop.texts()[tag]?.[name]).find((text) => typeof text === "string");
+
+/** Two forms are for 1 and for the rest. More are the plural forms of the language. @param {string[]} forms @param {unknown} count */
+function formFor(forms, count) {
+  const last = forms[forms.length - 1];
+  if (forms.length < 3) return count === 1 ? forms[0] : last;
+  const rules = new Intl.PluralRules(tags[0]);
+  const used = PLURAL_FORMS.filter((form) => rules.resolvedOptions().pluralCategories.includes(form));
+  return forms[used.indexOf(rules.select(Number(count)))] ?? last;
 }
 
 /** @param {TextName} name @param {Record<string, string | number | undefined>} [values] */
@@ -40,16 +80,21 @@ export const t = (name, values) => phrase(TEXTS, name, values);
  * @param {Record<string, Record<string, string>>} table @param {string} name @param {Record<string, string | number | undefined>} [values]
  */
 export function phrase(table, name, values = {}) {
-  const forms = String(shop.texts()[language]?.[name] ?? (table[language] ?? table.en)[name]).split("|");
-  const written = (/** @type {string | number} */ value) => (typeof value === "number" ? formats.number.format(value) : value);
-  return forms[values.count === 1 ? 0 : forms.length - 1].replace(/\{(\w+)\}/g, (_, key) => written(values[key] ?? ""));
+  const translated = ownText(name) ?? table[language]?.[name];
+  const written = (/** @type {string | number} */ value) => (typeof value === "number" ? formats.number.format(value) : apart(value));
+  const form = formFor((translated ?? table.en[name]).split("|"), values.count);
+  const text = form.replace(/\{(\w+)\}/g, (_, key) => written(values[key] ?? ""));
+  return translated === undefined && isRightToLeft && text ? `\u2066${text}\u2069` : text;
 }
 
-/** Joins those that are there. @param {unknown[]} all */
-export const sentences = (...all) => all.filter(Boolean).join(language === "zh" ? "" : " ");
+/** On a page from right to left, a name or a price keeps its own direction. @param {string} text */
+export const apart = (text) => (isRightToLeft && text ? `\u2068${text}\u2069` : text);
+
+/** Joins those that are there. Neighbours in English become one run from left to right. @param {unknown[]} all */
+export const sentences = (...all) => all.filter(Boolean).join(["zh", "ja"].includes(language) ? "" : " ").replaceAll("\u2069 \u2066", " ");
 
 /** Lets a name in Hebrew or Arabic run from right to left, without moving the words and numbers around it. @param {string} name */
-export const isolated = (name) => (/[\u0590-\u08ff]/.test(name) ? `\u2068${name}\u2069` : name);
+export const isolated = (name) => (/[\u0590-\u08ff]/.test(name) ? `\u2068${name}\u2069` : apart(name));
 
 /** The offset from UTC, if the clocks show this time twice. @param {number} ms */
 function offsetText(ms) {
@@ -74,7 +119,7 @@ export const whenText = (ms) => t(isToday(ms) ? "atTime" : "onDay", { time: time
 /** A length of time, rounded down. @param {number} ms */
 export function spanText(ms) {
   const [unit, unitMs] = ms < 120000 ? ["second", 1000] : ms < 7200000 ? ["minute", 60000] : ["hour", 3600000];
-  return Math.floor(ms / unitMs).toLocaleString(formats.locale.startsWith(language) ? formats.locale : language, {
+  return Math.floor(ms / unitMs).toLocaleString(formats.locale.startsWith(language) ? formats.locale : tags[0], {
     style: "unit",
     unit,
     unitDisplay: "long",

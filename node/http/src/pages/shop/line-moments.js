@@ -7,13 +7,15 @@ import { isAside, join, mayBeServed, prospectsOf } from "./line.js";
 import { allGoods, chosenGoods, goodsName, goodsOf, isOver, isPaused, stopText } from "./sale.js";
 import { session } from "./session.js";
 import { myPlace, page } from "./state.js";
+import { earliestTurn, isCounted, isSoon, lineOpening, mostAhead } from "./turn.js";
 
 /** @import { Availability, Board, KeptPlace, Moment, Prospect } from "./types.js" */
 
-const lookingUp = () => ({ head: t("oneMoment"), text: t("lookingUp") });
-
-/** Nobody is served before this time. @param {Board} board */
-const lineOpening = (board) => Math.max(msOf(board.opens_at) || 0, msOf(board.draw?.draw_at) || 0);
+/** Only a node knows the offer, and it asks for a token. @returns {Moment} */
+function lookingUp() {
+  const isStuck = session.state === "failing";
+  return { head: t(isStuck ? "turnMayHaveCome" : "oneMoment"), text: t(isStuck ? "needsSignIn" : "lookingUp"), turn: "urgent" };
+}
 
 /** @param {Board} board */
 const sameChance = (board) => t("sameChance", { time: timeText(msOf(board.draw?.draw_at)) });
@@ -76,7 +78,8 @@ function waitingMoment(sale, board, place) {
   const advice = sentences(stay, sale.stopped && stopText(sale, "pausedEarly"));
   if (board.draw && !board.draw.seed) {
     const stage = msOf(board.draw.draw_at) > now() ? sameChance(board) : t("resultPending");
-    return { head: t(place.rank === undefined ? "inDraw" : "behindDraw"), text: sentences(crowd(board, 1), stage, advice), until };
+    const head = t(place.rank === undefined ? "inDraw" : "behindDraw");
+    return { head, text: sentences(crowd(board, 1), stage, advice), until, turn: isSoon(until) ? "near" : undefined };
   }
   if (place.rank === undefined) return { head: t("lineDrawn"), text: t("lookingUp") };
   return { until, ...rankMoment(board, place, place.rank, advice) };
@@ -87,16 +90,16 @@ function rankMoment(board, place, rank, advice) {
   const prospects = prospectsOf(board, place);
   const { quantity } = place;
   const wasInDraw = place.ticket < (board.draw?.drawn ?? 0);
-  const opening = lineOpening(board);
+  const { at, isPaced, isNear } = earliestTurn(board, place, rank);
+  const turn = isNear ? "near" : undefined;
   // `final` speaks only of the places that the board has counted.
-  const isCounted = board.index >= (place.since ?? place.index);
-  const isHopeless = prospects.every((one) => (one.final && isCounted) || one.available + one.held === 0);
+  const isHopeless = prospects.every((one) => (one.final && isCounted(board, place)) || one.available + one.held === 0);
   const isShort = prospects.every((one) => Math.min(one.available, one.together ?? quantity) < quantity);
   // Enough seats are free, but scattered.
   if (isShort && prospects.some((one) => one.available >= quantity)) {
     const longest = t("notTogether", { count: Math.max(...prospects.map((one) => one.together ?? 0)) });
     const outlook = isHopeless ? sentences(t("hopeless"), t("keepPlace")) : advice;
-    return { head: t("together", { count: quantity }), text: sentences(longest, outlook) };
+    return { head: t("together", { count: quantity }), text: sentences(longest, outlook), turn: isHopeless ? undefined : turn };
   }
   if (isHopeless) {
     if (mayBeServed(board, place)) return lookingUp();
@@ -109,20 +112,20 @@ function rankMoment(board, place, rank, advice) {
   const back = t("mayComeBack", { count: total("held") });
   const wasPassed = place.choices ? prospects.some((one) => one.available > 0 || (one.served_to ?? -1) > rank) : true;
   if (quantity > 1 && rank < board.front && isShort && wasPassed) {
-    return { head: t("together", { count: quantity }), text: sentences(t("tooFewFree", { back }), advice) };
+    return { head: t("together", { count: quantity }), text: sentences(t("tooFewFree", { back }), advice), turn };
   }
-  // Those who were set aside before the front come first, too.
-  const before = Math.max(Math.min(rank, rank < board.front ? board.aside - 1 : rank - board.front + board.aside), 0);
+  const before = mostAhead(board, place, rank);
   // Those before may take any seats, so a party can count only on one row that is long enough for all.
   const sure = (/** @type {Prospect} */ one) => Math.min(one.available, quantity > 1 ? (one.together ?? Infinity) : Infinity);
-  if (prospects.some((one) => (before + 1) * board.max_quantity <= sure(one))) {
-    const at = Math.max(opening, board.as_of_ms) + (board.per_second ? (1000 * before) / board.per_second : 0);
-    return { head: t("yoursAt", { time: timeText(Math.ceil(at / 1000) * 1000) }), text: advice };
-  }
+  const isEnough = prospects.some((one) => (before + 1) * board.max_quantity <= sure(one));
   const ahead = before ? t("ahead", { count: before }) : t("next");
   const units = t("units", { count: total("available") + total("held") });
-  const text = total("available") ? t("aheadFor", { ahead, units }) : t("aheadBack", { ahead, back });
-  return { head: t(wasInDraw && isShort ? "notDrawnYet" : "inLine"), text: sentences(text, advice, isShort && othersLeft(board, place)) };
+  const supply = prospects.some((one) => one.unlimited) ? "aheadOnly" : total("available") ? "aheadFor" : "aheadBack";
+  const when = at > now() ? t(isPaced ? "notBeforePaced" : "notBefore", { time: timeText(at) }) : isNear && t("anyMoment");
+  const outlook = sentences(t(supply, { ahead, units, back }), when, !isEnough && t("notCertain"));
+  const text = sentences(outlook, advice, isShort && othersLeft(board, place));
+  const progress = rank ? (rank - before) / rank : undefined;
+  return { head: t(wasInDraw && isShort ? "notDrawnYet" : "inLine"), text, progress, turn };
 }
 
 /** The goods that she did not choose, and that all who wait for them would not use up. @param {Board} board @param {KeptPlace} place */

@@ -29,7 +29,7 @@ export const linePath = () => `${skuPath(page.sku)}/line`;
 
 /** Returns whether the cluster answered. */
 export async function readBoard() {
-  if (!hasLine()) {
+  if (!hasLine() && !page.changing) {
     page.board = undefined;
     return true;
   }

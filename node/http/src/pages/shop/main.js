@@ -1,23 +1,27 @@
 // Starts the shop page, looks at the cluster every few seconds, and runs the buyer's actions one at a time.
 
 import { watchBasket } from "./basket-view.js";
-import { syncClock } from "./calls.js";
+import { drawBrand } from "./brand.js";
+import { readsPauseUntil, syncClock } from "./calls.js";
 import { now, pause } from "./clock.js";
 import { element, write } from "./dom.js";
 import { restoreDraft } from "./draft.js";
+import { saveBoard } from "./frozen.js";
 import { holdings, readHoldings } from "./holdings.js";
-import { t } from "./language.js";
+import { language, t } from "./language.js";
 import { followPlace, leave, readBoard } from "./line.js";
 import { moment } from "./moments.js";
+import { endChange, startChange } from "./offer.js";
 import { askForStep, extendOffers, isOffer, readOrders, urgentHold } from "./orders.js";
 import { watchPicker } from "./picker.js";
 import { checkDraw } from "./proof.js";
 import { buy, settle } from "./purchase.js";
 import { readSale } from "./sale.js";
 import { readSeats } from "./seating.js";
-import { session, signIn } from "./session.js";
+import { recallBuyer, session, signIn } from "./session.js";
 import { loadSettings } from "./settings.js";
 import { myPlace, myPurchase, page, waitingPlace } from "./state.js";
+import { loadTranslations } from "./translations.js";
 import { draw, translate } from "./view.js";
 
 /** @import { TextName } from "./texts/table.js" */
@@ -40,24 +44,29 @@ let returnedAt = -Infinity;
 let askedAbout = "";
 
 async function look() {
-  if (!hasSettings) {
-    hasSettings = await loadSettings();
+  const [areKnown] = await Promise.all([hasSettings || loadSettings(), syncClock()]);
+  if (areKnown && !hasSettings) {
+    hasSettings = true;
     translate();
+    drawBrand();
   }
-  await syncClock();
-  const signedIn = hasSettings && signIn();
+  const translated = loadTranslations(language, translate);
+  const signedIn = hasSettings && signIn(moment().turn);
   const isAnswered = (await readSale()) && (await readBoard());
   if (page.sale) restoreDraft();
   const hasSeats = hasSettings && (await readSeats(draw));
   page.trouble = isAnswered && hasSeats ? "" : t("noAnswer");
   // A slow token address must not hold up a buyer who has a token.
   if (!session.buyer) await signedIn;
+  recallBuyer(() => waitingPlace() || (myPlace() && urgentHold()));
   await readHoldings();
   await Promise.all([readOrders(), followPlace()]);
-  await extendOffers();
+  saveBoard();
+  await Promise.all([extendOffers(), translated]);
   page.isReady = true;
-  if (session.buyer && !hasResumed && myPurchase().since) run(settle);
-  hasResumed ||= session.buyer !== "";
+  const isKnown = session.buyer !== "" && session.state !== "failing";
+  if (isKnown && !hasResumed && myPurchase().since) run(settle);
+  hasResumed ||= isKnown;
   draw();
 }
 
@@ -128,6 +137,10 @@ onClick("go", () => {
 });
 onClick("takeFewer", () => buyInstead({ units: myPurchase().together }));
 onClick("takeApart", () => buyInstead({ apart: true }));
+onClick("change", () => {
+  const { order } = moment();
+  return order && run(() => (page.changing ? endChange() : startChange(order)));
+});
 onClick("extend", () => {
   const { order } = moment();
   return order && run(() => askForStep(order, "extend"));
@@ -162,5 +175,5 @@ setTimeout(() => Object.assign(page, { isReady: true }), FIRST_LOOK_MS);
 for (;;) {
   // An error in one look must not end the next.
   if (!document.hidden || !page.sale || waitingPlace() || urgentHold()) await look().catch(reportError);
-  await pause(LOOK_EVERY_MS);
+  await pause(Math.max(LOOK_EVERY_MS, readsPauseUntil - performance.now()));
 }

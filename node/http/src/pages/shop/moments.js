@@ -5,6 +5,7 @@ import { msOf, now } from "./clock.js";
 import { holdings, myUnits } from "./holdings.js";
 import { countdown, sentences, t, whenText } from "./language.js";
 import { insideLine, outsideLine, placeNote } from "./line-moments.js";
+import { changeMoment } from "./offer.js";
 import { isOffer, pay, standsStill, unitsIn, urgentHold } from "./orders.js";
 import { buy } from "./purchase.js";
 import { allGoods, goodsName, goodsOf, hasLine, isCalledOff, isOver, isTrain, limitNow, usablePresale } from "./sale.js";
@@ -24,7 +25,7 @@ export function moment() {
   const hold = urgentHold();
   if (since && (page.isBusy || !page.isReady)) return { head: t("ordering"), text: t("notTwice"), go: t("oneMoment") };
   if (!page.isReady) return { head: t("oneMoment") };
-  if (hold && !isCalledOff(sale)) return holdMoment(hold);
+  if (hold && !isCalledOff(sale)) return { ...holdMoment(hold), turn: isOffer(hold) ? "urgent" : undefined };
   if (since) return { head: t("mayHaveOrdered"), text: t("notTwice"), go: t("askAgain"), action: buy };
   const paid = myOrders().filter((order) => order.status === "confirmed");
   if (isCalledOff(sale)) return { head: t("calledOff"), text: sentences(t("nothingMore"), myOrders().length && t("askForRefund")) };
@@ -63,6 +64,7 @@ function holdMoment(order) {
   if (off) return { head: t("cannotPay"), text: sentences(off, t("askForRefund")), order };
   const until = msOf(order.expires_at);
   if (until <= now() && !isStill) return { head: t("timeUp"), text: t("checkingOrder") };
+  if (page.changing?.id === order.id) return changeMoment(order);
   const wasDrawn = (myPlace()?.ticket ?? Infinity) < (page.board?.draw?.drawn ?? 0);
   const button = shop.checkout() ? { go: t("payNow"), action: () => pay(order) } : { go: t("heldForYou") };
   const advice = isStill ? [t("standsStill"), shop.checkout() && t("payAnyway")] : [t(shop.checkout() ? "payInTime" : "heldInTime")];

@@ -91,7 +91,7 @@ async function step(id, name, signal) {
   const answer = await call("POST", `orders/${id}/${name}`, signal && { signal });
   takeOrder(id, answer);
   if (answer.status === 200 && name === "extend") markOrder(id, { extended: true });
-  if (answer.status === 409) await readOrder(id);
+  if (answer.status === 409 || answer.body.replaced_by) await readOrder(id);
   return [200, 409, 410].includes(answer.status);
 }
 
@@ -100,6 +100,13 @@ export async function askForStep(order, name) {
   const isSame = (/** @type {Order} */ kept) => kept.id === order.id && kept.status === "held" && kept.expires_at === order.expires_at;
   if (!(await step(order.id, name))) page.note = t("mayHaveFailed");
   else if (name === "extend" && myOrders().some(isSame)) page.note = t("extendedBefore");
+  else noteChange(order);
+}
+
+/** Explains why a click did nothing, if another device had replaced the offer. @param {Order} order */
+function noteChange(order) {
+  const hold = urgentHold();
+  if (hold && hold.id !== order.id && isOffer(order) && isOffer(hold)) page.note = t("changedElsewhere");
 }
 
 /** An offer is short so that absent buyers do not stall the line. This buyer is here. */
@@ -116,6 +123,6 @@ export async function pay(order) {
   const signal = AbortSignal.timeout(BEFORE_PAYMENT_MS);
   await (isOffer(order) && !extended ? step(id, "extend", signal) : readOrder(id, signal));
   const latest = myOrders().find((one) => one.id === id);
-  if (latest?.status !== "held") return;
+  if (latest?.status !== "held") return noteChange(order);
   if (standsStill(latest) || msOf(latest.expires_at) > now()) location.assign(shop.checkout().replaceAll("{order}", id));
 }

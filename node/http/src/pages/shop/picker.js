@@ -1,10 +1,11 @@
 // The choice of goods and quantity without a basket: one SKU for the button, up to four in their order for a line.
 
-import { hasBasket, isGone } from "./basket.js";
+import { hasBasket, isGone, linesBeside } from "./basket.js";
 import { now } from "./clock.js";
 import { element, resize, show, write } from "./dom.js";
 import { myUnits } from "./holdings.js";
 import { t, timeText } from "./language.js";
+import { offeredUnits } from "./offer.js";
 import {
   allGoods, chosenGoods, goodsName, hasLine, isCalledOff, isOver, isTrain, limitNow, MOST_CHOICES, openingOf, stopText,
 } from "./sale.js";
@@ -46,8 +47,9 @@ export function drawPicker(isChoosing) {
   const chosen = hasBasket() ? [] : chosenGoods();
   show("goods", hasOptions);
   if (hasOptions) drawOptions(all, chosen);
-  const limits = [limitNow() - myUnits(), ...chosen.map((goods) => goods.per_buyer_limit ?? Infinity)];
-  page.most = Math.max(Math.min(page.board?.max_quantity ?? MOST_OFFERED_UNITS, ...limits), 1);
+  const room = Math.min(page.board?.max_quantity ?? MOST_OFFERED_UNITS, limitNow() - myUnits());
+  const limits = [page.changing ? offeredUnits(page.changing) : room, ...chosen.map((goods) => goods.per_buyer_limit ?? Infinity)];
+  page.most = Math.max(Math.min(...limits), 1);
   show("choice", isShown && page.most > 1);
   if (!isShown) return;
   page.quantity = Math.min(page.quantity, page.most);
@@ -88,6 +90,7 @@ function drawOptions(all, chosen) {
 /** @param {Offer} goods */
 export function stateText(goods) {
   if (isOver(goods)) return t(isCalledOff(goods) ? "optionCalledOff" : "optionClosed");
+  if (goods.sold_out && !goods.final && linesBeside(page.changing?.lines ?? [], goods).length) return t("heldForYou");
   if (goods.sold_out && !isTrain(goods)) return t(goods.final ? "optionSoldOut" : "optionTaken");
   if (goods.stopped && !page.sale?.stopped) return stopText(goods, "optionPaused");
   if (openingOf(goods) > Math.max(now(), openingOf(page.sale ?? goods))) return t("optionFrom", { time: timeText(openingOf(goods)) });

@@ -1,6 +1,7 @@
 // Recomputes a draw from its public data: steps 1 to 4 of docs/reference/draw-proof.md.
 
 import { read } from "./calls.js";
+import { contradictsSaved } from "./frozen.js";
 import { t } from "./language.js";
 import { linePath, ROLL_PAGE } from "./line.js";
 import { bytesOf, hexOf, rankOf, sha256 } from "./shuffle.js";
@@ -10,6 +11,7 @@ import { page } from "./state.js";
 
 /** Returns the result as a sentence. @param {Draw} draw @param {Place} place @param {(progress: string) => void} tell */
 export async function checkDraw(draw, { ticket, receipt, rank }, tell) {
+  if (contradictsSaved()) return t("checkFailed");
   const drawn = draw.drawn ?? 0;
   const secret = bytesOf(draw.secret ?? "");
   let chain = new Uint8Array(32);

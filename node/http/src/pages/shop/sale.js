@@ -4,7 +4,7 @@ import { basketLines, hasBasket, isGone } from "./basket.js";
 import { read, skuPath } from "./calls.js";
 import { msOf, now } from "./clock.js";
 import { myUnits } from "./holdings.js";
-import { isolated, t } from "./language.js";
+import { apart, isolated, t } from "./language.js";
 import { journeyLeft } from "./seating.js";
 import { session } from "./session.js";
 import { ownLook } from "./settings.js";
@@ -63,9 +63,11 @@ function bySize(all) {
   return sorted;
 }
 
-/** Whether this buyer goes by a line. She passes it while her presale runs and has room for her. @returns {boolean} */
+/** Whether this buyer goes by a line. She passes it while she changes her offer, or her presale has room for her. @returns {boolean} */
 export const hasLine = () =>
-  page.sale?.waiting !== undefined && !(msOf(usablePresale()?.opens_at) <= now() && myUnits() < limitWith(usablePresale()));
+  page.sale?.waiting !== undefined &&
+  !page.changing &&
+  !(msOf(usablePresale()?.opens_at) <= now() && myUnits() < limitWith(usablePresale()));
 
 /** Everything that can be ordered here. @returns {Offer[]} */
 export const allGoods = () => (page.sale?.kind === "sale" ? (page.sale.skus ?? []) : page.sale ? [page.sale] : []).filter(isGoods);
@@ -103,7 +105,7 @@ export function goodsName(sku) {
 }
 
 /** Its own, or else that of its inner sale. @param {Offer} goods */
-export const priceOf = ({ sku, sale = "" }) => ownLook("price", sku) || (sale === page.sku ? "" : ownLook("price", sale));
+export const priceOf = ({ sku, sale = "" }) => apart(ownLook("price", sku) || (sale === page.sku ? "" : ownLook("price", sale)));
 
 /** @param {Offer} offer */
 export const isOver = (offer) => msOf(offer.closes_at) <= now() || (offer.state === "closed" && !offer.stopped) || isCalledOff(offer);

@@ -7,7 +7,7 @@ import { basketLines, categoryOf, grouped, hasBasket, hasCategories, isGone, lin
 import { read } from "./calls.js";
 import { pause } from "./clock.js";
 import { element, show, write } from "./dom.js";
-import { phrase, sentences, t } from "./language.js";
+import { apart, phrase, sentences, t } from "./language.js";
 import { isLive } from "./orders.js";
 import { allGoods, chosenGoods, goodsName, goodsOf, hasLine, isTrain, ownName, priceOf } from "./sale.js";
 import { linesOf, myOrders, myPurchase, page } from "./state.js";
@@ -66,7 +66,7 @@ const awaitsScript = () => !seatPicker && seatedOffer() && page.seatDraft?.chose
 
 /** Returns false if the button needs the script or a journey, and that cannot be read. @param {() => void} changed */
 export async function readSeats(changed) {
-  const isWanted = allGoods().some((goods) => goods.seating) && (!hasLine() || seatedLines(myOrders().filter(isLive)).length > 0);
+  const isWanted = allGoods().some((goods) => goods.seating) && (!hasLine() || myOrders().some(isLive));
   if (isWanted && !seatPicker) {
     seatsLoading ??= loadSeats(changed);
     await Promise.race([seatsLoading, pause(SCRIPT_PATIENCE_MS)]);
@@ -142,7 +142,7 @@ function categoryWith(kinds, lines) {
     picture: goods.picture,
     name: goodsName(categoryOf(goods)),
     ownName: ownName(goods === page.sale ? goods.sku : categoryOf(goods)),
-    price: hasPrices ? kinds.filter(priceOf).map((kind) => `${ownName(kind.sku)} ${priceOf(kind)}`).join(", ") : priceOf(goods),
+    price: hasPrices ? kinds.filter(priceOf).map((kind) => apart(`${ownName(kind.sku)} ${priceOf(kind)}`)).join(", ") : priceOf(goods),
     hasPrices,
     available: Math.max(...kinds.map((kind) => (isGone(kind) ? 0 : kind.available))),
     isGone: kinds.every(isGone),
@@ -160,7 +160,8 @@ function seatScene({ choice, order, place }) {
   const seated = (choice ? allGoods() : owned).filter((goods) => goods.seating);
   const categories = grouped(seated, categoryOf).map((kinds) => categoryWith(kinds, lines));
   const { mine } = categoryWith([offer], lines);
-  const scene = { sku, seating, isChoosing: Boolean(choice), most: page.most, mine, categories, sale: page.sale ?? undefined };
+  const state = { isChoosing: Boolean(choice), isChanging: Boolean(page.changing) };
+  const scene = { sku, seating, ...state, most: page.most, mine, categories, sale: page.sale ?? undefined };
   if (!choice || !hasBasket()) return scene;
   const tickets = unitsOf(linesBeside(basketLines(), offer));
   const best = basketLines().filter(getsBestSeats);
@@ -171,11 +172,11 @@ function seatScene({ choice, order, place }) {
 /** @param {Moment} shown */
 export function drawSeating(shown) {
   // The plan stays as it is while an order is on its way.
-  element("seats").inert = page.isBusy && Boolean(myPurchase().since);
+  element("seats").inert = page.isBusy && Boolean(myPurchase().since || page.changing);
   if (!element("seats").inert) seatPicker?.draw(seatScene(shown));
   if (seatWish().seats) show("choice", false);
   const { together = 0 } = myPurchase();
-  const lines = together && page.note && shown.action ? chosenLines() : [];
+  const lines = together && page.note && !page.changing && shown.action ? chosenLines() : [];
   const isSame = JSON.stringify(lines) === JSON.stringify(linesOf(myPurchase()));
   // Only the buyer knows which of several kinds she would do without.
   const ways = { takeFewer: lines.length === 1 ? together : 0, takeApart: unitsOf(lines.filter(getsBestSeats)) };

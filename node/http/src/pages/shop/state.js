@@ -4,7 +4,7 @@ import { session } from "./session.js";
 import { namedSku } from "./settings.js";
 import { stored } from "./store.js";
 
-/** @import { Availability, Board, KeptOrder, KeptPlace, Line, Purchase, SeatDraft } from "./types.js" */
+/** @import { Availability, Board, KeptOrder, KeptPlace, Line, Purchase, SavedBoard, SeatDraft } from "./types.js" */
 
 export const page = {
   /** The SKU of the address, or the sale above it if that has a line. */
@@ -22,6 +22,8 @@ export const page = {
   shown: "",
   /** Seats and journeys from before the sign-in, for the script for seats. @type {SeatDraft | undefined} */
   seatDraft: undefined,
+  /** The offer that the buyer is changing. @type {KeptOrder | undefined} */
+  changing: undefined,
   /** Most units that the buyer may choose. */
   most: 1,
   /** Whether the first look is complete, or has taken too long to wait for. */
@@ -48,6 +50,9 @@ export const linesOf = ({ goods = page.sku, quantity = 0, wish, more = [] }) => 
 
 /** Newest first. @type {(next?: KeptOrder[]) => KeptOrder[]} */
 export const myOrders = (next) => own("\norders", next) ?? [];
+
+/** @type {(next?: SavedBoard) => SavedBoard | undefined} */
+export const mySavedBoard = (next) => own("\nboard", next);
 
 /** @param {KeptPlace | Record<string, never>} [next] @returns {KeptPlace | undefined} */
 export function myPlace(next) {

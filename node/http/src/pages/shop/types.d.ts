@@ -79,6 +79,7 @@ export interface Order {
   lines: Line[];
   created_at: string;
   expires_at?: string;
+  replaces?: string;
   replaced_by?: string;
   /** 0 for the offer of a line. */
   node: number;
@@ -116,6 +117,7 @@ export interface KeptPlace extends Place {
 
 /** The numbers by which a place can get something: of one choice, or of a whole line without choices. */
 export interface Prospect {
+  sku: string;
   available: number;
   held: number;
   waiting: number;
@@ -144,13 +146,23 @@ export interface Board extends Prospect {
   front: number;
   aside: number;
   removed?: number;
+  passed?: number;
+  /** What has changed since the freeze of a draw, and how often. */
+  changes?: Record<string, number>;
+  notice?: { text: string; posted_at: string };
   offer_ttl_ms: number | null;
   per_second: number | null;
   max_quantity: number;
-  choices?: (Prospect & { sku: string })[];
+  choices?: Prospect[];
   draw: Draw | null;
   index: number;
   as_of_ms: number;
+}
+
+/** A frozen board, and the id of the place for which it was saved. */
+export interface SavedBoard {
+  place: string;
+  board: Board;
 }
 
 /** An attempt to order. `since`: it has no final answer yet. `doubt`: until then an unanswered request may still succeed. */
@@ -207,6 +219,10 @@ export interface Moment {
   /** The held order or the waiting place that it is about. */
   order?: KeptOrder;
   place?: KeptPlace;
+  /** The share of the places before hers that wait no more. */
+  progress?: number;
+  /** `urgent`: she has an offer, or may have one. */
+  turn?: "near" | "urgent";
 }
 
 /** What the page lends to the script for seats. */
@@ -230,6 +246,8 @@ export interface SeatScene {
   sku: string;
   seating: Seating;
   isChoosing: boolean;
+  /** The choice replaces the order that has the seats `mine`. */
+  isChanging?: boolean;
   most: number;
   /** The names of the seats that the buyer has. */
   mine: string[];
@@ -284,6 +302,8 @@ export interface SeatPicker {
   draft?(): SeatDraft;
   /** The categories that the legend stands for, so that the basket need not list them. */
   folded?(): string[];
+  /** Makes these seats the whole choice. The script of 0.6.0 lacks this. */
+  startFrom?(parties: { seating?: Seating; seats: string[] }[]): void;
 }
 
 export interface Look {
@@ -297,6 +317,9 @@ export interface Settings extends Look {
   sign_in?: string;
   checkout?: string;
   language?: string;
+  logo?: string;
+  stylesheet?: string;
+  links?: { text: string; url: string }[];
   skus?: Record<string, Look>;
   texts?: Record<string, Record<string, string>>;
 }

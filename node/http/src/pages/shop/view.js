@@ -1,13 +1,17 @@
 // Puts the present moment on the screen.
 
 import { announce, mayAskToNotify } from "./announce.js";
+import { keepAwake } from "./awake.js";
 import { hasBasket } from "./basket.js";
 import { drawBasket } from "./basket-view.js";
+import { msOf } from "./clock.js";
 import { useColour } from "./colour.js";
 import { element, resize, show, write } from "./dom.js";
 import { keepDraft } from "./draft.js";
-import { chooseLanguage, countdown, sentences, t } from "./language.js";
+import { drawWarning, savedBoard } from "./frozen.js";
+import { chooseLanguage, countdown, sentences, t, timeText } from "./language.js";
 import { contentOf, moment, remark } from "./moments.js";
+import { dropStaleChange, mayChange } from "./offer.js";
 import { isLive, unitsIn } from "./orders.js";
 import { drawPicker } from "./picker.js";
 import { verifyCommand } from "./proof.js";
@@ -23,18 +27,21 @@ import { myOrders, myPlace, myPurchase, page } from "./state.js";
 
 const [main] = Array.from(document.getElementsByTagName("main"));
 let colourInUse = "";
+let wasChanging = false;
 /** The height above the button, and the layout in which it was measured. */
 let kept = { height: 0, layout: "" };
 
 /** Writes the texts that never change. */
 export function translate() {
-  document.documentElement.lang = chooseLanguage();
+  Object.assign(document.documentElement, chooseLanguage());
+  element("progress").ariaLabel = t("progress");
   for (const target of Array.from(document.querySelectorAll("[data-text]"))) {
     write(target, t(/** @type {TextName} */ (target.getAttribute("data-text"))));
   }
 }
 
 export function draw() {
+  dropStaleChange();
   const before = moment();
   drawPicker(Boolean(before.choice));
   drawSeating(before);
@@ -50,19 +57,37 @@ export function draw() {
   announce(title, go ? order : undefined);
   drawLook(shown);
   drawOrders(shown);
+  drawWaiting(shown);
   drawProof();
   show("go", go);
   // Unlike `disabled`, this keeps the focus.
   element("go").setAttribute("aria-disabled", String(page.isBusy || !action));
   show("sign-in", session.state === "out" && page.sale);
   element("sign-in").setAttribute("href", shop.signIn().replaceAll("{page}", encodeURIComponent(location.pathname + location.search)));
-  show("release", order);
+  const isKnown = session.state !== "failing";
+  show("change", go && mayChange(order));
+  write(element("change"), t(page.changing ? "keepOffer" : order?.lines.some((line) => line.seats) ? "changeSeats" : "changeOffer"));
+  show("release", order && isKnown && !page.changing);
   show("extend", order && go && !order.extended);
-  show("leave", place);
+  show("leave", place && isKnown);
   show("notify", place && mayAskToNotify());
   main.classList.toggle("with-bar", needsBar());
   holdButtonStill(Boolean(shown.choice));
+  // The result of a change is shown at the top, far from the end of the basket.
+  if (wasChanging !== Boolean(page.changing)) element("head").focus();
+  wasChanging = Boolean(page.changing);
   return shown;
+}
+
+/** @param {Moment} shown */
+function drawWaiting({ progress, turn }) {
+  const { notice } = page.board ?? {};
+  write(element("notice-head"), notice && t("notice", { time: timeText(new Date(msOf(notice.posted_at)).setSeconds(0)) }));
+  write(element("notice-text"), notice?.text);
+  element("notice").classList.toggle("posted", Boolean(notice));
+  show("progress", progress !== undefined);
+  element("progress").setAttribute("value", String(progress ?? 0));
+  keepAwake(Boolean(turn));
 }
 
 /** In a wide window the plan stands beside the card, and the styles for seats place the button. */
@@ -117,7 +142,7 @@ function drawLook({ order, choice }) {
 /** The small print, and a list if the moment is not about the buyer's only order. @param {Moment} shown */
 function drawOrders({ place, choice, order: hold }) {
   const live = page.isReady ? myOrders().filter(isLive) : [];
-  const listed = live.length > 1 || place || choice ? live : [];
+  const listed = live.length > 1 || place || (choice && !hold) ? live : [];
   show("others", listed.length);
   for (const [at, item] of resize(element("orders"), listed.length, () => document.createElement("li")).entries()) {
     const order = listed[at];
@@ -126,7 +151,9 @@ function drawOrders({ place, choice, order: hold }) {
     write(item, [head, seatsText(order.lines), t("order", { id: order.id })].filter(Boolean).join("\n"));
   }
   const about = hold ?? (live.length > listed.length && !myPurchase().since ? live[0] : undefined);
-  write(element("my-seats"), about && seatsText(about.lines));
+  const seats = about && seatsText(about.lines);
+  const offered = page.changing && t("offerNow", { content: contentOf(page.changing) || t("units", { count: unitsIn([page.changing]) }) });
+  write(element("my-seats"), [offered, seats].filter(Boolean).join("\n"));
   const ticket = place && t("ticket", { ticket: String(place.ticket), receipt: place.receipt });
   write(element("small"), ticket || (live.length > listed.length ? t("order", { id: live[0].id }) : ""));
 }
@@ -136,7 +163,12 @@ function drawProof() {
   const place = myPlace();
   const tookPart = seed && drawn && place && place.ticket < drawn;
   show("proof", tookPart);
+  // A winner has lost nothing by a change, so she reads of it only when she checks the draw.
+  write(element("changed"), place?.status !== "served" || element("proof").hasAttribute("open") ? drawWarning() : "");
   if (!tookPart) return;
+  const saved = savedBoard();
+  show("saved", saved && !saved.draw?.seed);
+  element("saved").setAttribute("href", `data:application/json,${encodeURIComponent(JSON.stringify(saved))}`);
   const turn = place.rank !== undefined && t("proofTurn", { ticket: String(place.ticket), turn: place.rank + 1, count: drawn });
   write(element("proof-text"), sentences(turn, beacon ? t("proofBeacon", { beacon, number: number ?? "" }) : t("proofNoBeacon")));
   write(element("command"), verifyCommand(place));

@@ -85,10 +85,13 @@ export function recall() {
 export function toggleSeat(seat) {
   const { picked, scene } = choice;
   const most = scene?.most ?? 1;
+  // In a full offer, the offered seat that is furthest away makes room.
+  const [spare] = picked.filter((other) => choice.known.offered?.includes(other)).sort((a, b) => Math.abs(b - seat) - Math.abs(a - seat));
   if (picked.includes(seat)) pick(picked.filter((other) => other !== seat));
   else if (!isFree(seat)) choice.objection = say("seatNotFree", { name: about([seat]).names });
-  else if (most !== 1 && picked.length >= most) choice.objection = most ? say("mostSeats", { count: most }) : say("basketFull");
-  else pick(most > 1 ? [...picked, seat] : [seat], true);
+  else if (most === 1 || picked.length < most) pick(most > 1 ? [...picked, seat] : [seat], true);
+  else if (spare !== undefined) pick([...picked.filter((other) => other !== spare), seat]);
+  else choice.objection = say(most ? "mostSeats" : scene?.isChanging ? "ticketFirst" : "basketFull", { count: most });
 }
 
 /** The same in any category of the picture. @param {string} sku @param {number} seat */
@@ -120,7 +123,10 @@ export function setScene(scene) {
   choice.layout = layouts.get(scene.seating.plan);
   choice.venue = venueOf(scene);
   if (scene.tickets) pinJourney(scene.seating);
-  for (const { seating, isGone } of scene.categories ?? []) knownOf(seating).isGone = isGone;
+  for (const { seating, isGone, mine } of scene.categories ?? []) {
+    const offered = scene.isChanging ? mine.flatMap((name) => layouts.get(seating.plan)?.numberOf(name) ?? []) : [];
+    Object.assign(knownOf(seating), { isGone, offered });
+  }
   if (scene.seating.sku !== before?.seating.sku || scene.seating.plan !== before.seating.plan) {
     startAnew(scene.seating);
     return true;

@@ -11,6 +11,7 @@ import { journeyIn } from "./wishes.js";
  * @property {string} query
  * @property {{ free: Uint8Array, available: number, index: number }} [map]
  * @property {Map<number, number>} refused Seats that a refusal has called taken, with its index: a cached map may be older.
+ * @property {number[]} [offered] The seats of the offer that the buyer is changing. For her they are free.
  * @property {number} askedAt
  * @property {boolean} [isGone] No seat can be ordered, whatever the map says.
  * @property {number[]} [readFor] The counts of the availability at the last two reads.
@@ -35,8 +36,8 @@ export function knownOf(seating) {
 }
 
 /** @param {Known} category @param {number} seat */
-export const isFreeIn = ({ map, refused, isGone }, seat) =>
-  !isGone && map !== undefined && hasSeat(map.free, seat) && (refused.get(seat) ?? 0) <= map.index;
+export const isFreeIn = ({ map, refused, isGone, offered }, seat) =>
+  offered?.includes(seat) || (!isGone && map !== undefined && hasSeat(map.free, seat) && (refused.get(seat) ?? 0) <= map.index);
 
 /** @param {Known} category */
 export const countFreeIn = ({ map, isGone }) => (isGone ? 0 : map?.available);

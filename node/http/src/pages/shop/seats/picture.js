@@ -100,6 +100,7 @@ export function drawPicture(isChoosing) {
     const part = categoryAt[seat];
     const known = isChoosing && part ? parts.get(part) : undefined;
     if (chosen.has(seat)) return TONES.chosen;
+    if (known?.offered?.includes(ownAt[seat])) return TONES.mine;
     if (part && known && isFreeIn(known, ownAt[seat])) return isLit && part.seating.sku !== spotlight ? part.faintTone : part.tone;
     if (mine.has(seat)) return TONES.mine;
     return known?.map ? TONES.taken : isChoosing && !part ? TONES.unsold : TONES.plain;

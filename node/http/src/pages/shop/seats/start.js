@@ -54,6 +54,7 @@ export function startSeats(host) {
     labels: seatLabels,
     draft: seatDraft,
     folded,
+    startFrom,
   };
 }
 
@@ -131,12 +132,14 @@ function drawPicked() {
     button.setAttribute("data-category", [ownName, !hasPrices && price].filter(Boolean).join(" · "));
   }
   const added = buttons.find((button) => !before.includes(button.textContent));
-  if (added) element("picked").scrollBy(added.getBoundingClientRect().right - element("picked").getBoundingClientRect().right + 4, 0);
+  const [end, margin] = document.dir === "rtl" ? /** @type {const} */ (["left", -4]) : /** @type {const} */ (["right", 4]);
+  if (added) element("picked").scrollBy(added.getBoundingClientRect()[end] - element("picked").getBoundingClientRect()[end] + margin, 0);
   const count = scene?.tickets ?? 1;
   const best = scene?.hasOtherBest ? "bestOfEach" : "bestChosen";
   write(element("none-picked"), chosen.length ? "" : say(choice.isOwn ? "noneChosen" : count ? best : "howToChoose", { count }));
   const [lost, instead] = [aboutReplaced(lostIn), aboutReplaced(seatsIn)];
-  const stranded = layout && !lost.count ? strandedBy(layout, isFree, picked) : [];
+  const isAsOffered = picked.every((seat) => choice.known.offered?.includes(seat));
+  const stranded = layout && !lost.count && !isAsOffered ? strandedBy(layout, isFree, picked) : [];
   const replaced = lost.count ? [say("seatsLost", lost), instead.count && say("nextBest", instead)] : [];
   const warning = stranded.length ? [say("strands", about(stranded)), say("moveOver")] : [];
   write(element("seats-said"), picked.length ? say("seatsChosen", about(picked)) : "");
@@ -157,8 +160,19 @@ function removePicked({ currentTarget }) {
 /** @param {Seating} seating @param {number} count */
 function keepSeats(seating, count) {
   const seats = seatsIn(seating);
-  if (!seats || seats.length <= count) return;
-  chooseIn(seating, seats.slice(0, count));
+  const { isChanging, categories } = choice.scene ?? {};
+  // A ticket that she adds to her offer again gets its seat back.
+  const offered = (isChanging && categories?.find((category) => category.seating.sku === seating.sku)?.mine) || [];
+  const isAsOffered = offered.length > 0 && seats?.every((name) => offered.includes(name));
+  if (!seats || (seats.length <= count && !isAsOffered)) return;
+  chooseIn(seating, [...new Set([...seats, ...offered])].slice(0, count));
+  recall();
+}
+
+/** @param {{ seating?: Seating, seats: string[] }[]} parties */
+function startFrom(parties) {
+  forgetSeats();
+  for (const { seating, seats } of parties) if (seating) chooseIn(seating, seats);
   recall();
 }
 

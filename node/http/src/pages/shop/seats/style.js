@@ -18,9 +18,10 @@ export const SEAT_STYLE = `
 #seat-list button { width: 100% }
 #rows-found { margin: 4px 0 8px; font-size: 13px }
 #picked { display: flex; gap: 6px; margin: -4px; padding: 4px; overflow-x: auto }
-#picked button { position: relative; flex: none; margin: 0; padding: 2px 26px 2px 10px; border-color: var(--ink); text-align: start }
-#picked button { font-size: 13px; font-weight: 600; line-height: 17px }
-#picked button::before { content: "×"; position: absolute; top: calc(50% - 9px); right: 9px; color: var(--soft); font-size: 16px }
+#picked button { position: relative; flex: none; margin: 0; padding: 2px; border-color: var(--ink); text-align: start }
+#picked button { padding-inline: 10px 26px; font-size: 13px; font-weight: 600; line-height: 17px }
+#picked button::before { content: "×"; position: absolute; top: calc(50% - 9px); inset-inline-end: 9px; font-size: 16px }
+#picked button::before { color: var(--soft) }
 #picked button::after { content: attr(data-category); display: block; color: var(--soft); font-size: 12px; font-weight: 400 }
 #seat-advice:not(:empty) { margin-top: 10px; padding: 10px 14px; border-radius: 10px; color: var(--ink) }
 #seat-advice { background: linear-gradient(#f59e0b2b 0 0) var(--card) }
@@ -30,7 +31,7 @@ export const SEAT_STYLE = `
 
 #plan { margin: 10px -22px 0; background: var(--bg); border-block: 1px solid var(--line) }
 #plan > div { position: relative; display: flex; flex-direction: column }
-#plan canvas { width: 100%; height: min(360px, 55vh); cursor: pointer; user-select: none }
+#plan canvas { width: 100%; height: min(360px, 55vh); direction: ltr; cursor: pointer; user-select: none }
 #plan-loading { position: absolute; inset: 40% 0 auto; text-align: center }
 #plan-bar { display: flex; justify-content: space-between; align-items: center; gap: 6px; padding: 8px 12px }
 #plan-bar ul { display: flex; flex-wrap: wrap; gap: 0 10px }
@@ -54,14 +55,14 @@ export const SEAT_STYLE = `
   body:has(.seated) { padding-block: 24px 0 }
   main.seated { position: relative; display: block; max-width: 1680px; min-height: calc(100vh - 24px) }
   main.seated { border-bottom: 0; border-radius: var(--radius) var(--radius) 0 0 }
-  .seated > :is(#card, #picture) { width: 420px; margin-left: auto }
+  .seated > :is(#card, #picture) { width: 420px; margin-inline-start: auto }
   .seated #picture { height: 180px; min-height: 0 }
-  #plan { position: absolute; inset: 0 420px 0 0; margin: 0; border: 0; border-right: 1px solid var(--line) }
+  #plan { position: absolute; inset: 0; inset-inline-end: 420px; margin: 0; border: 0; border-inline-end: 1px solid var(--line) }
   .seated:has(#ways:not([hidden])) #card { padding-bottom: 88px }
   .seated:has(#ways:not([hidden])) :is(#go, #sign-in) { position: fixed; bottom: 15px; width: 364px }
   .seated:has(#ways:not([hidden])) :is(#go, #sign-in) { z-index: 2; box-shadow: none }
   .seated:has(#ways:not([hidden])) #card::after { content: ""; position: fixed; bottom: 0; z-index: 1; width: 420px; height: 80px }
-  .seated #card::after { margin-left: -28px; background: var(--card); border-top: 1px solid var(--line) }
+  .seated #card::after { margin-inline-start: -28px; background: var(--card); border-top: 1px solid var(--line) }
   #seats #seat-legend button { min-height: 38px }
   #picked { flex-wrap: wrap }
   #picked button { max-width: 100% }

@@ -1,10 +1,9 @@
-// Every text of the shop page, by language. A shop replaces texts, or adds a language, in its settings.
+// The translations, which the page loads only for a buyer who reads one. A shop's copy of the page loads those of a later build, so a
+// text that a release has used keeps its name and its values.
 
 import { GERMAN } from "./de.js";
-import { ENGLISH } from "./en.js";
 import { CHINESE } from "./zh.js";
 
-/** @typedef {keyof typeof ENGLISH} TextName */
+/** @typedef {keyof typeof import("./en.js").ENGLISH} TextName */
 
-/** @type {Record<string, typeof ENGLISH>} */
-export const TEXTS = { en: ENGLISH, de: GERMAN, zh: CHINESE };
+export const TRANSLATIONS = { de: GERMAN, zh: CHINESE };
