@@ -65,6 +65,7 @@ pub use disk::syncer::{DataSync, Disk, Syncer};
 pub use disk::watchdog::DATABASE_HANGS;
 pub use holdfast_inventory::DiskId;
 pub use log::record::{Completion, LogBounds, LogRecord, Renewal};
+pub use log::remains::LogRemains;
 pub use log::store::LogStore;
 pub use log::writer::LOG_TIME;
 pub use memory_budget::MemoryBudget;

@@ -21,7 +21,7 @@ use crate::orders::handle::scrub::{self, ScrubStep, ScrubbedOrders};
 use crate::planted::{self, Planted};
 use crate::{Disk, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, OwnStarts, Peers, Roster, SnapshotReader, Snapshots, Syncer};
 
-const IDENTITY_KIND: u8 = 1;
+pub(super) const IDENTITY_KIND: u8 = 1;
 const PEERS_KIND: u8 = 2;
 /// Sizes of the Raft log's files. They are small in a simulation, so that even its short logs fill several files.
 const SEGMENTS: SegmentBytes = if cfg!(feature = "simulation") {
@@ -30,7 +30,7 @@ const SEGMENTS: SegmentBytes = if cfg!(feature = "simulation") {
     SegmentBytes { first: LOG_FIRST_SEGMENT_BYTES, most: LOG_SEGMENT_BYTES }
 };
 
-const PARTS: [&str; 3] = ["log", "orders", "snapshots"];
+pub(super) const PARTS: [&str; 3] = ["log", "orders", "snapshots"];
 
 /// Whether to create a missing directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

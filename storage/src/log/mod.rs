@@ -7,6 +7,7 @@
 //! | `worker`, `writer`, `appender` | the thread that gathers groups; the write and sync of one group |
 //! | `group`, `segment`, `image`, `supply` | bytes of a group; a file of groups; the index of what the files hold; making new files |
 //! | `recovery`, `seen` | opening: a torn end or damage; the last group that was synced |
+//! | `remains` | the readable entries of a damaged log, for a backup |
 //!
 //! The log has its own file format instead of using a database, because a database commits in several writes, wakes its own threads for
 //! each, and copies records again when others are purged. Here a *group* of records takes one write and one sync. It goes into a *segment*,
@@ -26,6 +27,7 @@ pub(crate) mod group;
 pub(crate) mod image;
 pub(crate) mod record;
 pub(crate) mod recovery;
+pub(crate) mod remains;
 pub(crate) mod seen;
 pub(crate) mod segment;
 pub(crate) mod store;

@@ -92,7 +92,7 @@ pub(crate) fn sync_recovered(dir: &Path, position: &Position, image: &LogImage, 
     }
 }
 
-fn segment_numbers(dir: &Path) -> io::Result<Vec<u32>> {
+pub(super) fn segment_numbers(dir: &Path) -> io::Result<Vec<u32>> {
     let entries = match files::read_dir(dir) {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),

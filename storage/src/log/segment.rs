@@ -161,3 +161,10 @@ pub(crate) fn read_header(bytes: &[u8; HEADER_BYTES], number: u32) -> Result<u32
         Err(damaged(&format!("the header of segment {number} names another one")).into())
     }
 }
+
+/// The salt in a header that may be damaged. One flipped bit in the salt is corrected. With a wrong salt, no group can be read.
+pub(crate) fn likely_salt(bytes: &[u8], number: u32) -> Option<u32> {
+    let stored = u32::from_le_bytes(*bytes.get(12..)?.first_chunk()?);
+    let fits = |salt: &u32| bytes[16..].starts_with(&header(number, *salt)[16..]);
+    Some((0..u32::BITS).map(|bit| stored ^ (1 << bit)).find(fits).unwrap_or(stored))
+}
