@@ -209,7 +209,12 @@ pub const SEAL_MARGIN_BYTES: u64 = 32 << 20;
 /// After it has read all history back, the sealer skips this many of its steps, which it takes once a second.
 pub const PATROL_REST_STEPS: u64 = 60;
 
-/// A journal that has lost pages fails the reads that began before the loss, until the sealer has paused this often, for a second each.
+/// The longest pause between two passes over the files that were set aside, in the sealer's steps.
+pub const SALVAGE_REST_STEPS: u64 = 300;
+/// Bytes of pages that one step copies from such a file.
+pub const SALVAGE_BLOCK_BYTES: usize = 256 << 10;
+
+/// A file that has lost pages fails the reads that began before the loss, until the sealer has paused this often, for a second each.
 pub const READER_GRACE_PAUSES: u64 = 10;
 
 /// Volumes from before level 13 are rewritten with a label this many times as fast as history is read back.

@@ -3,6 +3,12 @@
 //! Without the feature `abort-points` a point does nothing. With the feature, a test gives the node the path of a control file. To *arm* a
 //! point, the test writes into that file the point's name and how often the node may still pass it. The process then ends at that point by
 //! `abort`, which flushes and unwinds nothing.
+//!
+//! The feature has two more faults. While the control file has [`FAIL_READS`], reads of volumes fail. And applying an entry panics if the
+//! entry contains the text in the environment variable `HOLDFAST_TEST_POISON`.
+
+/// The content of the control file that makes reads of volumes fail with `EIO`.
+pub const FAIL_READS: &str = "fail-reads";
 
 macro_rules! points {
     ($($point:ident => $name:literal,)+) => {
@@ -52,7 +58,7 @@ points! {
 mod switch {
     use std::path::PathBuf;
     use std::sync::atomic::{AtomicBool, Ordering};
-    use std::sync::{Mutex, PoisonError};
+    use std::sync::{LazyLock, Mutex, PoisonError};
     use std::time::Duration;
 
     use super::Point;
@@ -60,6 +66,7 @@ mod switch {
     /// Interval at which the node reads the file in which a test names the crash point.
     const READ_EVERY: Duration = Duration::from_millis(10);
 
+    static FAILS_READS: AtomicBool = AtomicBool::new(false);
     static IS_ARMED: AtomicBool = AtomicBool::new(false);
     /// The name of the crash point that a test has selected (armed), and how often the node may still pass it before it crashes there.
     static ARMED: Mutex<Option<(String, u64)>> = Mutex::new(None);
@@ -74,12 +81,27 @@ mod switch {
                     let armed = orders.split_once(' ').and_then(|(point, times)| Some((point.to_owned(), times.trim().parse().ok()?)));
                     IS_ARMED.store(armed.is_some(), Ordering::Release);
                     *ARMED.lock().unwrap_or_else(PoisonError::into_inner) = armed;
+                    FAILS_READS.store(orders == super::FAIL_READS, Ordering::Relaxed);
                     known = orders;
                 }
                 std::thread::sleep(READ_EVERY);
             }
         })?;
         Ok(())
+    }
+
+    pub(crate) fn fails_reads() -> bool {
+        FAILS_READS.load(Ordering::Relaxed)
+    }
+
+    /// Stands for a defect in `apply`.
+    ///
+    /// # Panics
+    ///
+    /// If `entry` contains the text that a test has chosen.
+    pub fn panic_if_poisoned(entry: &[u8]) {
+        static POISON: LazyLock<String> = LazyLock::new(|| std::env::var("HOLDFAST_TEST_POISON").unwrap_or_default());
+        assert!(POISON.is_empty() || entry.windows(POISON.len()).all(|text| text != POISON.as_bytes()), "a test has poisoned this entry");
     }
 
     /// Aborts the process if a test has selected this crash point, and the node has already passed it as often as the test allows.
@@ -101,8 +123,16 @@ mod switch {
 mod switch {
     /// Does nothing, because this build has no crash points.
     pub const fn point(_: super::Point) {}
+
+    pub(crate) const fn fails_reads() -> bool {
+        false
+    }
+
+    /// Does nothing, because this build has no planted panic.
+    pub const fn panic_if_poisoned(_: &[u8]) {}
 }
 
+pub(crate) use switch::fails_reads;
 #[cfg(feature = "abort-points")]
 pub use switch::obey;
-pub use switch::point;
+pub use switch::{panic_if_poisoned, point};

@@ -7,8 +7,8 @@ use holdfast_inventory::{Level, NodeId};
 use thiserror::Error;
 
 /// What an operator can do about a member whose disk may not vote again; part of several messages.
-pub const MEMBER_LOST: &str =
-    "leave this node stopped, the others continue without it; to replace it, join a node with a new id and an empty directory";
+pub const MEMBER_LOST: &str = "leave this node stopped, and keep its directory. If other nodes sell, join a node with a new id and an empty \
+                               directory. If not: docs/operating/failures.md#no-node-can-start";
 
 /// Why a data directory, or a part of it, was not opened.
 #[derive(Debug, Error)]
@@ -79,7 +79,7 @@ pub enum OpenError {
         source: io::Error,
     },
     /// The operating system reported an error.
-    #[error("cannot use {path}: {source}; check permissions and space, then start again")]
+    #[error("cannot use {path}: {source}; check the disk, permissions and space, then start again. If it stays unreadable, {MEMBER_LOST}")]
     Io {
         /// The file or directory.
         path: PathBuf,
@@ -91,9 +91,9 @@ pub enum OpenError {
 /// Advice for the operator on how to restore a missing part of a member's directory.
 fn restored(part: &Path) -> &'static str {
     if part.ends_with("snapshots") {
-        "create it, and copy the newest *.snap from the snapshots/ directory of a running node into it"
+        "create it, and copy the newest *.snap from the snapshots/ directory of a running node into it, or else restore a backup"
     } else {
-        "a start fetches its content from the other nodes"
+        "a start fetches its content from the other nodes, and `holdfast history fill` from a backup"
     }
 }
 

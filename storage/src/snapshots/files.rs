@@ -19,6 +19,7 @@ use crate::limits::{SNAPSHOT_SPARE_BYTES, SNAPSHOTS_KEPT};
 use crate::planted::{self, Planted};
 
 const SUFFIX: &str = "snap";
+const DAMAGED_SUFFIX: &str = "damaged";
 const PART_SUFFIX: &str = "part";
 
 /// The snapshots of a data directory. A cheap handle.
@@ -60,12 +61,12 @@ impl State {
 impl Snapshots {
     /// Passes the newest snapshot to `read`, and verifies the whole file. If that snapshot is damaged, which `read` may also report, the
     /// previous one is tried. Of all other snapshots only the header is checked. Damaged files are set aside, and unfinished ones are
-    /// removed.
+    /// removed. A file that was set aside earlier is tried again unless a newer one loads, because its read error may have passed.
     pub(crate) fn open<T>(
         dir: &Path,
         mut read: impl FnMut(&mut SnapshotReader) -> io::Result<T>,
     ) -> Result<(Self, Option<Loaded<T>>), OpenError> {
-        let (mut found, mut loaded, mut damaged) = (Vec::new(), None, Vec::new());
+        let (mut found, mut loaded, mut damaged) = (Vec::new(), None::<Loaded<T>>, Vec::new());
         let mut set_aside = |path: &Path| damaged.extend(path.file_name().map(|name| name.to_string_lossy().into_owned()));
         for entry in files::read_dir(dir).map_err(OpenError::io(dir))? {
             let path = entry.map_err(OpenError::io(dir))?.path();
@@ -77,19 +78,30 @@ impl Snapshots {
                     Some(info) => found.push(info),
                     None => set_aside(&path),
                 },
+                Some(DAMAGED_SUFFIX) => found.extend(read_info(&path).ok()),
                 Some(PART_SUFFIX) => files::remove_file(&path).map_err(OpenError::io(&path))?,
                 _ => {}
             }
         }
-        found.sort_by_key(|info| (info.index, info.term));
-        while let Some(newest) = found.last() {
-            loaded = check(&newest.path, |path| read_whole(path, &mut read))?;
-            if loaded.is_some() {
-                break;
+        let is_named = |info: &SnapshotInfo| info.path.extension().is_some_and(|suffix| suffix == SUFFIX);
+        found.sort_by_key(|info| (info.index, info.term, is_named(info)));
+        while loaded.is_none()
+            && let Some(newest) = found.pop()
+        {
+            if is_named(&newest) {
+                loaded = check(&newest.path, |path| read_whole(path, &mut read))?;
+                if loaded.is_none() {
+                    set_aside(&newest.path);
+                }
+            } else if let Ok(mut sound) = read_whole(&newest.path, &mut read) {
+                sound.info.path = newest.path.with_extension(SUFFIX);
+                files::rename(&newest.path, &sound.info.path).map_err(OpenError::io(&newest.path))?;
+                tracing::warn!(path = %sound.info.path.display(), "a snapshot that was set aside can be read again");
+                loaded = Some(sound);
             }
-            set_aside(&newest.path);
-            found.pop();
         }
+        found.retain(is_named);
+        found.extend(loaded.as_ref().map(|loaded| loaded.info.clone()));
         // A killed process may have renamed the newest one without syncing its name, and the Raft log will be purged up to it.
         sync_dir(dir).map_err(OpenError::io(dir))?;
         let state = Mutex::new(State { good: found, parts: 0 });
@@ -194,7 +206,7 @@ fn check<T>(path: &Path, read: impl FnOnce(&Path) -> io::Result<T>) -> Result<Op
         Ok(value) => Ok(Some(value)),
         Err(error) if is_damage(&error) => {
             tracing::error!(path = %path.display(), %error, "a snapshot is damaged; it was set aside, and the one before it is used");
-            files::rename(path, path.with_extension("damaged")).map_err(OpenError::io(path))?;
+            files::rename(path, path.with_extension(DAMAGED_SUFFIX)).map_err(OpenError::io(path))?;
             Ok(None)
         }
         // An error without an OS error code comes from decoding the snapshot, not from the disk.

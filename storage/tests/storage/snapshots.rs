@@ -177,6 +177,7 @@ fn the_newest_intact_snapshot_is_used() {
     let (snapshots, loaded) = dir.snapshots_read(|_| Err::<(), _>(found.into())).unwrap();
     assert!(loaded.is_none() && snapshots.newest().is_none());
     assert_eq!(snapshots.damaged(), ["2-3.snap"]);
+    assert!(dir.snapshots().unwrap().newest().unwrap().path.ends_with("2-3.snap"), "a file that can be read again stays set aside");
 }
 
 #[test]

@@ -107,6 +107,20 @@ pub(crate) fn unpack(pack: &[u8], value: &[u8], mut visit: impl FnMut(&[u8], &[u
     if !key.is_empty() && key == pack[1..] { Ok(()) } else { Err(damaged("a pack does not fit its key")) }
 }
 
+/// The key and the length of the pack at the start of `bytes`. It ends after the first item with which its checksum is right.
+pub(crate) fn delimit(bytes: &[u8]) -> Option<(Vec<u8>, usize)> {
+    let (mut body, mut key) = (bytes.get(FRAME_BYTES..)?, Vec::new());
+    loop {
+        let (shared, rest, _) = take_item(&mut body).filter(|(_, rest, _)| !rest.is_empty())?;
+        key.truncate(shared);
+        key.extend_from_slice(rest);
+        let (pack, length) = (pack_key(&key), bytes.len() - body.len());
+        if unseal(&pack, &bytes[..length]).is_ok() {
+            return Some((pack, length));
+        }
+    }
+}
+
 fn take_item<'a>(body: &mut &'a [u8]) -> Option<(usize, &'a [u8], &'a [u8])> {
     let ([shared, length], after) = body.split_first_chunk()?;
     let (rest, after) = after.split_at_checked((length & !HAS_VALUE).into())?;

@@ -5,6 +5,7 @@
 //! | `order_log` | appends, syncs and reads |
 //! | `changes`, `annotations` | statuses and options of many orders |
 //! | `erased`, `dropped` | erasures; the begin of history |
+//! | `repair` | filling gaps without a peer |
 //! | `scrub` | removing erased texts from the files of a stopped node |
 
 pub(crate) mod annotations;
@@ -12,4 +13,5 @@ pub(crate) mod changes;
 pub(crate) mod dropped;
 pub(crate) mod erased;
 pub(crate) mod order_log;
+pub(crate) mod repair;
 pub(crate) mod scrub;

@@ -275,7 +275,7 @@ impl OrderLog {
     pub fn alarms(&self) -> Vec<String> {
         let (core, layers) = (&self.handle.core, self.handle.core.layers());
         let remedy = if core.form.may_seal() {
-            "reads of it fail until this node has repaired it or fetched it from another"
+            "reads of it fail until this node has that history again, or restarts after `holdfast history accept`"
         } else {
             "reads of it fail; run `holdfast level raise`, and this node repairs it"
         };

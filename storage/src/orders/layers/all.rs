@@ -6,8 +6,8 @@
 //!
 //! **A layer that has lost pages stays** until the pages were fetched again from peers, or until the node stops. Reads that reach its
 //! damage fail. This is needed because callers check for missing ranges *before* they read. If the layer were removed, a caller that
-//! checked just before the loss could overlook a cancellation. A journal with a hole fails nearly every read, so it stays
-//! only for some seconds.
+//! checked just before the loss could overlook a cancellation. A journal or a labelled volume stays only for some seconds,
+//! after which no such caller is left.
 
 use std::io;
 use std::sync::Arc;
@@ -18,11 +18,11 @@ use super::closed::Closed;
 use super::health::Health;
 use super::items::{Items, first_of, last_of};
 use super::journal::Journal;
-use super::volume::Volume;
+use super::volume::{ONLY_RUN, Volume};
 use crate::orders::format::catalog::{AbsentV1, Catalog, CatalogV1, ClosedV1, JournaledV1};
 use crate::orders::format::journal_file::JournalFile;
-use crate::orders::format::keys::{Put, is_packed};
-use crate::orders::format::log_position::{FIRST, Missing, Span, without};
+use crate::orders::format::keys::{Put, is_packed, run_key, with_log_position};
+use crate::orders::format::log_position::{END, FIRST, Missing, Span, without};
 use crate::orders::format::names::LayerId;
 use crate::orders::format::packs;
 
@@ -42,6 +42,8 @@ pub(crate) struct Layers {
     pub(crate) volumes: Vec<Arc<Volume>>,
     /// Volumes that have lost pages. They are no longer in the catalog.
     pub(crate) damaged: Vec<Arc<Volume>>,
+    /// Volumes that were set aside, while history is missing. Their keys tell which buyers and references a gap cannot have.
+    pub(crate) aside: Vec<Arc<Volume>>,
     /// The ranges of history that damage has destroyed since the open database was created. The open database records them as missing too,
     /// but that record would vanish if damage cut off the end of the database.
     pub(crate) lost: Vec<Missing>,
@@ -65,6 +67,7 @@ impl Layers {
             closed: Vec::new(),
             volumes: Vec::new(),
             damaged: Vec::new(),
+            aside: Vec::new(),
             lost: Vec::new(),
             discarded: Vec::new(),
             begin: LogIndex(0),
@@ -87,6 +90,20 @@ impl Layers {
         };
         let (checksums, absent) = (self.volumes.iter().map(|volume| volume.checksum).collect(), self.absent.clone());
         Catalog { layers, journaled: self.first_journal.map(|first_journal| JournaledV1 { first_journal, checksums, absent }) }
+    }
+
+    /// The span and the checksum of a volume that a start could not open.
+    pub(crate) fn absent_volume(&self, number: u64) -> Option<&(Span, u32)> {
+        self.absent.iter().filter(|absent| absent.number == number).find_map(|absent| absent.volume.as_ref())
+    }
+
+    /// Whether a volume that was set aside proves that `gap` has no hashed key with this prefix.
+    pub(crate) fn rules_out(&self, prefix: &[u8], gap: &Missing) -> bool {
+        let [from, to] = [FIRST, END].map(|position| with_log_position(prefix, position));
+        let has_none = |volume: &Volume| {
+            !volume.may_have(&from, &to) || matches!(packs::first_in(volume, &run_key(ONLY_RUN, &from), &run_key(ONLY_RUN, &to)), Ok(None))
+        };
+        self.aside.iter().any(|volume| volume.span.start <= gap.from && gap.end() <= volume.span.end && has_none(volume))
     }
 
     /// The closed databases that still have history to seal, oldest first.

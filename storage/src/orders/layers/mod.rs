@@ -6,6 +6,7 @@
 //! | `journal`, `closed` | the journal of a closed database; a database that waits to be sealed |
 //! | `volume`, `health` | an immutable file of history; what is known to be wrong with a layer |
 //! | `all` | all layers, as readers see them |
+//! | `source` | the pages of any of them, for copying |
 
 pub(crate) mod all;
 pub(crate) mod closed;
@@ -14,4 +15,5 @@ pub(crate) mod items;
 pub(crate) mod journal;
 pub(crate) mod open_keys;
 pub(crate) mod runs;
+pub(crate) mod source;
 pub(crate) mod volume;

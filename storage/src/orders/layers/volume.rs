@@ -26,9 +26,11 @@ use holdfast_inventory::{LogIndex, codec};
 use serde::{Deserialize, Serialize};
 
 use super::health::Health;
+use crate::disk::abort;
 use crate::disk::files::{self, File};
 use crate::disk::frame::{damaged, unseal};
 use crate::disk::removal::kept_whole;
+use crate::limits::MAX_VALUE_BYTES;
 use crate::orders::engine::Slice;
 use crate::orders::format::filter::Filter;
 use crate::orders::format::form::Owner;
@@ -100,6 +102,29 @@ impl Volume {
         let (checksum, filter, health, hidden) = (u32_at(&trailer, 8), Filter::from_bytes(filter)?, Health::default(), 0.into());
         let volume = Self { number, span: FIRST..FIRST, owner, checksum, bytes, filter, health, file, table, rows, hidden };
         Ok(Self { span: span.or_else(|| volume.span_of_pages()).unwrap_or(FIRST..FIRST), ..volume })
+    }
+
+    /// Opens a volume whose table is damaged, by walking along its packs of pages as far as they are sound. The result has only pages.
+    /// Its trailer must still have the checksum that the catalog has recorded with its span, except for one flipped bit.
+    pub(crate) fn without_table(path: &Path, number: u64, (span, checksum): &(Span, u32)) -> io::Result<Self> {
+        let (file, mut trailer) = (kept_whole(File::open(path)?)?, [0; TRAILER_BYTES]);
+        let bytes = file.metadata()?.len();
+        file.read_exact_at(&mut trailer, bytes.saturating_sub(TRAILER_BYTES as u64))?;
+        if (u32_at(&trailer, 8) ^ checksum).count_ones() > 1 {
+            return Err(damaged("it is not the file that this node wrote"));
+        }
+        let (mut table, mut at, mut end, mut window) = (Vec::new(), 0, span.start, vec![0; 4 * MAX_VALUE_BYTES]);
+        while let Some((pack, length)) = file.read_at(&mut window, at).ok().and_then(|read| packs::delimit(&window[..read])) {
+            if !pack.starts_with(&pack_key(ALL_PAGES.0)) {
+                end = span.end;
+                break;
+            }
+            (at, end) = (at + length as u64, (log_position_of(&pack)?.0, 0));
+            add_row(&mut table, &pack, u32::try_from(at).map_err(io::Error::other)?);
+        }
+        let rows = rows_of(&table, at).ok_or_else(|| damaged("the table of a volume does not fit its packs"))?;
+        let (filter, health, hidden) = (Filter::of(&[]), Health::default(), 0.into());
+        Ok(Self { number, span: span.start..end, owner: None, checksum: *checksum, bytes, filter, health, file, table, rows, hidden })
     }
 
     /// Whether the file ends like a volume, which one that the sealer has not finished does not.
@@ -200,6 +225,9 @@ impl Volume {
     fn pack(&self, at: usize) -> io::Result<(Slice, Slice)> {
         let start = self.start_of(at);
         let mut value = vec![0; usize::try_from(self.start_of(at + 1) - start).map_err(io::Error::other)?];
+        if abort::fails_reads() {
+            return Err(rustix::io::Errno::IO.into());
+        }
         self.file.read_exact_at(&mut value, start)?;
         Ok((self.key(self.rows[at]).into(), value[..].into()))
     }

@@ -19,7 +19,7 @@ use super::marked_pages::{Marked, MarkedPages};
 use super::order_reader::{OrderReader, StoredOrder};
 use crate::disk::frame::damaged;
 use crate::limits::{LIST_MAX, LIST_SCAN, LIST_SCAN_MARKS};
-use crate::orders::format::keys::{of_buyer, page_key};
+use crate::orders::format::keys::{of_buyer, of_reference, page_key};
 use crate::orders::format::log_position::{END, FIRST, LogPosition, Missing, after};
 use crate::orders::format::pages::Page;
 use crate::orders::shared::core::OrderCore;
@@ -103,6 +103,8 @@ struct Holes {
     awaited: Vec<Missing>,
     /// The missing ranges after `begin` that will never arrive, oldest first.
     lost: Vec<Missing>,
+    /// Whether none of the `awaited` ranges has an index key of the query's buyer or reference.
+    are_ruled_out: bool,
 }
 
 impl Holes {
@@ -110,7 +112,7 @@ impl Holes {
         let begin = query.skus.first().map_or(FIRST, |oldest| memtable.begin_of(*oldest)).max((memtable.begin, 0));
         let (lost, awaited) =
             memtable.missing.iter().filter(|range| range.meets(begin, END)).partition(|range| range.is_within(&query.lost));
-        Self { begin, awaited, lost }
+        Self { begin, awaited, lost, are_ruled_out: false }
     }
 
     /// Fails if `from..to` overlaps a missing range that may still be fetched.
@@ -137,7 +139,12 @@ impl OrderCore {
         if query.end() <= self.begin() {
             return Ok(Some(ListPage::default()));
         }
-        let holes = Holes::of(&self.memtable(), query);
+        let mut holes = Holes::of(&self.memtable(), query);
+        if !holes.awaited.is_empty() && holes.lost.is_empty() {
+            let reference = || query.reference.as_deref().filter(|_| query.statuses.is_empty()).map(of_reference);
+            let (prefix, layers) = (query.buyer.as_ref().map(|buyer| of_buyer(buyer.hash)).or_else(reference), self.layers());
+            holes.are_ruled_out = prefix.is_some_and(|prefix| holes.awaited.iter().all(|gap| layers.rules_out(&prefix, gap)));
+        }
         match self.whole_list(query, &holes) {
             Ok(page) => Ok(Some(page)),
             Err(Stop::Missing) => Ok(None),
@@ -154,7 +161,9 @@ impl OrderCore {
         };
         let oldest = page.next.map_or(FIRST, log_position);
         // A list that filters by status needs all history up to the end, because any later page may have changed an order's status.
-        holes.none_in(oldest, if query.statuses.is_empty() { read_to } else { END })?;
+        if !holes.are_ruled_out {
+            holes.none_in(oldest, if query.statuses.is_empty() { read_to } else { END })?;
+        }
         Ok(ListPage { lost: holes.lost.iter().copied().filter(|range| range.meets(oldest, END)).collect(), ..page })
     }
 
@@ -230,6 +239,9 @@ impl OrderCore {
         };
         for _ in 0..LIST_SCAN {
             let Some(at) = next.filter(|at| log_position(*at) >= begin) else { break };
+            if !query.statuses.is_empty() {
+                holes.none_in(log_position(at), END)?;
+            }
             // The order was named by a link or by the index, so it exists. If it is not found, its page has not been fetched yet.
             let stored = self.order(at, END)?.ok_or(Stop::Missing)?;
             let older = older(chain, (at, Some(&stored)), &mut forgotten, holes)?.filter(|older| log_position(*older) >= begin);
@@ -262,7 +274,9 @@ fn older(
 /// forgot the buyer. Fails if a page between that order and `end` is missing, because that page could add a newer one.
 fn forgotten_chain(forgotten: &mut Hashed<'_>, end: LogPosition, holes: &Holes) -> Result<Option<OrderRef>, Stop> {
     let found = forgotten.before(end)?;
-    holes.none_in(found.unwrap_or(FIRST), end)?;
+    if !holes.are_ruled_out {
+        holes.none_in(found.unwrap_or(FIRST), end)?;
+    }
     Ok(found.map(order_at))
 }
 

@@ -17,7 +17,7 @@ use crate::set_aside_in;
 const PEER: Owner = Owner { disk: DiskId(2), ..OWNER };
 
 /// A stopped log whose entries up to `last` are in volume 3, and whose other entries are in the open database.
-fn sealed_through(story: &Story, last: u64, owner: Option<Owner>) -> TempDir {
+pub(super) fn sealed_through(story: &Story, last: u64, owner: Option<Owner>) -> TempDir {
     let rig = Rig::new();
     rig.raise();
     if let Some(owner) = owner {
@@ -36,7 +36,7 @@ fn sealed_through(story: &Story, last: u64, owner: Option<Owner>) -> TempDir {
     rig.stopped()
 }
 
-fn volume_in(root: &Path) -> PathBuf {
+pub(super) fn volume_in(root: &Path) -> PathBuf {
     volume_path(&root.join("orders"), 3)
 }
 
@@ -44,7 +44,7 @@ fn is_set_aside(rig: &Rig, file: &str) -> bool {
     set_aside_in(rig.root.path()).iter().any(|folder| rig.root.path().join(folder).join(file).exists())
 }
 
-fn missing_entries(rig: &Rig) -> Vec<(u64, u64)> {
+pub(super) fn missing_entries(rig: &Rig) -> Vec<(u64, u64)> {
     rig.log().missing().iter().map(|range| (range.from.0.0, range.through.0)).collect()
 }
 

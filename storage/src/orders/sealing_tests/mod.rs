@@ -11,6 +11,7 @@ mod pace;
 mod retention;
 mod rig;
 mod room;
+mod salvage;
 
 use std::sync::Arc;
 

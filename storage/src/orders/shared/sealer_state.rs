@@ -1,12 +1,15 @@
 //! What the [sealer](crate::orders::upkeep::sealer) remembers between its steps.
 
 use std::collections::BTreeSet;
+use std::path::PathBuf;
 
 use holdfast_inventory::LogIndex;
 
 use crate::disk::chance;
+use crate::orders::format::log_position::Span;
 use crate::orders::format::names::LayerId;
 use crate::orders::layers::all::Layers;
+use crate::orders::layers::source::Source;
 
 /// The sealer's own state.
 pub(crate) struct Sealer {
@@ -19,14 +22,35 @@ pub(crate) struct Sealer {
     pub(crate) pauses: u64,
     pub(crate) scrub: Option<Scrub>,
     pub(crate) patrol: Patrol,
-    /// A closed database and a begin of history, with the room that sealing that much of it takes.
-    pub(crate) counted: Option<((u64, LogIndex), u64)>,
+    pub(crate) salvage: Salvage,
+    pub(crate) counted: Option<CountedRoom>,
     /// The number of pages from which the sealer has removed erased texts.
     pub(crate) masked_pages: u64,
     /// The total size of the volumes that the sealer has written or read, for progress reports.
     pub(crate) handled_bytes: u64,
     /// Whether the sealer has found damage since the log was opened.
     pub(crate) has_met_damage: bool,
+}
+
+/// The room that sealing a closed database takes, from this begin of history on.
+#[derive(Clone, Copy)]
+pub(crate) struct CountedRoom {
+    pub(crate) database: u64,
+    pub(crate) begin: LogIndex,
+    pub(crate) bytes: u64,
+}
+
+/// The search for missing history in the files that were set aside.
+#[derive(Default)]
+pub(crate) struct Salvage {
+    /// The files of the last pass.
+    pub(crate) files: Vec<(LayerId, PathBuf)>,
+    /// What the running pass has yet to read.
+    pub(crate) unread: Vec<(Source, Span)>,
+    pub(crate) has_found: bool,
+    /// The steps between two passes, and those that are left until the next one.
+    pub(crate) backoff: u64,
+    pub(crate) rest: u64,
 }
 
 /// How far history has been read back in search of damage.
@@ -56,6 +80,17 @@ impl Sealer {
         let (own, last) = (catalog.named(), catalog.last_number());
         let number = own.iter().nth(usize::from(chance::random::<u16>()) % own.len()).map_or(0, |layer| layer.number());
         let patrol = Patrol { number, began_midway: true, ..Patrol::default() };
-        Self { last, own, pauses: 0, scrub: None, patrol, counted: None, masked_pages: 0, handled_bytes: 0, has_met_damage: false }
+        Self {
+            last,
+            own,
+            pauses: 0,
+            scrub: None,
+            patrol,
+            salvage: Salvage::default(),
+            counted: None,
+            masked_pages: 0,
+            handled_bytes: 0,
+            has_met_damage: false,
+        }
     }
 }

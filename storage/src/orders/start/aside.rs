@@ -1,4 +1,4 @@
-//! Preserves damaged parts of the order log for the operator to inspect.
+//! Preserves damaged parts of the order log for the operator, and for the sealer, which keeps trying them.
 //!
 //! When sled opens a damaged database, it overwrites the damage and everything that the damage cut off. So a database without a journal is
 //! copied first.
@@ -18,7 +18,7 @@ use crate::disk::files::{self, DirBuilder, free_bytes};
 use crate::disk::removal::remove_in_steps;
 use crate::limits::{ASIDE_COPY_BYTES, SNAPSHOT_SPARE_BYTES};
 use crate::orders::format::catalog::Catalog;
-use crate::orders::format::names::{LayerId, database_path, layer_files};
+use crate::orders::format::names::{LayerId, database_path, journal_path, layer_files};
 use crate::{DataDir, OpenError};
 
 const ORDERS: &str = "orders";
@@ -168,7 +168,7 @@ pub(crate) fn remove_others(catalog: &Catalog, dir: &Path, is_leftover: impl Fn(
 /// Makes a directory beside the order log `dir` with a note of `why`, and moves `paths` into it.
 pub(crate) fn keep(dir: &Path, why: &str, paths: impl IntoIterator<Item = PathBuf>) -> io::Result<()> {
     let aside = free_name(dir);
-    tracing::error!(path = %aside.display(), "alarm: {why}; what is missing is fetched from another node, if one has it");
+    tracing::error!(path = %aside.display(), "alarm: {why}; keep these files until `holdfast status` says that no history is missing");
     make_dir(&aside)?;
     let mut note = files::OpenOptions::new().create(true).write(true).truncate(true).open(aside.join(NOTE))?;
     writeln!(note, "{why}").and_then(|()| note.sync_all())?;
@@ -189,6 +189,18 @@ pub fn set_aside_in(data: &Path) -> Vec<String> {
     let snapshots = data.join("snapshots");
     let snapshots = names(&snapshots).filter(|name| name.strip_suffix(".damaged").is_some()).map(|name| format!("snapshots/{name}"));
     let mut found: Vec<String> = names(data).filter(|name| name.starts_with("orders.damaged-")).chain(snapshots).collect();
+    found.sort_unstable();
+    found
+}
+
+/// The files of layers that were set aside beside the order log `dir`, sorted.
+pub(crate) fn files_set_aside(dir: &Path) -> Vec<(LayerId, PathBuf)> {
+    let (data, mut found) = (dir.parent().unwrap_or(dir), Vec::new());
+    for folder in set_aside_in(data).into_iter().map(|name| data.join(name)) {
+        for (layer, path) in layer_files(&folder).unwrap_or_default() {
+            found.push((if path == journal_path(&folder, layer.number()) { LayerId::Journal(layer.number()) } else { layer }, path));
+        }
+    }
     found.sort_unstable();
     found
 }

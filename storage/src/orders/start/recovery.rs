@@ -280,6 +280,6 @@ fn open_closed(folder: &Folder<'_>, named: &ClosedV1, owner: Option<Owner>) -> i
 /// Renames the damaged `part` to keep it for inspection. `part` is either the whole order log `dir` or one database in it.
 fn set_aside(dir: &Path, part: &Path, error: &dyn std::fmt::Display) -> Result<(), OpenError> {
     let aside = aside::free_name(dir);
-    tracing::error!(%error, path = %aside.display(), "the order log is damaged; it was set aside, and its pages are fetched from a peer");
+    tracing::error!(%error, path = %aside.display(), "the order log is damaged; it was set aside, and its history is missing");
     files::rename(part, &aside).and_then(|()| dir.parent().map_or(Ok(()), sync_dir)).map_err(OpenError::io(part))
 }

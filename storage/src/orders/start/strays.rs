@@ -6,7 +6,7 @@
 //! | a volume of this cluster whose whole range is missing, or a journal of this node with missing history | used |
 //! | known to have only history that the node has, or has dropped | a leftover |
 //! | unreadable | a leftover, unless a layer of its number went missing, or it is a finished volume and history is missing |
-//! | any other | set aside |
+//! | any other | set aside, from where the sealer copies what the node lacks |
 
 use std::collections::BTreeSet;
 use std::io;
@@ -57,7 +57,7 @@ enum Stray {
 }
 
 const FOREIGN: &str = "another cluster wrote it";
-const UNUSABLE: &str = "it may have history that this node lacks, but cannot be used";
+const UNUSABLE: &str = "it may have history that this node lacks, but cannot be used whole";
 
 impl Search<'_> {
     pub(crate) fn run(mut self) -> io::Result<Found> {
@@ -114,8 +114,7 @@ impl Search<'_> {
         if volume.owner.is_some_and(|wrote| self.owner.is_none_or(|owner| !wrote.is_in_cluster_of(owner))) {
             return Ok(Stray::Unknown(FOREIGN));
         }
-        let known = self.layers.absent.iter().filter(|absent| absent.number == number).find_map(|absent| absent.volume.as_ref());
-        let known = known.filter(|(_, checksum)| *checksum == volume.checksum);
+        let known = self.layers.absent_volume(number).filter(|(_, checksum)| *checksum == volume.checksum);
         if let Some((span, _)) = known {
             volume.span = span.clone();
         }

@@ -5,7 +5,7 @@
 //! | `worker`, `sealer`, `pace` | the threads; moving history into volumes; its rests during a sale |
 //! | `seal`, `volume_writer`, `room` | copying pages into one volume; writing and checking its file; the free space for that |
 //! | `retention`, `scrub_live` | dropping the oldest history; removing erased texts |
-//! | `backfill` | pages fetched from a peer |
+//! | `backfill`, `salvage` | pages from a peer or a backup; from files that were set aside |
 //! | `patrol`, `check` | looking for damage while the node runs, and while it is stopped |
 
 pub(crate) mod backfill;
@@ -14,6 +14,7 @@ pub(crate) mod pace;
 pub(crate) mod patrol;
 pub(crate) mod retention;
 pub(crate) mod room;
+pub(crate) mod salvage;
 pub(crate) mod scrub_live;
 pub(crate) mod seal;
 pub(crate) mod sealer;

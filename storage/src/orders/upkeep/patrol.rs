@@ -21,6 +21,9 @@ impl OrderCore {
     pub(crate) fn patrol(&self) {
         let mut sealer = self.sealer();
         sealer.pauses += 1;
+        if self.form.may_seal() {
+            sealer.salvage.begin_if_due(self);
+        }
         if self.form.may_seal()
             && self.poison.check().is_ok()
             && let Err(error) = sealer.patrol(self)

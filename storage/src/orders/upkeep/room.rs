@@ -16,7 +16,7 @@ use crate::orders::format::names::database_path;
 use crate::orders::layers::all::Layers;
 use crate::orders::layers::closed::Closed;
 use crate::orders::shared::core::OrderCore;
-use crate::orders::shared::sealer_state::Sealer;
+use crate::orders::shared::sealer_state::{CountedRoom, Sealer};
 
 impl OrderCore {
     /// How many more bytes must be free before the sealer may write `bytes`.
@@ -37,11 +37,11 @@ impl Sealer {
     /// An upper estimate of the room that sealing the rest of `closed` takes. After a drop that may be far less than the size of its files
     /// suggests. So if the room is lacking, the kept pages are counted, once for each drop.
     pub(crate) fn bytes_to_seal(&mut self, core: &OrderCore, closed: &Closed) -> io::Result<u64> {
-        let (bytes, subject) = (closed.bytes_to_seal(), (closed.number, core.layers().begin));
-        if subject.1.0 == 0 || core.room_lacking(bytes) == 0 {
+        let (bytes, database, begin) = (closed.bytes_to_seal(), closed.number, core.layers().begin);
+        if begin.0 == 0 || core.room_lacking(bytes) == 0 {
             return Ok(bytes);
         }
-        if self.counted.is_none_or(|(counted, _)| counted != subject) {
+        if self.counted.is_none_or(|counted| (counted.database, counted.begin) != (database, begin)) {
             let mut pages = 0;
             let count = |span| {
                 closed.each_page(span, |_, page| {
@@ -54,9 +54,9 @@ impl Sealer {
                 Err(error) if is_damage(&error) => bytes,
                 Err(error) => return Err(error),
             };
-            self.counted = Some((subject, kept + closed.sealed_bytes));
+            self.counted = Some(CountedRoom { database, begin, bytes: kept + closed.sealed_bytes });
         }
-        Ok(self.counted.map_or(bytes, |(_, all)| bytes.min(all.saturating_sub(closed.sealed_bytes))))
+        Ok(self.counted.map_or(bytes, |counted| bytes.min(counted.bytes.saturating_sub(closed.sealed_bytes))))
     }
 }
 

@@ -13,10 +13,10 @@ use std::borrow::Cow;
 use std::io;
 use std::sync::Arc;
 
-use super::seal::Source;
 use crate::disk::frame::is_damage;
 use crate::orders::format::keys::{SCRUBBED_KEY, meta_item};
 use crate::orders::format::masking::masked_page;
+use crate::orders::layers::source::Source;
 use crate::orders::shared::core::OrderCore;
 use crate::orders::shared::page_writer::write_all;
 use crate::orders::shared::sealer_state::{Scrub, Sealer};

@@ -1,27 +1,16 @@
-//! Copies the pages of a range of history into a new volume, without erased texts. If it hits damage, it finds where the damage ends.
+//! Copies the pages of a range of history into a new volume, without erased texts.
 
 use std::io;
 use std::sync::Arc;
 
-use holdfast_inventory::LogIndex;
-
 use super::volume_writer::VolumeWriter;
 use crate::disk::frame::is_damage;
-use crate::orders::format::keys::page_key;
 use crate::orders::format::log_position::{LogPosition, Missing, Span};
 use crate::orders::format::masking::masked_page;
-use crate::orders::format::packs;
 use crate::orders::format::pages::Page;
-use crate::orders::layers::closed::Closed;
+use crate::orders::layers::source::Source;
 use crate::orders::layers::volume::Volume;
 use crate::orders::shared::core::OrderCore;
-
-/// The database or the volumes from which pages are copied into a new volume.
-pub(crate) enum Source {
-    Database(Closed),
-    /// Adjacent volumes, in order.
-    Volumes(Vec<Arc<Volume>>),
-}
 
 /// The result of copying the first part of a range of history into one volume.
 pub(crate) struct Piece {
@@ -42,15 +31,6 @@ enum Halt {
 }
 
 impl Source {
-    /// Visits the pages that begin in a span, in order.
-    pub(crate) fn each_page(&self, span: &Span, mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
-        let (from, to) = (page_key(span.start), page_key(span.end));
-        match self {
-            Self::Database(closed) => closed.each_page(span, visit),
-            Self::Volumes(volumes) => volumes.iter().try_for_each(|volume| packs::each_in(&**volume, &from, &to, &mut visit)),
-        }
-    }
-
     /// Copies the pages of `span` into a new volume with the given `number`, until the span ends, the volume is full, or a page is damaged.
     pub(crate) fn seal(&self, core: &OrderCore, span: &Span, number: u64) -> io::Result<Piece> {
         crate::in_background(|| self.copy(core, span, number))
@@ -94,25 +74,5 @@ impl Source {
         };
         let volume = (span.start < copied).then(|| writer.finish(span.start..copied)).transpose()?.map(Arc::new);
         Ok(Piece { volume, lost, end, masked_pages })
-    }
-
-    /// Finds where damage ends: the first entry after `bad` from which the next page can be read, or else `end`. Uses an exponential
-    /// search, followed by a binary search.
-    fn readable_behind(&self, bad: LogIndex, end: LogPosition) -> LogPosition {
-        let is_readable = |index: u64| {
-            let first = |key: &[u8], value: &[u8]| Page::read_raw(key, value).and(Err(io::ErrorKind::Interrupted.into()));
-            let from = (LogIndex(index), 0);
-            from >= end || !self.each_page(&(from..end), first).is_err_and(|error| is_damage(&error))
-        };
-        let (mut bad, mut step) = (bad.0, 1);
-        while !is_readable(bad + step) {
-            (bad, step) = (bad + step, 2 * step);
-        }
-        let mut good = bad + step;
-        while good - bad > 1 {
-            let middle = bad.midpoint(good);
-            *if is_readable(middle) { &mut good } else { &mut bad } = middle;
-        }
-        end.min((LogIndex(good), 0))
     }
 }

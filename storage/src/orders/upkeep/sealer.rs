@@ -22,7 +22,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use super::room::remove_second_copy;
-use super::seal::{Piece, Source};
+use super::seal::Piece;
 use crate::disk::abort;
 use crate::limits::{CLOSED_DATABASES, MISSING_RANGES, READER_GRACE_PAUSES};
 use crate::orders::format::catalog::AbsentV1;
@@ -32,6 +32,7 @@ use crate::orders::layers::all::Layers;
 use crate::orders::layers::closed::Closed;
 use crate::orders::layers::health::{Health, describe};
 use crate::orders::layers::journal::Journal;
+use crate::orders::layers::source::Source;
 use crate::orders::layers::volume::Volume;
 use crate::orders::shared::core::OrderCore;
 use crate::orders::shared::sealer_state::Sealer;
@@ -85,6 +86,9 @@ impl Sealer {
         }
         if let Some(volume) = layers.volumes.first().filter(|volume| volume.span.start.0 < layers.begin) {
             return self.reseal(core, std::slice::from_ref(volume)).map(|()| true);
+        }
+        if self.salvage.step(core)? {
+            return Ok(true);
         }
         match mergeable(&layers.volumes, core.form.sizes.merged_bytes).filter(|small| core.room_lacking(bytes_of(small)) == 0) {
             Some(small) => self.reseal(core, small).map(|()| true),
@@ -263,12 +267,14 @@ fn drop_refilled(core: &OrderCore, is_settled: bool) -> Arc<Layers> {
     let is_missing = |lost: &Missing| missing.iter().any(|range| range.meets(lost.from, lost.end()));
     let stays = |health: &Health| health.lost().iter().any(is_missing) && !planted::is(Planted::ReadersSkipDamage);
     let is_used = |closed: &Closed| !closed.spans.is_empty() || (stays(&closed.health) && (closed.items.is_some() || !is_settled));
-    if layers.closed.iter().all(is_used) && layers.damaged.iter().all(|volume| stays(&volume.health)) {
+    // Without a label, only the open file proves that a volume is this node's.
+    let is_kept = |volume: &Arc<Volume>| stays(&volume.health) && (volume.owner.is_none() || !is_settled);
+    if layers.closed.iter().all(is_used) && layers.damaged.iter().all(is_kept) {
         return layers;
     }
     let mut left = Layers::clone(&layers);
     left.closed.retain(is_used);
-    left.damaged.retain(|volume| stays(&volume.health));
+    left.damaged.retain(is_kept);
     core.publish(left);
     core.layers()
 }
