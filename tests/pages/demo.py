@@ -47,7 +47,7 @@ def a_parent_pays_for_three_seats(stage: Stage) -> None:
     page = visit(stage, "Choose seats")
     more(page, "Premium: Adult", "Premium: Adult", "Premium: Child")
     page.locator("#go").click()
-    pay(stage, page, "theatre", "2 × Premium, Adult", "1 × Premium, Child", "Stalls, row A, seat 12", "€240")
+    pay(stage, page, "theatre", "2 × Premium, Adult", "1 × Premium, Child", "Stalls, row A, seat 11", "€240")
 
 
 def a_traveller_pays_for_a_journey(stage: Stage) -> None:

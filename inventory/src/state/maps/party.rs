@@ -82,7 +82,7 @@ impl Inventory {
     pub(in crate::state) fn seats_for_place(&self, cx: &mut EntryContext, Line { sku, units }: Line) -> Option<Seats> {
         let (id, map) = self.map_of(sku)?;
         cx.scanned += map.words();
-        let seats = map.best(map.route, units).expect("a place is served only if its seats are free side by side");
+        let seats = map.best(map.route, units, self.level).expect("a place is served only if its seats are free side by side");
         Some([Seated { sku, map: id, journey: map.route, seats }].into())
     }
 
@@ -147,7 +147,7 @@ impl Inventory {
         let seats = self.maps.get(sku).and_then(|map| {
             if chosen.is_empty() {
                 let among = if self.sits_close(party) && !planted::is(Planted::ApartFirstFree) { APART_SEATS } else { units as usize };
-                map.best(journey, units).or_else(|| apart.then(|| map.closest(journey, units, among)).flatten())
+                map.best(journey, units, self.level).or_else(|| apart.then(|| map.closest(journey, units, among)).flatten())
             } else {
                 map.other_than(Use::Free, chosen, journey).is_none().then(|| chosen.clone())
             }

@@ -5,7 +5,8 @@
 //!    seats each meet that condition on one side. This keeps seats free for long journeys.
 //! 2. A run that leaves no single free seat beside it.
 //! 3. The earliest row. In a hall, the run nearest to the middle of the row, and the first on a tie. In a train, the first run, because
-//!    choosing the middle would force several times as many parties to sit apart.
+//!    choosing the middle would force several times as many parties to sit apart. From level 14 on, a hall avoids a run that
+//!    would strand seats on both sides.
 //!
 //! If no run is long enough, a party that accepts separate seats gets the free seats with the smallest span of seat numbers. Ties go to the
 //! fewest separate runs, and then to the earliest seats.
@@ -14,7 +15,7 @@
 
 use super::map::Map;
 use crate::planted::{self, Planted};
-use crate::{Journey, MAX_PARTY, Seat, SeatList};
+use crate::{Journey, Level, MAX_PARTY, Seat, SeatList};
 
 /// The counts of free and held seats for one journey in a map.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,10 +30,11 @@ pub(crate) struct Room {
 
 impl Map {
     /// Finds the best `length` adjacent seats in one row that are free for `journey`. `length` is from 1 to [`MAX_PARTY`].
-    pub(super) fn best(&self, journey: Journey, length: u32) -> Option<SeatList> {
+    pub(super) fn best(&self, journey: Journey, length: u32, level: Level) -> Option<SeatList> {
         let (at, starts) = if self.is_train { self.best_in_train(journey, length) } else { self.best_in_hall(length) }?;
         let word = self.plan.words()[at];
-        let first = word.first + if self.is_train { starts.trailing_zeros() } else { middle(starts, word.joined, length) };
+        let is_wasteful = |start| level >= Level::L14_REMEDIES && strands_both_sides(pairs(self.free[at], word.joined), start, length);
+        let first = word.first + if self.is_train { starts.trailing_zeros() } else { middle(starts, word.joined, length, is_wasteful) };
         Some((first..first + length).map(Seat).collect())
     }
 
@@ -167,11 +169,22 @@ fn stranding(open: u64, joined: u64, length: u32) -> u64 {
     ((pairs << 1) & !(pairs << 2)) | ((pairs & !(pairs >> 1)) >> (length - 1))
 }
 
+/// Whether couples, or parties of this size, would leave seats over on both sides of the run at `start`: a single one on each, or enough for
+/// another such party. `pairs` is the mask of free seats whose next seat is free.
+fn strands_both_sides(pairs: u64, start: u32, length: u32) -> bool {
+    let sides = [pairs.checked_shl(u64::BITS - start).unwrap_or(0).leading_ones(), (pairs >> (start + length - 1)).trailing_ones()];
+    [2, length].into_iter().any(|party| {
+        let over = sides.map(|free| free % party);
+        over == [1, 1] || over[0] + over[1] >= party
+    })
+}
+
 /// `starts` is a mask of the seats at which `length` adjacent free seats begin. In the first row that has such a start, picks the one that
-/// puts the seats nearest to the middle of the row.
-fn middle(starts: u64, joined: u64, length: u32) -> u32 {
+/// puts the seats nearest to the middle of the row. A wasteful start comes last.
+fn middle(starts: u64, joined: u64, length: u32, is_wasteful: impl Fn(u32) -> bool) -> u32 {
     let first = starts.trailing_zeros();
     let begin = first - joined.checked_shl(u64::BITS - first).unwrap_or(0).leading_ones();
     let end = first + (joined >> first).trailing_ones();
-    ones(starts).take_while(|start| *start <= end).min_by_key(|start| (2 * start + length - 1).abs_diff(begin + end)).unwrap_or(first)
+    let rank = |start: &u32| (is_wasteful(*start), (2 * start + length - 1).abs_diff(begin + end));
+    ones(starts).take_while(|start| *start <= end).min_by_key(rank).unwrap_or(first)
 }

@@ -19,6 +19,19 @@ pub(super) fn a_hall_fills_from_the_middle_and_strands_no_single_seat() {
 }
 
 #[test]
+fn parties_of_one_size_fill_a_row_from_level_14_on() {
+    let seated = |mut venue: Venue, hall, party| std::iter::from_fn(|| venue.get(party, best(hall)).ok()).count();
+    for (seats, party) in (6..=24).chain([63, 64]).flat_map(|seats| (2..=6_u32).map(move |party| (seats, party))) {
+        let (venue, hall) = Venue::with(&[seats], &[]);
+        assert_eq!(seated(venue.with_remedies(), hall, party), seats / party as usize, "parties of {party} in {seats} seats");
+    }
+    let (venue, hall) = Venue::with(&[12], &[]);
+    assert_eq!(seated(venue.newest(), hall, 2), 5, "level 13 strands both ends");
+    let (venue, hall) = Venue::with(&[11], &[]);
+    assert_eq!(venue.with_remedies().get(1, best(hall)), Ok(vec![4]), "couples can fill both sides");
+}
+
+#[test]
 pub(super) fn a_party_sits_in_one_row_or_says_apart() {
     let (mut venue, hall) = Venue::with(&[2, 2], &[]);
     assert_eq!(venue.get(3, best(hall)), refused(hall, SeatRefusal::NotTogether { most: 2 }));

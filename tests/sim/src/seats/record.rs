@@ -25,6 +25,8 @@ pub(crate) struct Maps {
     orders: BTreeMap<OrderRef, Life>,
     /// Whether the level is [`Level::L11_CHANGES`].
     pub(super) sits_close: bool,
+    /// Whether it is [`Level::L14_REMEDIES`].
+    pub(super) fills_rows: bool,
 }
 
 #[derive(Debug)]
@@ -42,6 +44,7 @@ impl Maps {
             grids: seatings.map(|seating| (seating.map, vec![(LogIndex(0), Grid::new(&seating))])).collect(),
             orders: BTreeMap::new(),
             sits_close: false,
+            fills_rows: false,
         }
     }
 
@@ -234,6 +237,7 @@ impl Ledger {
         }
         let (shop, index) = (self.offers.at(applied.index), applied.index);
         self.maps.sits_close = head.level() >= Level::L11_CHANGES;
+        self.maps.fills_rows = head.level() >= Level::L14_REMEDIES;
         let told = seats_behind(&applied.events, at).map_or(&[][..], |seats| &seats[..]);
         match &applied.events[at].kind {
             EventKind::Accepted { order, status } => {
