@@ -67,7 +67,7 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
         ProblemType::Closed => ("the sale is over, or an operator stopped it", "`sku`, `opens_at`, `server_time`, `index`"),
         ProblemType::HoldExpired => ("the hold expired before the order was confirmed, extended or replaced", "`refund_required`, `index`"),
         ProblemType::OrderState => (
-            "the order's status does not allow the step, or another payment has confirmed it; with `rule`: a line's `offer` is to be replaced",
+            "the order's status does not allow the step, or another payment has confirmed it; with `rule`: a change exceeds a line's `offer`",
             "`order_status`, `rule`, `index`; of a confirm `refund_required`",
         ),
         ProblemType::MoreThanLeft => ("the request returns more units of a SKU than the order has left", "`sku`, `limit`, `index`"),

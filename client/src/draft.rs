@@ -118,7 +118,8 @@ impl OrderDraft {
     }
 
     /// Replaces the order `id` atomically: the buyer has either the old order or the new one. The draft describes the whole new order. It
-    /// must be [`confirmed`](Self::confirmed) if, and only if, the old order is. Not allowed with a buyer's token, or in a batch.
+    /// must be [`confirmed`](Self::confirmed) if, and only if, the old order is. Not allowed in a batch. A buyer's token can replace
+    /// only her offer from a line.
     #[must_use]
     pub fn replacing(mut self, id: impl Into<String>) -> Self {
         self.order.replaces = Some(Cow::Owned(id.into()));

@@ -102,6 +102,8 @@ impl Level {
     /// A line keeps the turns of those who wait for paused goods, and a presale may get back the time of a pause. Putting a sale off leaves
     /// past times alone. An entered order settles its buyer's place in a line. An imported order can be taken back, and its SKUs keep their
     /// buyers' counts until they sell. The digest covers the names and settings of all SKUs.
+    ///
+    /// A winner can replace her offer. The best seats of a hall do not strand seats on both sides.
     pub const L14_REMEDIES: Self = Self(14);
 
     /// The newest level that this build knows.

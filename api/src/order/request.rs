@@ -36,7 +36,7 @@ macro_rules! order_requests {
             pub hold_ttl_ms: Option<u64>,
             $($(#[$($attribute)*])* pub $option: $type,)*
             /// The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed order
-            /// needs `confirm`, and a held one must not have it. Not for a buyer's token.
+            /// needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line.
             #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
             #[schema(value_type = Option<String>, nullable = false)]
             pub replaces: Option<Cow<'a, str>>,

@@ -18,6 +18,10 @@ pub const MAX_BEACON_BYTES: usize = 500;
 /// Maximum number of places that one entry examines, in all waiting lines together. This bounds the entry's time: after a draw, finding the
 /// place at a given rank costs ninety hashes.
 pub const MAX_LOOKS: u32 = 512;
+
+/// Maximum number of earlier places that the change of an offer examines.
+pub const MAX_OFFER_LOOKS: usize = 64;
+
 /// Maximum number of buyers that one command bars from a waiting line.
 pub const MAX_BARRED_AT_ONCE: usize = 1_000;
 

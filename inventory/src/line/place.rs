@@ -42,7 +42,7 @@ pub struct Place {
     pub is_final: bool,
     /// The public record of what happened to the place's ticket.
     pub mark: Mark,
-    /// Who has exchanged the place's order. If both a shop and an operator did, this names the operator.
+    /// Who has changed the place's offer, or exchanged its order. An operator comes before a shop, and a shop before the buyer.
     pub exchanged_by: Option<Party>,
     /// The hash by which the buyer finds this place in the public roll.
     pub receipt: Receipt,

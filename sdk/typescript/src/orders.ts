@@ -56,6 +56,7 @@ export class Orders extends plain.Orders {
    * Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. A line may name `seats`.
    * With `replaces` that order ends in the same step, and keeps its payment. A refusal leaves it as it was.
    * Send `if_units` with it: if the order no longer has so many units, the refusal is `order-stale`.
+   * A buyer's token can replace only her offer from a line, with no more units than she was offered.
    */
   async create(order: CreateOrder, options: KeyedOptions = {}): Promise<PlacedOrder> {
     const [idempotencyKey, rest] = keyed(options);

@@ -78,6 +78,12 @@ impl Aside {
         Some(rank)
     }
 
+    /// The ranks before `rank` in the queues that `is_wanted` accepts.
+    pub(super) fn before(&self, rank: Rank, is_wanted: impl Fn(QueueKey) -> bool) -> impl Iterator<Item = Rank> {
+        let queues = self.queues.iter().filter(move |(queue_key, _)| is_wanted(**queue_key));
+        queues.flat_map(move |(_, queue)| queue.iter().flat_map(|chunk| chunk.iter().copied()).take_while(move |other| *other < rank))
+    }
+
     /// The chunks of all queues, each with the key of its queue. Sorted by that key, and then by rank.
     pub(super) fn chunks(&self) -> impl Iterator<Item = (QueueKey, &Chunk)> {
         self.queues.iter().flat_map(|(queue_key, queue)| queue.iter().map(|chunk| (*queue_key, chunk)))

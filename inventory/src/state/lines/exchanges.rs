@@ -16,7 +16,7 @@ use crate::state::Inventory;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::PAGE_PLACES;
 use crate::state::requests::exchange::units_of;
-use crate::{Author, Fate, Level, Line, OrderOptions, OrderRef, Party, PlaceRef, Rank, Secret, SkuId, Ticket, codec};
+use crate::{Fate, Level, Line, OrderOptions, OrderRef, Party, PlaceRef, Rank, Secret, SkuId, Ticket, codec};
 
 /// The latest exchange by one winner of a waiting line: the order that replaced the winner's previous order, for example in another size.
 /// The serialized layout is frozen and hashed: never add a field.
@@ -25,13 +25,25 @@ pub(in crate::state) struct Exchange {
     pub(super) order: OrderRef,
     /// The first SKU in the new order that is under the line's SKU.
     pub(super) goods: SkuId,
-    /// Whether an operator made any exchange of the ticket. Otherwise a shop made them.
-    by_operator: bool,
+    /// The highest party that has made an exchange of the ticket.
+    by: Exchanger,
+}
+
+/// How a [`Party`] is stored. The first two variants have the bytes of `false` and `true`, which levels below 14 wrote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Exchanger {
+    Shop,
+    Operator,
+    Buyer,
 }
 
 impl Exchange {
     pub(super) fn by(self) -> Party {
-        if self.by_operator { Party::Operator } else { Party::Shop }
+        match self.by {
+            Exchanger::Shop => Party::Shop,
+            Exchanger::Operator => Party::Operator,
+            Exchanger::Buyer => Party::Buyer,
+        }
     }
 }
 
@@ -92,7 +104,17 @@ impl Exchanges {
 
     /// Links a ticket to an order that staff have entered.
     pub(super) fn link(&mut self, ticket: Ticket, order: OrderRef, goods: SkuId) {
-        self.set(ticket, Exchange { order, goods, by_operator: true });
+        self.follow(ticket, order, goods, Party::Operator);
+    }
+
+    /// Links a ticket to the order by which `by` has replaced its last one.
+    pub(super) fn follow(&mut self, ticket: Ticket, order: OrderRef, goods: SkuId, by: Party) {
+        let by = match self.of(ticket).map_or(by, |last| last.by().max(by)) {
+            Party::Shop => Exchanger::Shop,
+            Party::Operator => Exchanger::Operator,
+            Party::Buyer => Exchanger::Buyer,
+        };
+        self.set(ticket, Exchange { order, goods, by });
     }
 
     /// Takes [`link`](Self::link) back. Returns false if the ticket has another order, or an exchange of it has freed units.
@@ -149,10 +171,8 @@ impl Inventory {
 
         self.change_mark(place, |mark| mark.with(Some(Fate::Paid), None));
         self.lines.change(place.sku, |line| {
-            let by_operator =
-                matches!(options.author(), Author::Operator(_)) || line.exchanges.of(place.ticket).is_some_and(|last| last.by_operator);
             line.record.push_offer(order, place.ticket);
-            line.exchanges.set(place.ticket, Exchange { order, goods, by_operator });
+            line.exchanges.follow(place.ticket, order, goods, Party::from(options.author()).max(Party::Shop));
             for Line { sku, units } in freed {
                 (0..units).for_each(|_| line.exchanges.free(sku, place.ticket));
             }

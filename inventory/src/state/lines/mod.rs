@@ -23,7 +23,7 @@
 //! | `choices` | the goods that places ask for, and their free units |
 //! | `places`, `names`, `aside` | a line's places by ticket; the index by buyer; the places that are set aside |
 //! | `record`, `by_ticket` | a line's public record; a sparse array of one byte per ticket |
-//! | `exchanges` | winners who have exchanged their order, for example for another size |
+//! | `offers`, `exchanges` | winners who change their offer, or exchange their paid order, for example for another size |
 
 mod aside;
 mod bar;
@@ -38,6 +38,7 @@ mod held_back;
 mod join;
 mod line;
 mod names;
+mod offers;
 mod operate;
 mod places;
 mod read;

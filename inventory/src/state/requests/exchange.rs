@@ -30,6 +30,13 @@ pub(in crate::state) struct Credit {
     passes: Passes,
 }
 
+impl Credit {
+    /// It is the buyer's turn, so only earlier ranks can have a claim. `validate_turn` checks those.
+    pub(super) fn in_turn(self) -> Self {
+        Self { passes: self.passes | Passes::LINE, ..self }
+    }
+}
+
 impl Inventory {
     pub(super) fn credit(&self, new: &[Line], old: &[Line], house: &[Seated], is_same_buyer: bool, options: &OrderOptions) -> Credit {
         let old = self.with_implied(old).into_owned();

@@ -5,6 +5,7 @@
 //! 2. The old order, checked as for a release or a cancel. A hold and a confirmed order never replace each other, so an edit of a cart
 //!    fails if the payment was applied first.
 //! 3. The lines (`exchange.rs`) and their seats, with the old order's units and the house seats counted as free.
+//! 4. If the old order is the offer of a waiting line, the claims of earlier ranks (`lines/offers.rs`).
 //!
 //! The new order has a new id. Otherwise a checkout that is already open could confirm a cart that has grown since.
 
@@ -31,6 +32,13 @@ use crate::{
 struct Old<'a> {
     found: Found,
     former: &'a Former,
+}
+
+impl<'a> Old<'a> {
+    /// The order and its content, if it is the offer of a waiting line.
+    fn offer(&self) -> Option<(OrderRef, &'a Former)> {
+        self.found.held.as_ref().filter(|held| held.order.node == BY_THE_LINE).map(|_| (self.found.at.order(), self.former))
+    }
 }
 
 /// A validated replacement: the changes to make.
@@ -74,6 +82,11 @@ impl Inventory {
         };
 
         // Validation is done: change the state.
+        let offer = old.as_ref().and_then(Old::offer).map(|(order, former)| (order, &former.lines[..]));
+        if let Some(offer) = offer {
+            self.pass_on_to_offer(offer, &request.lines);
+        }
+        let proposer = if offer.is_some() { Proposer { node: BY_THE_LINE, ..proposer } } else { proposer };
         let link = old.as_ref().map(|old| self.end_replaced(cx, old, options));
         self.unblock_house(cx, &house, import.is_some());
         self.add_brought_units(cx, &brought);
@@ -91,7 +104,9 @@ impl Inventory {
         } else if !house.is_empty() || matches!(options.author(), Author::Operator(_)) {
             self.audit(cx, options, what, order, request.lines.iter().copied());
         }
-        if let Some(Old { found, former }) = old {
+        if let Some(offer) = offer {
+            self.follow_offer(offer, (order, &request.lines), options.author().into());
+        } else if let Some(Old { found, former }) = old {
             if *former.buyer == *request.buyer {
                 self.follow_exchange((found.at.order(), &former.lines), (order, &request.lines), options);
             }
@@ -115,6 +130,8 @@ impl Inventory {
         let house = if options.is_house() { self.validate_house(&request.lines, options, old_seats)? } else { Vec::new() };
         let is_same_buyer = old.as_ref().is_some_and(|old| *old.former.buyer == *request.buyer);
         let credit = self.credit(&request.lines, old_lines, &house, is_same_buyer, options);
+        let offer = old.as_ref().and_then(Old::offer);
+        let credit = if offer.is_some() { credit.in_turn() } else { credit };
         let buyer = self.buyers.get(hash);
         let previous = buyer.map(|buyer| buyer.latest.order());
         let basket =
@@ -124,7 +141,12 @@ impl Inventory {
         let freed = [(old_seats, if running.is_some() { Use::Held } else { Use::Confirmed }), (&house[..], Use::Blocked)];
         let (all, seats) = self.validate_seats_with(cx, freed, request, options, by_lines)?;
         let until = running.map(|held| self.deadline(held).until);
-        let hold = until.map(|until| self.validate_rest_of_hold(&request.lines, old_lines, options, cx.clock, until)).transpose()?;
+        let hold = if let Some(offer) = offer {
+            self.validate_turn(offer, &all, seats.as_deref().unwrap_or_default())?;
+            until.map(|until| until - cx.clock)
+        } else {
+            until.map(|until| self.validate_rest_of_hold(&request.lines, old_lines, options, cx.clock, until)).transpose()?
+        };
         let extended = running.is_some_and(|held| held.extended) && !planted::is(Planted::RenewHold);
         let mut write_off = WriteOff::default();
         if options.writes_off() {
@@ -154,7 +176,7 @@ impl Inventory {
         match (found.record.phase, &found.held) {
             _ if found.record.replaced => return Err(Refusal::Replaced),
             (Phase::Expired, _) => return Err(Refusal::HoldExpired { refund_required: false }),
-            (Phase::Held, Some(held)) if held.order.node == BY_THE_LINE => return Err(Refusal::Offered),
+            (Phase::Held, Some(held)) if held.order.node == BY_THE_LINE => self.validate_within_offer(&held.order, request, options)?,
             (Phase::Held, Some(held)) if !confirms && *held.order.buyer != *former.buyer => return Err(Refusal::OrderChanged),
             (Phase::Held, Some(_)) if !confirms => {}
             (Phase::Confirmed, _) if confirms && self.erased.contains(order) => return Err(Refusal::Erased),

@@ -10,6 +10,7 @@ mod exchanges;
 mod house;
 mod lines;
 mod model;
+mod offers;
 pub(crate) mod pictures;
 mod plans;
 mod replacing;

@@ -1,4 +1,4 @@
-//! What a buyer's token allows: to place, read, release and extend the buyer's own orders.
+//! What a buyer's token allows: to place, read, release and extend the buyer's own orders, and to change her offers.
 //!
 //! In mode `observe` a violation is only counted, and the request is served.
 
@@ -28,9 +28,9 @@ impl<P: Port> Caller<P> {
         if has_hold_ttl { self.breach(Refusal::ShopsOnly("An order with a hold time of its own")) } else { Ok(()) }
     }
 
-    /// Checks that the caller may replace an order or sell house seats. A buyer's token may do neither.
+    /// Checks that the caller may replace an order that is not an offer, or sell house seats. A buyer's token may do neither.
     pub(crate) fn may_change(&self) -> Result<(), Reply> {
-        if self.token_of().is_none() { Ok(()) } else { self.breach(Refusal::ShopsOnly("An order with replaces or house")) }
+        if self.token_of().is_none() { Ok(()) } else { self.breach(Refusal::ShopsOnly("Any change but that of a line's offer")) }
     }
 
     /// Checks that the caller may name a presale in an order's body. A buyer may not, or any buyer could enter any presale.

@@ -125,10 +125,15 @@ pub(crate) async fn place<P: Port>(caller: &Caller<P>, mut prepared: Prepared, l
     caller.ensure_level(prepared.submitted.request.level()).await?;
     let terms = prepared.content.terms();
     let arrival = if terms.options.replaces().is_some() { Arrival::Replacement } else { Arrival::Single };
+    let mut is_offer = false;
     let (answered, pass) = match prepared.content.admit(caller, limited, &prepared.submitted)? {
         Admitted::ToDesk(pass) => match caller.wait_for_permit(arrival, prepared.content.deadline).await {
             // Boxed, because this rarely needed future would otherwise enlarge the future of every order request.
-            Ok(_permit) if terms.options.is_change() => (Box::pin(replace::submit(caller, prepared.submitted, terms)).await?, pass),
+            Ok(_permit) if terms.options.is_change() => {
+                let changed = Box::pin(replace::submit(caller, prepared.submitted, terms)).await?;
+                is_offer = changed.is_offer;
+                (changed.answered, pass)
+            }
             Ok(_permit) => (caller.port.submit(prepared.submitted).await, pass),
             Err(refusal) => {
                 pass.and_then(|pass| pass.settle(&Answer::Overloaded));
@@ -140,7 +145,10 @@ pub(crate) async fn place<P: Port>(caller: &Caller<P>, mut prepared: Prepared, l
     let allowance = pass.and_then(|pass| pass.settle(&answered.answer));
     let settled = prepared.content.settle(caller, answered).await?;
     Ok(match settled {
-        Settled::New(created) => Placed::Accepted(Accepted { content: prepared.content, created, allowance }),
+        Settled::New(mut created) => {
+            created.is_offer = is_offer;
+            Placed::Accepted(Accepted { content: prepared.content, created, allowance })
+        }
         Settled::Replayed(found) => Placed::Replayed(*found),
     })
 }

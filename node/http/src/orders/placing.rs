@@ -5,7 +5,9 @@
 
 use bytes::Bytes;
 use holdfast_api::{NewLine, ProblemKind, ProblemType};
-use holdfast_inventory::{Answer, BuyerRequest, Entered, Level, Lines, LogIndex, OrderOption, OrderRef, Refusal, Seats, Stamp, Status};
+use holdfast_inventory::{
+    Answer, BY_THE_LINE, BuyerRequest, Entered, Level, Lines, LogIndex, OrderOption, OrderRef, Refusal, Seats, Stamp, Status,
+};
 
 use super::find::{Found, find_whole};
 use super::order_json::OrderView;
@@ -47,6 +49,8 @@ pub(super) struct Created {
     index: LogIndex,
     pub(super) stamp: Stamp,
     seats: Option<Seats>,
+    /// Whether it replaces the offer of a line, and so is an offer itself.
+    pub(super) is_offer: bool,
 }
 
 /// Whether this problem may be due to stale state, so that the order must be checked again after a read index. A SKU may just have been
@@ -73,7 +77,8 @@ impl Prepared {
     pub(super) fn authorize<P: Port>(&mut self, caller: &Caller<P>) -> Result<(), Reply> {
         let terms = self.content.terms();
         caller.may_place(text(&self.content.buyer), terms.confirm, terms.hold_ttl().is_some())?;
-        if terms.options.is_change() {
+        // Whether a hold is an offer shows only when `replace.rs` has read it.
+        if terms.options.is_change() && (terms.confirm || terms.any_age) {
             caller.may_change()?;
         }
         if terms.entitlement.is_from_body() {
@@ -116,7 +121,7 @@ impl Content {
         let found = match answer {
             Answer::Accepted { order: at, status, index, stamp } => {
                 let seats = assigned_seats::seats(caller, at, assigned, &self.terms().options).await?;
-                return Ok(Settled::New(Created { at, status, index, stamp, seats }));
+                return Ok(Settled::New(Created { at, status, index, stamp, seats, is_offer: false }));
             }
             // Boxed, because these rarely needed futures would otherwise enlarge the future of every order request.
             Answer::Replayed { order } => Some(Box::pin(find_whole(caller, order)).await?),
@@ -144,7 +149,7 @@ impl Content {
             lines: &self.lines,
             seats: created.seats.as_deref().unwrap_or_default(),
             created: created.stamp,
-            node: app.port.node(),
+            node: if created.is_offer { BY_THE_LINE } else { app.port.node() },
             index: created.index,
             options: &self.terms().options,
             retired: &[],

@@ -9,7 +9,8 @@
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{
-    Answer, BuyerRequest, Former, Level, Line, OrderOption, OrderOptions, OrderRef, Refusal, Request, Stamp, Status, mask_order,
+    Answer, BY_THE_LINE, BuyerRequest, Former, Level, Line, OrderOption, OrderOptions, OrderRef, Refusal, Request, Stamp, Status,
+    mask_order,
 };
 
 use super::chain::Side;
@@ -23,6 +24,13 @@ use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
 use crate::planted::{self, Planted};
 use crate::port::{Answered, Port};
 use crate::reply::{Reply, problem};
+
+/// The Desk's answer to a change.
+pub(super) struct Changed {
+    pub(super) answered: Answered,
+    /// Whether the old order is the offer of a line.
+    pub(super) is_offer: bool,
+}
 
 /// Validates `replaces`, `house` and their related fields, and adds them to the order's options.
 pub(super) fn read<P: Port>(app: &App<P>, order: &ReceivedOrder<'_>, options: &mut OrderOptions) -> Result<(), Reply> {
@@ -54,11 +62,13 @@ pub(super) fn read<P: Port>(app: &App<P>, order: &ReceivedOrder<'_>, options: &m
 }
 
 /// Submits a replacement or a sale of house seats. Retries if the old order changes after this node has read it.
-pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest, terms: &Terms) -> Result<Answered, Reply> {
+pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest, terms: &Terms) -> Result<Changed, Reply> {
     let (mut asked, at_any_age) = (submitted.request.options().clone(), terms.any_age);
     asked.extend(caller.audit_option(&asked));
     let (old, request) = (asked.replaces(), submitted.request.clone().with(asked));
-    let Some(old) = old else { return Ok(caller.port.submit(BuyerRequest { request, ..submitted }).await) };
+    let Some(old) = old else {
+        return Ok(Changed { answered: caller.port.submit(BuyerRequest { request, ..submitted }).await, is_offer: false });
+    };
     let signed = caller.signed(request);
     let lines = if let Request::Order(order) = signed.bare() { &order.lines[..] } else { &[] };
     for _ in 0..if at_any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
@@ -68,6 +78,8 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
         if submitted.key.is_none_or(|key| caller.port.inventory().find_key(key).is_none()) {
             options.extend(about_old(caller, old, lines, terms).await?);
         }
+        let is_held = !terms.confirm && terms.hold_ttl().is_none();
+        let is_offer = is_held && options.former().is_some_and(|former| former.node == BY_THE_LINE);
         let answered = caller.port.submit(BuyerRequest { request: signed.clone().with(options), ..submitted }).await;
         match answered.answer {
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
@@ -78,7 +90,16 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
                 let detail = format!("The longest hold counts from the first order that was replaced, so {most} are left. Ask for less.");
                 return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
             }
-            _ => return Ok(answered),
+            Answer::Refused { refusal: Refusal::InLine { .. }, .. } if is_offer => {
+                let detail =
+                    "A buyer who is earlier in the line waits for that. The offer is unchanged: keep it, or choose something else.";
+                return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
+            }
+            Answer::Refused { refusal: Refusal::Offered, .. } if caller.port.inventory().level() < Level::L14_REMEDIES => {
+                let detail = "An offer can be changed only after `holdfast level raise`. Confirm it first, and then replace it.";
+                return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
+            }
+            _ => return Ok(Changed { answered, is_offer }),
         }
     }
     Err(find::behind())
@@ -88,6 +109,9 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
 /// carry the old order's data, because applying an entry cannot read the order log.
 async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line], terms: &Terms) -> Result<Vec<OrderOption>, Reply> {
     let mut old = read_old(caller, order, terms.any_age).await?;
+    if old.0.order.node != BY_THE_LINE {
+        caller.may_change()?;
+    }
     // `if_units` is how many units the caller saw in the old order. Orders only lose units, so if this node sees more, it may have missed a
     // partial return. Catch up and read again.
     if terms.if_units.is_some_and(|seen| units(&old.0) > seen.into()) {

@@ -10,8 +10,12 @@ pub(super) fn of(refusal: Refusal, name: impl Fn(SkuId) -> String) -> Reply {
     let no_write_off =
         |detail: String| Reply::new(ProblemKind::NoWriteOff, detail).with(|problem| problem.pointer = Some("/restock".into()));
     match refusal {
-        Refusal::Offered => Reply::new(ProblemType::OrderState, "A line has offered this order. Confirm it first, and then replace it.")
-            .with(|problem| (problem.order_status, problem.rule) = (Some(OrderStatus::Held), Some("offer".into()))),
+        Refusal::Offered => Reply::new(
+            ProblemType::OrderState,
+            "A line has offered this order. Its replacement must have the same buyer, only goods of that line, and no more units than \
+             were offered. Leave out confirm and hold_ttl_ms.",
+        )
+        .with(|problem| (problem.order_status, problem.rule) = (Some(OrderStatus::Held), Some("offer".into()))),
         Refusal::NoWriteOff { sku } => {
             let name = name(sku);
             no_write_off(format!("{name} is a train or has no limit, so its units cannot stay off sale. Leave out restock."))

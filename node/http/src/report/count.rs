@@ -97,10 +97,10 @@ impl Job {
         if units.is_empty() {
             return;
         }
-        if order.node == BY_THE_LINE {
+        let noted = annotation();
+        if order.node == BY_THE_LINE && noted.replaces().is_none() {
             self.tally.serve();
         }
-        let noted = annotation();
         if status == Status::Confirmed {
             let channel = match noted.replaces() {
                 None if noted.is_import() => Some(Channel::Import),
@@ -148,7 +148,8 @@ impl Job {
                     self.tally.cancel(at, &units, noted.replaced_by().is_some());
                 }
             }
-            Status::Released if annotation().replaced_by().is_some() => self.tally.end_hold(Ending::Replaced, is_offer),
+            // An offer goes on in its replacement.
+            Status::Released if annotation().replaced_by().is_some() => self.tally.end_hold(Ending::Replaced, false),
             Status::Released => self.tally.end_hold(Ending::Released, is_offer),
             Status::Expired => {
                 if self.recent.expired.0 != self.next.0 {

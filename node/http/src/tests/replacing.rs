@@ -8,6 +8,7 @@ use serde_json::{Value, json as value};
 
 use super::any_age::{DAY, ONE_UNIT, WHOLE, age, bought, cancel};
 use super::guarded::{Guarded, step};
+use super::line::LINE;
 use super::sales::{basket, fields, rows};
 use super::{Reply, Shop, json, one, order};
 
@@ -197,4 +198,44 @@ async fn only_shops_and_operators_replace_and_history_names_the_operator() {
     assert_eq!(guarded.api(&guarded.operator, order("swap", &cap(&old, &value!({})))).await.status, 201);
     let history = guarded.admin(&guarded.operator, super::get(&format!("/v1/orders/{old}/history"))).await.body;
     assert!(history["events"][1]["by"].is_string(), "{history}");
+}
+
+#[tokio::test]
+async fn a_token_changes_its_own_offer_and_nothing_more() {
+    let mut node = Guarded::new(Mode::Keys);
+    let (ann, bob, merchant) = (node.token("ann"), node.token("bob"), node.merchant());
+    let terms = r#"{"order":"arrival","max_quantity":3}"#;
+    assert_eq!(node.admin(&node.operator, json("PUT", LINE, &[], terms)).await.status, 200);
+    let place = node.api(&ann, json("POST", LINE, &[], r#"{"buyer":"ann","quantity":2}"#)).await;
+    let offered = async || node.api(&ann, super::get(place.header("location"))).await.body["order"].clone();
+    let offer = offered().await;
+    let old = offer["id"].as_str().unwrap();
+    let change = |key: &str, field: &str, value: Value| {
+        let mut body = basket("ann", &[("tee", 1)]);
+        (body["replaces"], body[field]) = (old.into(), value);
+        order(key, &body.to_string())
+    };
+    let plain = |key: &str| change(key, "if_units", 2.into());
+    assert!(node.api(&ann, plain("early")).await.body["detail"].as_str().unwrap().contains("level raise"));
+    assert_eq!(node.admin(&node.operator, json("POST", "/v1/cluster/level", &[], "")).await.status, 200);
+    for (key, field, value, problem) in [
+        (&ann, "confirm", value!(true), "forbidden"),
+        (&ann, "hold_ttl_ms", value!(5), "forbidden"),
+        (&ann, "any_age", value!(true), "forbidden"),
+        (&ann, "buyer", value!("bob"), "forbidden"),
+        (&ann, "lines", value!([{ "sku": "tee", "quantity": 3 }]), "order-state"),
+        (&bob, "buyer", value!("bob"), "unknown-order"),
+        (&merchant, "confirm", value!(false), "forbidden"),
+        (&merchant, "confirm", value!(true), "order-state"),
+    ] {
+        assert_eq!(node.api(key, change("wrong", field, value)).await.problem(), problem, "{field}");
+    }
+    let new = node.api(&ann, plain("first")).await;
+    assert_eq!(fields(&new.body, "node expires_at replaces"), value!([0, offer["expires_at"], old]));
+    assert_eq!(node.api(&ann, plain("first")).await.body, new.body);
+    assert_eq!(offered().await["id"], new.body["id"]);
+    assert_eq!(node.api(&ann, plain("second")).await.problem(), "order-replaced");
+    assert_eq!(node.api(&node.seller, step(old, "confirm")).await.body["refund_required"], true);
+    assert_eq!(node.api(&node.seller, step(&id(&new), "confirm")).await.status, 200);
+    assert_eq!(node.api(&ann, change("paid", "replaces", id(&new).into())).await.problem(), "order-state");
 }

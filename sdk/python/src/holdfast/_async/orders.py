@@ -27,6 +27,7 @@ class AsyncOrders(plain.AsyncOrders):
 
         With `replaces` that order ends in the same step, and keeps its payment. A refusal leaves it as it was.
         Send `if_units` with it: if the order no longer has so many units, the refusal is `order-stale`.
+        A buyer's token can replace only her offer from a line, with no more units than she was offered.
         """
         key = key_or_random(idempotency_key)
         request = _contract.CREATE_ORDER.request(body=as_sent(order), key=key)
