@@ -51,7 +51,7 @@ mod world;
 pub use holdfast_storage::simulated::{Planted, plant};
 pub use outcome::{Counts, Outcome};
 pub use plan::{
-    BURSTS_FROM, CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, MISHAPS_FROM, SALES_FROM, SCENARIOS_FROM, SEARCHED_SEEDS, SEATS_FROM,
-    YEARS_FROM,
+    BURSTS_FROM, CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, MISHAPS_FROM, OFFERS_FROM, SALES_FROM, SCENARIOS_FROM, SEARCHED_SEEDS,
+    SEATS_FROM, YEARS_FROM,
 };
 pub use world::run;

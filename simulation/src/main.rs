@@ -17,7 +17,8 @@ struct Options {
     /// The first seed. The million from 1000000000 on all have a line, those from 2000000000 on sales, those from
     /// 3000000000 on a past season, those from 4000000000 on seats, those from 5000000000 on half-broken links, those from
     /// 6000000000 on changes of orders, those from 7000000000 on copies of disks, another cluster, starved nodes or two faults at once,
-    /// those from 8000000000 on sales that go wrong and entered orders, and those from 9000000000 on a burst of buyers.
+    /// those from 8000000000 on sales that go wrong and entered orders, those from 9000000000 on a burst of buyers,
+    /// and those from 10000000000 on changed offers.
     #[arg(long, default_value_t = 0)]
     from: u64,
     /// Run only this seed and print its trace.

@@ -46,6 +46,9 @@ pub const MISHAPS_FROM: u64 = 8_000_000_000;
 /// first million about six in 37 have, but none that once found a bug, and none of the first [`SEARCHED_SEEDS`].
 pub const BURSTS_FROM: u64 = 9_000_000_000;
 
+/// In the million seeds from this one on, winners change their offers, unless time is skipped during their sale.
+pub const OFFERS_FROM: u64 = 10_000_000_000;
+
 /// The tests search so many seeds of a range for a planted bug.
 pub const SEARCHED_SEEDS: u64 = 200;
 
@@ -299,6 +302,11 @@ impl RunPlan {
     /// Whether orders are replaced too. The remainders are those of no seed that once found a bug.
     pub(crate) fn changes_orders(&self, seed: u64) -> bool {
         !self.skips_time() && (is_among(seed, CHANGES_FROM) || is_among(seed, 0) && matches!(seed % 23, 2 | 4 | 8 | 9 | 13 | 16))
+    }
+
+    /// Whether two more lines run, whose winners change their offers.
+    pub(crate) fn changes_offers(&self, seed: u64) -> bool {
+        !self.skips_time() && is_among(seed, OFFERS_FROM)
     }
 
     /// Whether sales go wrong too, and staff enter orders. The remainders are those of no seed that once found a bug.

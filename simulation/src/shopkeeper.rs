@@ -137,6 +137,8 @@ impl Shopkeeper {
         all.extend(open(&[(secrets::access_file(self.seed).is_some(), Feature::Keys)]).await?);
         let tour = (selling.tour, if selling.presales { Feature::Presales } else { Feature::Tour });
         all.extend(open(&[tour, (*line, Feature::Line), (selling.choices, Feature::Choices), (has_seats, Feature::SeatLine)]).await?);
+        let has_offers = self.plan.changes_offers(self.seed);
+        all.extend(open(&[(has_offers, Feature::Offers), (has_offers, Feature::SeatOffers)]).await?);
         Ok(all)
     }
 

@@ -3,7 +3,8 @@
 //!
 //! A place gets one order, for its first choice that has enough units, and a buyer has one such order at a time (I7, I11). No SKU on the
 //! path is oversold (I2). Nobody overtakes a place that could be served (I16), and no unit stays free that a place could take (I18). A
-//! place is `final` if, and only if, it could not be served even if all holds came back (I17).
+//! place is `final` if, and only if, it could not be served even if all holds came back (I17). A changed offer keeps its deadline,
+//! has no more units than were offered (I7), and takes none that an earlier rank lacks (I16).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
@@ -101,7 +102,18 @@ impl ChoiceLine {
     /// must end after the last answer, when the line has nothing left to do. Events of other SKUs are skipped.
     pub fn judge(&self, shuffle: Option<&Shuffle>, feed: &[Event]) -> Result<Vec<u32>, Violation> {
         let (is_serving, skus, live, offered) = (shuffle.is_none(), self.skus.clone(), BTreeMap::new(), BTreeSet::new());
-        let mut replay = Replay { line: self, shuffle, is_serving, skus, live, offered, served: Vec::new(), offer: None };
+        let mut replay = Replay {
+            line: self,
+            shuffle,
+            is_serving,
+            skus,
+            live,
+            offered,
+            served: Vec::new(),
+            offer: None,
+            won: BTreeMap::new(),
+            released: None,
+        };
         let mut readings: Vec<&Reading> = self.readings.iter().collect();
         readings.sort_by_key(|reading| reading.index);
         let mut readings = readings.into_iter().peekable();
@@ -111,7 +123,8 @@ impl ChoiceLine {
             while let Some(reading) = readings.next_if(|reading| reading.index < index) {
                 replay.check_reading(reading)?;
             }
-            entry.iter().try_for_each(|event| replay.take(event))?;
+            entry.iter().try_for_each(|event| replay.take(event, entry))?;
+            replay.released = None;
             demand(replay.offer.is_none(), Invariant::I7, || format!("{:?} has no place", replay.offer))?;
             if !self.is_paced {
                 replay.check_idle(index)?;
@@ -137,16 +150,24 @@ struct Replay<'a> {
     served: Vec<u32>,
     /// An order that the line has just created. Its units are counted at the following `PlaceServed` event, which names its ticket.
     offer: Option<&'a Order>,
+    /// The latest ticket with which each buyer was served.
+    won: BTreeMap<&'a str, u32>,
+    /// The hold that this entry has released last.
+    released: Option<&'a Order>,
 }
 
 impl<'a> Replay<'a> {
-    fn take(&mut self, event: &'a Event) -> Result<(), Violation> {
+    fn take(&mut self, event: &'a Event, entry: &[&Event]) -> Result<(), Violation> {
         let index = event.index;
         match &event.change {
             Change::LineDrawn { .. } => self.is_serving = true,
             Change::StockAdjusted { sku, stock, .. } => self.skus.get_mut(sku).into_iter().for_each(|units| units.stock = *stock),
             Change::OrderHeld { order } | Change::OrderConfirmed { order } if order.node == 0 && !self.offered.contains(&*order.id) => {
                 self.offered.insert(&order.id);
+                let is_served = |event: &&Event| matches!(&event.change, Change::PlaceServed { order_id, .. } if *order_id == order.id);
+                if let Some(old) = self.released.take().filter(|old| old.buyer == order.buyer && !entry.iter().any(is_served)) {
+                    return self.change(old, order, index);
+                }
                 let other = self.offer.replace(order);
                 demand(other.is_none(), Invariant::I7, || format!("{other:?} has no place"))?;
             }
@@ -154,6 +175,7 @@ impl<'a> Replay<'a> {
                 let order = self.offer.take().filter(|order| order.id == *order_id);
                 let order = order.ok_or_else(|| violation(Invariant::I7, format!("ticket {ticket} is served without an order")))?;
                 self.serve(*ticket, order, index)?;
+                self.won.insert(&order.buyer, *ticket);
                 self.count(order, index)?;
             }
             Change::OrderHeld { order } | Change::OrderConfirmed { order } if !self.live.contains_key(&*order.id) => {
@@ -161,8 +183,12 @@ impl<'a> Replay<'a> {
                 demand(passed.is_none(), Invariant::I16, || format!("{order:?} gets units at index {index}, past {passed:?}"))?;
                 self.count(order, index)?;
             }
-            Change::OrderConfirmed { order }
-            | Change::OrderReleased { order }
+            Change::OrderReleased { order } => {
+                self.released = self.live.get(&*order.id).copied();
+                self.count(order, index)?;
+            }
+            Change::OrderHeld { order }
+            | Change::OrderConfirmed { order }
             | Change::OrderExpired { order }
             | Change::OrderCancelled { order } => self.count(order, index)?,
             _ => {}
@@ -182,11 +208,33 @@ impl<'a> Replay<'a> {
         demand(is_best, Invariant::I7, || told(&format!("wants {wish:?}, has room in {best:?}, and gets something else")))?;
         let has_won = self.live.values().any(|live| live.node == 0 && live.buyer == order.buyer);
         demand(!has_won, Invariant::I11, || told("is the second win of its buyer"))?;
-        let rank = |ticket| self.shuffle.map_or(ticket, |shuffle| shuffle.rank(ticket));
-        let passed = self.fitting(index).find(|(other, _)| rank(*other) < rank(ticket));
+        let passed = self.fitting(index).find(|(other, _)| self.rank(*other) < self.rank(ticket));
         demand(passed.is_none(), Invariant::I16, || told(&format!("overtakes {passed:?}")))?;
         self.served.push(ticket);
         Ok(())
+    }
+
+    /// Takes the order that replaces the offer `old`.
+    fn change(&mut self, old: &Order, new: &'a Order, index: u64) -> Result<(), Violation> {
+        let told = |what: &str| format!("{old:?} becomes {new:?} at index {index}, which {what}");
+        let winner = self.won.get(&*new.buyer).copied().zip(self.line.wishes.get(&new.buyer)).filter(|_| old.node == 0);
+        let (ticket, wish) = winner.ok_or_else(|| violation(Invariant::I7, told("has no place")))?;
+        let is_within = new.lines.iter().map(|line| line.quantity).sum::<u32>() <= wish.quantity && new.expires_at == old.expires_at;
+        demand(is_within, Invariant::I7, || told("goes beyond the offer"))?;
+        self.count(new, index)?;
+        let under = |order: &Order, sku: &str| -> u32 {
+            order.lines.iter().filter(|line| self.path(&line.sku).any(|(above, _)| above == sku)).map(|line| line.quantity).sum()
+        };
+        let lacks = |wish: &Wish| {
+            let mut skus = wish.choices.iter().flat_map(|choice| self.path(choice));
+            skus.any(|(sku, units)| under(new, sku) > under(old, sku) && units.available() < u64::from(wish.quantity))
+        };
+        let passed = self.waiting(index).find(|(other, wish)| self.rank(*other) < self.rank(ticket) && lacks(wish));
+        demand(passed.is_none(), Invariant::I16, || told(&format!("overtakes {passed:?}")))
+    }
+
+    fn rank(&self, ticket: u32) -> u32 {
+        self.shuffle.map_or(ticket, |shuffle| shuffle.rank(ticket))
     }
 
     /// Updates the held and confirmed units for the order's new status, in each of its SKUs and in the sales above them.

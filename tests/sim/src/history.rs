@@ -148,6 +148,12 @@ impl Attempt {
         self.writes_off() || self.wish.terms().is_some_and(|terms| terms.options.is_change())
     }
 
+    /// Whether it asks for a plain hold in place of an order of a line.
+    pub(super) fn changes_offer(&self) -> bool {
+        self.wish.terms().is_some_and(|terms| !terms.confirm && terms.options.hold_ttl().is_none())
+            && self.content.as_ref().is_some_and(|content| content.node == holdfast_inventory::BY_THE_LINE)
+    }
+
     /// Whether the buyer was told that this attempt certainly has no effect.
     pub(super) fn is_without_effect(&self) -> bool {
         self.answer.is_some_and(|(_, answer)| match answer {

@@ -21,7 +21,8 @@ pub(super) fn is_as_asked(sold: &Sold, status: Status, attempt: &Attempt, lowere
     };
     let same = sold.key == history.key(buyer, key) && sold.buyer == *buyer && sold.lines == *lines;
     hold!(Acknowledged, same, "{:?} became {sold:?}", attempt.wish);
-    hold!(Acknowledged, sold.node.0 == attempt.node as u64 + 1, "asked at {}, admitted by {}", attempt.node + 1, sold.node);
+    let node = if attempt.changes_offer() { BY_THE_LINE.0 } else { attempt.node as u64 + 1 };
+    hold!(Acknowledged, sold.node.0 == node, "asked at {}, admitted by {}", attempt.node + 1, sold.node);
     hold!(OneLife, matches!(status, Status::Held { .. } | Status::Confirmed), "{sold:?} begins as {status:?}");
     hold!(OneLife, !terms.confirm || status == Status::Confirmed, "{sold:?} was bought at once");
     // A hold that replaces another depends on that one too, and is checked with it.

@@ -28,13 +28,18 @@ pub(super) async fn close(crowd: &Crowd, whole: &BTreeSet<u64>) -> Result<(Vec<(
         let feed = read_feed(admin, recorder, &crowd.recorder.erased()).await?;
         let mut counters = counters(id, admin, recorder, &shop::wares(crowd), whole.contains(&id)).await?;
         counters.accepted += recorder.accepted_before_skip(id);
-        // The node may also have counted orders that the oracle does not know. Those of lines are placed by no node.
+        // The node may also have counted orders that the oracle does not know. Offers name no node, but a node counts a changed one.
         let known = feed.ledger.orders().iter().filter(|order| order.node == id).count() as u64;
         let aside = feed.aside.iter().filter_map(|event| match &event.change {
             Change::OrderHeld { order } | Change::OrderConfirmed { order } if order.node == id => Some(&order.id),
             _ => None,
         });
-        counters.accepted -= (aside.collect::<BTreeSet<_>>().len() as u64).min(counters.accepted.saturating_sub(known));
+        let changed_offers = feed.aside.windows(2).filter(|pair| match (&pair[0].change, &pair[1].change) {
+            (Change::OrderReleased { order: old }, Change::OrderHeld { order: new }) => new.node == 0 && old.buyer == new.buyer,
+            _ => false,
+        });
+        counters.accepted -=
+            ((aside.collect::<BTreeSet<_>>().len() + changed_offers.count()) as u64).min(counters.accepted.saturating_sub(known));
         closing.counters.push(counters);
         feeds.push((id, feed));
     }

@@ -56,6 +56,10 @@ pub enum Feature {
     Mishaps,
     /// Orders that staff enter and import, beside lines and presales. The driver may let the cluster forget its first orders.
     Entered,
+    /// A line with choices, whose winners change their offers.
+    Offers,
+    /// The same with seats.
+    SeatOffers,
 }
 
 /// One sale of a feature, or all of it in a run. Every error is a violation.
@@ -96,14 +100,18 @@ impl Feature {
     }
 
     async fn state(self, actor: &Actor, number: u64) -> Result<State> {
+        let changes = matches!(self, Self::Offers | Self::SeatOffers);
+        if changes {
+            actor.raise_level().await?;
+        }
         Ok(match self {
             Self::Keys => State::Keys(Box::pin(Keys::open(actor, number)).await?.into()),
             Self::Line => State::Line(Queue::open(actor, number).await?.into()),
-            Self::Choices => State::Choices(Choices::open(actor, number).await?),
+            Self::Choices | Self::Offers => State::Choices(Choices::open(actor, number, changes).await?),
             Self::Tour | Self::Presales => State::Tour(Tour::open(actor, number, self == Self::Presales).await?.into()),
             Self::Payments => State::Payments(Payments::open(actor).await?),
             Self::Seats => State::Seats(Theatre::open(actor).await?),
-            Self::SeatLine => State::SeatLine(SeatLine::open(actor, number).await?),
+            Self::SeatLine | Self::SeatOffers => State::SeatLine(SeatLine::open(actor, number, changes).await?),
             Self::Settings => State::Settings,
             Self::Retiring => State::Retiring(Season::open(actor, number).await?),
             Self::OldOrders => State::OldOrders(OldOrders::open(actor).await?),

@@ -151,7 +151,7 @@ impl<'a> Replay<'a> {
             self.judgement.violation(Invariant::I12, || format!("an order has not one seat and journey for each unit: {order:?}"));
             return;
         }
-        let is_asked_for = if order.node == 0 {
+        let is_asked_for = if order.node == 0 && order.replaces.is_none() {
             let plain = |line: &LineInfo| Asked { sku: line.sku.clone(), quantity: line.quantity, ..Asked::default() };
             self.fulfils(&order.lines, &order.lines.iter().map(plain).collect::<Vec<_>>())
         } else {

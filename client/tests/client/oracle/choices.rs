@@ -3,7 +3,7 @@
 use holdfast_client::api::{Change, Event, Order, OrderStatus, Time};
 use holdfast_client::oracle::{ChoiceLine, Invariant};
 
-use self::Told::{Added, Direct, Paid, Released, Served};
+use self::Told::{Added, Changed, Direct, Paid, Released, Served};
 use super::world::new_order;
 
 /// The buyer and the chosen SKUs of each place, indexed by ticket. Each buyer wants one unit.
@@ -14,6 +14,8 @@ const WISHES: [(&str, &[&str]); 4] = [("ann", &["s", "m"]), ("bob", &["s"]), ("c
 enum Told {
     /// The place with this ticket gets an order of this SKU. Ticket 4 stands for a second place of the buyer ann.
     Served(u32, &'static str),
+    /// The offer of this ticket, which was just released, goes on with these units.
+    Changed(u32, &'static str, u32),
     Paid(u32, &'static str),
     Released(u32, &'static str),
     /// An adjustment raises the stock of this SKU to this number.
@@ -47,6 +49,11 @@ fn feed(entries: &[&[Told]]) -> Vec<Event> {
             Change::OrderHeld { order: order(ticket, sku, OrderStatus::Held) },
             Change::PlaceServed { sku: "drop".into(), place: String::new(), ticket, order_id: format!("o{ticket}{sku}") },
         ],
+        Changed(ticket, sku, units) => {
+            let mut order = order(ticket, sku, OrderStatus::Held);
+            order.lines[0].quantity = units;
+            vec![Change::OrderHeld { order }]
+        }
         Paid(ticket, sku) => vec![Change::OrderConfirmed { order: order(ticket, sku, OrderStatus::Confirmed) }],
         Released(ticket, sku) => vec![Change::OrderReleased { order: order(ticket, sku, OrderStatus::Released) }],
         Added(sku, stock) => vec![Change::StockAdjusted { sku: sku.into(), delta: 1, stock, reason: String::new(), reference: None }],
@@ -106,4 +113,12 @@ fn a_place_is_final_exactly_if_no_hold_could_serve_it() {
     let mut forgetful = line();
     forgetful.waits("ann", 0, 10, false);
     refused(&forgetful, &entries, Invariant::I6, "shown as waiting");
+}
+
+#[test]
+fn a_changed_offer_neither_grows_nor_overtakes() {
+    assert_eq!(line().judge(None, &feed(&[FIRST, &[Released(0, "s"), Changed(0, "m", 1)]])).unwrap(), [0, 2]);
+    refused(&line(), &[FIRST, &[Released(0, "s"), Changed(0, "m", 2)]], Invariant::I7, "beyond the offer");
+    refused(&line(), &[FIRST, &[Changed(0, "m", 1)]], Invariant::I7, "has no place");
+    refused(&line(), &[FIRST, &[Released(0, "s"), Released(2, "m"), Changed(2, "s", 1)]], Invariant::I16, "overtakes");
 }

@@ -223,6 +223,9 @@ impl Ledger {
                 hold!(NoRenewal, status == due, "{new} must be {due:?}, and is {status:?} after {was:?}");
                 tally.saw(Seen::HoldReplaced);
             }
+            ([.., (_, offer @ Status::Held { .. }), (_, Status::Released)], status) if head.level() >= Level::L14_REMEDIES => {
+                hold!(NoRenewal, status == *offer && was.buyer == now.buyer, "the offer {was:?} becomes {now:?}");
+            }
             ([.., (at, Status::Confirmed), (_, Status::Cancelled)], Status::Confirmed) => {
                 let is_old = self.stamp(*at).is_none_or(|since| since + head.params().cancel_window <= now.created);
                 hold!(LogTime, !is_old || attempt.options.forgotten().is_some(), "{old} is replaced after its window, at {}", now.created);

@@ -64,6 +64,8 @@ impl Ledger {
             let attempt = &history.attempts[claim.attempt];
             let credit = self.credit(attempt, applied.index);
             match claim.outcome {
+                // Only earlier ranks count then. The model in `inventory` and the oracle check those.
+                _ if attempt.changes_offer() => {}
                 Outcome::Accepted { order, .. } if credit.is_exchange(claim.sku) => {
                     // Its events begin with the end of the old order, or else with an adjustment for each map with house seats.
                     let (old, before) = (attempt.wish.order(), &applied.events[..order.position.into()]);

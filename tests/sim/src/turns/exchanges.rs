@@ -2,11 +2,12 @@
 //! who wait only for goods that are over hold nobody back.
 
 use holdfast_inventory::{
-    Applied, Fate, Inventory, Line, OrderRef, Outcome, PlaceRef, Request, SkuId, Stamp, Status, Ticket, Transitioned,
+    Applied, BY_THE_LINE, EventKind, Fate, Inventory, Line, OrderRef, Outcome, Party, PlaceRef, Request, SkuId, Stamp, Status, Ticket,
+    Transitioned,
 };
 
 use super::guards::party;
-use super::{Queue, Turns, served};
+use super::{Queue, Turns};
 use crate::offers::Shop;
 use crate::tally::{Seen, Tally};
 use crate::violation::{Checked, hold};
@@ -19,9 +20,14 @@ impl Turns {
         let (Request::Order(order), Some(former)) = (request.bare(), request.options().former()) else { return };
         for (sku, line) in &mut self.lines {
             let units = |lines: &[Line]| lines.iter().filter(|line| shop.top(line.sku) == *sku).map(|line| line.units).sum::<u32>();
-            let follows = has_chains && *former.buyer == *order.buyer && units(&order.lines) >= units(&former.lines).max(1);
+            let (is_offer, is_whole) =
+                (!order.confirm && request.options().hold_ttl().is_none(), units(&order.lines) >= units(&former.lines).max(1));
+            let follows = has_chains && *former.buyer == *order.buyer && (is_whole || is_offer);
             if let Some(spot) = line.places.iter_mut().find(|spot| follows && spot.offer == Some(old)) {
-                (spot.offer, spot.mark.fate, spot.mark.by) = (Some(new), Some(Fate::Paid), None);
+                (spot.offer, spot.mark.fate, spot.mark.by) = (Some(new), Some(if is_offer { Fate::Held } else { Fate::Paid }), None);
+                if is_offer && (!is_whole || party(author) == Party::Operator) {
+                    spot.note_changer(party(author));
+                }
                 spot.exchanged_by = spot.exchanged_by.max(Some(party(author)));
                 spot.exchanged_for = order.lines.iter().map(|line| line.sku).find(|goods| shop.top(*goods) == *sku);
                 tally.saw(Seen::PlaceFollowed);
@@ -37,9 +43,10 @@ impl Queue {
         self.places.iter().any(|spot| spot.waits && !spot.choices.iter().all(is_over))
     }
 
-    /// A place has its winner's newest order. Its exchange may come to count as a change, but only in an entry that serves somebody.
+    /// A place has its winner's newest order. Its exchange may come to count as a change, but only in an entry that makes an offer.
     pub(super) fn compare_exchanges(&mut self, sku: SkuId, applied: &Applied, head: &Inventory) -> Checked {
-        let has_served = served(applied).any(|(place, _)| place.sku == sku);
+        let has_served =
+            applied.events.iter().any(|event| matches!(&event.kind, EventKind::Accepted { order, .. } if order.node == BY_THE_LINE));
         for (ticket, spot) in (0..).map(Ticket).zip(&mut self.places).filter(|(_, spot)| spot.exchanged_by.is_some()) {
             let place = head.place(PlaceRef { sku, ticket });
             let is_true = |place: &holdfast_inventory::Place| {

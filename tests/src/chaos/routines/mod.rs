@@ -27,7 +27,7 @@ use super::site::Site;
 use super::tally::Tally;
 use crate::turn::Turn;
 
-const FEATURES: [(FaultKind, Feature); 16] = [
+const FEATURES: [(FaultKind, Feature); 18] = [
     (F49, Feature::Archive),
     (F28, Feature::Keys),
     (F30, Feature::Line),
@@ -42,6 +42,8 @@ const FEATURES: [(FaultKind, Feature); 16] = [
     (F43, Feature::SeatLine),
     (F45, Feature::Changes),
     (F45, Feature::Money),
+    (F45, Feature::Offers),
+    (F45, Feature::SeatOffers),
     (F50, Feature::Mishaps),
     (F51, Feature::Entered),
 ];
@@ -66,11 +68,8 @@ impl Routines {
     pub async fn open(plan: &RoundPlan, site: &mut Site, crowd: &Arc<Crowd>) -> Result<Routines> {
         let mut workloads = Vec::new();
         for (kind, feature) in FEATURES.into_iter().filter(|(kind, _)| plan.has(*kind)) {
-            workloads.push((
-                kind,
-                feature,
-                Ok(if matches!(kind, F36 | F39 | F45 | F49 | F51) { vec![feature.open(crowd, 0).await?] } else { Vec::new() }),
-            ));
+            let has_past = matches!(kind, F36 | F39 | F45 | F49 | F51) && !matches!(feature, Feature::Offers | Feature::SeatOffers);
+            workloads.push((kind, feature, Ok(if has_past { vec![feature.open(crowd, 0).await?] } else { Vec::new() })));
         }
         if plan.has_past() {
             site.cluster.stop_all().await?;
@@ -102,7 +101,7 @@ impl Routines {
     async fn sell(&self, feature: Feature, past: Result<Vec<Workload>>) -> Result<Vec<Workload>> {
         let (mut past, mut played) = (past?, Vec::new());
         while self.crowd.turn(if played.is_empty() { 0..1 } else { BETWEEN_SALES }).await {
-            let number = played.len() as u64 + u64::from(feature == Feature::Choices);
+            let number = played.len() as u64 + u64::from(matches!(feature, Feature::Choices | Feature::Offers));
             let mut workload = if let Some(past) = past.pop() { past } else { feature.open(&self.crowd, number).await? };
             workload.play().await?;
             played.push(workload);

@@ -34,11 +34,14 @@ pub(crate) struct Choices {
     heard: RefCell<ChoiceLine>,
     /// Those who stay.
     buyers: Vec<Joiner>,
+    /// Whether winners change their offers.
+    changes: bool,
 }
 
 impl Choices {
-    pub(crate) async fn open(actor: &Actor, number: u64) -> Result<Self> {
-        let (line, mut heard, mut wares) = (Line::new(actor, "drop", number, actor.one_in(2)), ChoiceLine::default(), Vec::new());
+    pub(crate) async fn open(actor: &Actor, number: u64, changes: bool) -> Result<Self> {
+        let line = Line::new(actor, if changes { "choosy" } else { "drop" }, number, !changes && actor.one_in(2));
+        let (mut heard, mut wares) = (ChoiceLine::default(), Vec::new());
         let name = |end: &str| format!("{}{end}", line.sku);
         for (end, sale, stocks) in SKUS {
             let (sku, sale, stock) = (name(end), sale.map(name), stocks[usize::from(line.lapses)]);
@@ -51,7 +54,7 @@ impl Choices {
         }
         actor.stock(&wares).await?;
         line.set(actor, MOST).await?;
-        Ok(Self { line, heard: heard.into(), buyers: Vec::new() })
+        Ok(Self { line, heard: heard.into(), buyers: Vec::new(), changes })
     }
 
     pub(crate) async fn play(&mut self, actor: &Actor) -> Result<()> {
@@ -91,7 +94,11 @@ impl Choices {
         let choices = buyer.shown.choices.clone();
         buyer.learn_result(actor, from, waits).await?;
         ensure!(buyer.shown.choices == choices, "I6: {choices:?} have become {buyer:?}");
-        if !self.line.lapses {
+        if self.changes {
+            let goods: Vec<String> = SKUS[SALES..].iter().map(|(end, ..)| format!("{}{end}", self.line.sku)).collect();
+            buyer.change_offer(actor, (&goods, &[]), |_, _, _| {}).await?;
+            buyer.decide_newest(actor).await?;
+        } else if !self.line.lapses {
             buyer.decide(actor).await?;
         }
         Ok(buyer)

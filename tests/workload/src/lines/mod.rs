@@ -7,9 +7,11 @@
 //! |---|---|
 //! | `queue`, `fairness` | a line of one SKU; its judge |
 //! | `choices` | a line over a sale |
+//! | `offers` | winners who change their offers |
 
 mod choices;
 mod fairness;
+mod offers;
 mod queue;
 
 use anyhow::{Result, ensure};
@@ -170,11 +172,14 @@ impl Joiner {
         }
     }
 
+    fn decision(&self) -> Step {
+        if self.is_settled && self.shown.place.ticket.is_multiple_of(3) { Step::Release } else { Step::Confirm }
+    }
+
     /// Pays for its offer, if it has one. A third of the buyers give it back instead.
     pub(crate) async fn decide(&self, actor: &Actor) -> Result<Option<Answer>> {
         let Some(order) = &self.shown.place.order else { return Ok(None) };
-        let step = if self.is_settled && self.shown.place.ticket.is_multiple_of(3) { Step::Release } else { Step::Confirm };
-        let answer = actor.insist(&change(&order.id, step, &json!({}))).await?;
+        let answer = actor.insist(&change(&order.id, self.decision(), &json!({}))).await?;
         answer.expect::<Value>(200).map(|_| Some(answer))
     }
 }

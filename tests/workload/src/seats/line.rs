@@ -16,6 +16,8 @@ const PARTIES: u32 = 9;
 pub(crate) struct SeatLine {
     pub(crate) theatre: Theatre,
     line: Line,
+    /// Whether winners change their offers.
+    changes: bool,
 }
 
 fn venue(line: &Line) -> Venue<'_> {
@@ -23,10 +25,10 @@ fn venue(line: &Line) -> Venue<'_> {
 }
 
 impl SeatLine {
-    pub(crate) async fn open(actor: &Actor, number: u64) -> Result<Self> {
-        let line = Line::new(actor, "seated", number, false);
+    pub(crate) async fn open(actor: &Actor, number: u64, changes: bool) -> Result<Self> {
+        let line = Line::new(actor, if changes { "seated-choosy" } else { "seated" }, number, false);
         let theatre = Theatre::of(actor, &[venue(&line)], LONG_HOLD_MS).await?;
-        line.set(actor, LARGEST_PARTY).await.map(|()| Self { theatre, line })
+        line.set(actor, LARGEST_PARTY).await.map(|()| Self { theatre, line, changes })
     }
 
     pub(crate) async fn play(&self, actor: &Actor) -> Result<()> {
@@ -37,7 +39,14 @@ impl SeatLine {
             party.learn_result(actor, 0, |_| {}).await?;
             if party.shown.place.order.is_some() {
                 let offer = serde_json::from_value(actor.must(&party.request("GET")).await?["order"].take())?;
-                let decided = party.decide(actor).await?.and_then(|answer| answer.order());
+                let decided = if self.changes {
+                    let (goods, seats) = (venue.goods(), venue.seats());
+                    party.change_offer(actor, (&goods, &seats), |key, buyer, lines| book.borrow_mut().ask(key, buyer, lines)).await?;
+                    party.decide_newest(actor).await?
+                } else {
+                    party.decide(actor).await?
+                };
+                let decided = decided.and_then(|answer| answer.order());
                 [offer, decided].into_iter().flatten().for_each(|order| book.borrow_mut().shown(order));
             }
             Ok(party)
