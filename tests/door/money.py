@@ -25,6 +25,7 @@ from money_shop import Shop, Warehouse
 KILLS = 5
 BUYERS_AT_ONCE = 8
 RACERS = 16
+LARGEST_BASKET = 6
 # One buyer in so many goes to the gig.
 GIG_EVERY = 4
 # The share of webhooks that get a 500. A third of those were processed, as when an answer is lost.
@@ -39,6 +40,7 @@ def put_on_sale(operator: Holdfast) -> None:
         operator.skus.create(sku=sale, kind="sale")
         for size in SIZES:
             operator.skus.create(sku=f"{sale}-{size}", sale=sale, stock=10**9, late_confirm="refuse" if size == "xl" else "reacquire")
+        operator.lines.set(sale, order="arrival", max_quantity=LARGEST_BASKET)
 
 
 def send_webhooks(cluster: Cluster, shop: Shop, warehouse: Warehouse, random: Random) -> None:
@@ -154,6 +156,8 @@ def main() -> None:
     print(*(f"{count:6} {what}" for what, count in sorted(shop.tally.items())), sep="\n")
     chains = sum(len(orders[buyer.name]) > 1 for buyer in buyers)
     checks.that(chains == args.chains, f"{chains} chains have {sum(map(len, orders.values()))} orders")
+    offers = sum(order.node == 0 and order.replaces is not None for chain in orders.values() for order in chain)
+    checks.that(offers > 0, f"{offers} of them are changed offers of a line")
     # No order is old or erased here. The shop's records would otherwise make up for a payment that Holdfast drops.
     checks.that(not shop.tally["notices left to the shop's records"], "no notice is left to the shop's records")
     accounts = [Account(buyer, orders[buyer.name], payments[buyer.name], parcels[buyer.name], shop.refused, listed) for buyer in buyers]

@@ -34,7 +34,8 @@ class Buyer:
     def run(self) -> None:
         """The last notices for the gig stay unsent until it is called off."""
         lines, changes = self.basket(), self.random.randint(1, MOST_CHANGES)
-        self.shop.hold(self.name, lines)
+        if self.happens(0.4) or not self.shop.hold(self.name, lines):
+            self.shop.queue(self.name, self.sale, lines)
         self.units = units_of(lines)
         for _ in range(MOST_STEPS):
             if len(self.shop.chains[self.name].orders) > changes or not self.step():

@@ -19,8 +19,8 @@ from holdfast.models import Line, Order
 from money_provider import Payment, Provider, price_of, units_of
 
 Result = TypeVar("Result")
-# The refusals of a form that is out of date. Any other one ends the run.
-OUTDATED = ("order-stale", "order-state", "order-replaced", "hold-expired")
+# The refusals of a form that is out of date, or that a line has a claim against. Any other one ends the run.
+OUTDATED = ("order-stale", "order-state", "order-replaced", "hold-expired", "in-line")
 PAUSE_SECONDS = 0.05
 
 
@@ -84,9 +84,18 @@ class Shop:
         chain = self.chains[buyer]
         return self.read(chain.orders[-1], chain.index)
 
-    def hold(self, buyer: str, lines: list[Line]) -> None:
-        order = self.ask(lambda client: client.orders.create(buyer=buyer, lines=lines, idempotency_key="cart"))
-        self.chains[buyer] = Chain([order.id], order.index)
+    def hold(self, buyer: str, lines: list[Line]) -> bool:
+        order = self.unless_outdated("cart", lambda client: client.orders.create(buyer=buyer, lines=lines, idempotency_key="cart"))
+        if order:
+            self.chains[buyer] = Chain([order.id], order.index)
+        return order is not None
+
+    def queue(self, buyer: str, sale: str, lines: list[Line]) -> None:
+        """Begins the chain with an offer of as many units."""
+        place = self.ask(lambda client: client.lines.join(sale, buyer=buyer, choices=[lines[0].sku], quantity=units_of(lines)))
+        offer = self.ask(lambda client: client.places.wait(place.id)).order
+        assert offer, f"{place} gets no offer"
+        self.chains[buyer] = Chain([offer.id], offer.index)
 
     def change(self, form: Order, lines: list[Line], hold_ttl_ms: int | None = None) -> Order | None:
         """Replaces the order that a form has shown. Only after that does the caller capture a higher price."""
