@@ -34,7 +34,7 @@ export async function hold(orders: Pick<Orders, "get" | "page" | "create">, cart
   const serves = (order: Order) => fits(order, cart) && (!cart.isLong || isLong(order) || isOffer(order));
   if (known && serves(known)) return result(known, last.attempt);
 
-  // An offer cannot be replaced. It stays the buyer's until it expires.
+  // A cart does not replace an offer. It stays the buyer's until it expires.
   let old = known && !isOffer(known) ? known : undefined;
   const others: Order[] = [];
   for (const order of (await orders.page({ buyer: cart.buyer, status: "held" }, { signal })).orders) {
