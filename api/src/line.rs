@@ -1,5 +1,6 @@
 //! The line of a SKU: its settings, its public board, and the roll that proves its draw.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -138,6 +139,11 @@ pub struct LineBoard {
     /// Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub passed: Option<u64>,
+    /// What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
+    /// `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0, and
+    /// may gain others. Absent before the draw closes, and below level 14.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub changes: Option<BTreeMap<String, u64>>,
     /// Set while the sale is paused or called off.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub halt: Option<Halt>,
@@ -245,6 +251,7 @@ impl From<Board> for LineBoard {
             shortest_offer_ms: None,
             removed: None,
             passed: None,
+            changes: None,
             halt: None,
             unlimited: false,
             together: None,

@@ -7,7 +7,7 @@ use holdfast_api::{BeaconFormat, LineBoard, Party, RollPage, TicketFate, TicketR
 use serde::Serialize;
 use thiserror::Error;
 
-use super::{Flaw, Shuffle, Verified, Verifier};
+use super::{Flaw, Shuffle, Verified, Verifier, changes};
 
 /// Why a draw does not pass.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -54,6 +54,8 @@ pub struct Examined {
     /// The tickets whose order was exchanged. Such a ticket is also in `interventions` if the exchange freed a unit that went to a later
     /// rank.
     pub exchanges: Vec<TicketRecord>,
+    /// What has changed since the freeze: [`LineBoard::changes`], and the differences from a saved board.
+    pub changes: BTreeMap<String, u64>,
 }
 
 /// How many tickets share a fate.
@@ -107,6 +109,7 @@ impl Examiner {
         // Report the format only if the saved board has it, because only that proves that the format was fixed before the beacon's number
         // was known. Boards saved by release 0.2.0 have no format.
         self.board.beacon_format = saved.beacon_format;
+        self.board.changes = Some(changes::since(saved, &self.board));
         match self.board.shortest_offer_ms.zip(saved.board.offer_ttl_ms) {
             Some((shortest, promised)) if shortest < promised => Err(Objection::OfferShortened),
             _ => Ok(()),
@@ -145,6 +148,7 @@ impl Examiner {
             passes: filled(self.passes, verified.passed_over, TicketFate::Unknown),
             interventions: self.interventions,
             exchanges: self.exchanges,
+            changes: self.board.changes.unwrap_or_default(),
             verified,
         })
     }

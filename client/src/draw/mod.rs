@@ -2,6 +2,7 @@
 //!
 //! It shares no code with the nodes, so a mistake in their shuffle is not repeated here.
 
+mod changes;
 mod examine;
 mod shuffle;
 mod verify;

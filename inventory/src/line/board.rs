@@ -1,5 +1,7 @@
 //! The public state of a waiting line.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{LineTerms, LogIndex, Millis, Rank, SkuId, Stamp};
@@ -19,6 +21,8 @@ pub struct Board {
     pub served: u32,
     /// Places that were removed.
     pub removed: u32,
+    /// The counts above zero of what has changed since the draw closed. `None` before that, and below level 14.
+    pub changes: Option<BTreeMap<DrawChange, u64>>,
     /// Units of orders that staff have entered past the line.
     pub passed: u64,
     /// The next position in the serving order: the first one whose turn has not come.
@@ -62,6 +66,46 @@ pub struct ChoiceBoard {
     pub is_final: bool,
     /// The highest rank (position in the serving order) among the places that were served with this SKU.
     pub served_to: Option<Rank>,
+}
+
+/// What can change a draw that has closed. The serialized layout is frozen: append variants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum DrawChange {
+    /// The SKUs under the sale.
+    Items,
+    /// An opening or closing time.
+    Hours,
+    /// A stock, a capacity, or the number of blocked seats.
+    Stock,
+    /// The presales.
+    Presales,
+    /// A limit per buyer, a rule for holds, or the terms of the line.
+    Limits,
+    /// A close, a pause or a call-off began or ended.
+    Halts,
+    /// Places were removed, or put back.
+    Removals,
+    /// A unit was taken other than by an offer.
+    Units,
+    /// A shop or an operator returned a unit that the line had not offered.
+    Returns,
+}
+
+impl DrawChange {
+    /// Its name on the public board.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Items => "items",
+            Self::Hours => "hours",
+            Self::Stock => "stock",
+            Self::Presales => "presales",
+            Self::Limits => "limits",
+            Self::Halts => "halts",
+            Self::Removals => "removals",
+            Self::Units => "units",
+            Self::Returns => "returns",
+        }
+    }
 }
 
 /// A draw that was made. The serialized layout is frozen: never add a field.

@@ -34,6 +34,7 @@ impl Inventory {
                 let outcome = self.run(&mut cx, command);
                 self.touch_sales(&mut cx);
                 self.serve_lines(&mut cx);
+                self.watch_touched_draws(&cx);
                 outcome
             }
         };

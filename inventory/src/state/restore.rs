@@ -98,6 +98,7 @@ impl Inventory {
         self.stop_lines();
         self.stop_maps();
         self.note_closes_in_pauses();
+        self.watch_all_draws();
         self.apply(at, &Entry::Membership(membership))
     }
 }

@@ -16,6 +16,7 @@ impl Inventory {
         self.level = self.level.max(to.min(most));
         if self.has_remedies() && !had_remedies {
             self.begin_remedies();
+            self.watch_all_draws();
         }
         if self.level >= Level::L9_YEARS && !self.slots.are_kept() {
             self.slots = Slots::after(self.last_index);

@@ -10,7 +10,9 @@ use super::line::WaitingLine;
 use super::places::Claim;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Barring, Fate, Level, MAX_BARRED_AT_ONCE, Party, PlaceRef, PlaceStatus, Refusal, SkuDone, SkuId, SkuRefusal, Ticket};
+use crate::{
+    Barring, DrawChange, Fate, Level, MAX_BARRED_AT_ONCE, Party, PlaceRef, PlaceStatus, Refusal, SkuDone, SkuId, SkuRefusal, Ticket,
+};
 
 impl Inventory {
     /// What barring the buyer of this place would do now, or with `undo` taking that back. It must be the buyer's latest place.
@@ -29,7 +31,7 @@ impl Inventory {
         if tickets.len() > MAX_BARRED_AT_ONCE {
             return Err(SkuRefusal::OutOfBounds);
         }
-        self.lines.running(sku).ok_or(SkuRefusal::NoLine)?;
+        let removed = self.lines.running(sku).ok_or(SkuRefusal::NoLine)?.record.removed;
         // Validation is done: change the state.
         let mut replayed = true;
         for &ticket in tickets {
@@ -43,6 +45,10 @@ impl Inventory {
                 _ => mark,
             });
             replayed = false;
+        }
+        // The record does not show the bar of a buyer who has left or was served.
+        if !replayed && self.lines.get(sku).is_some_and(|line| line.record.removed == removed) {
+            self.count_if_awaited(sku, DrawChange::Removals, 1);
         }
         Ok(SkuDone { sku, version, replayed, index: cx.index })
     }

@@ -23,6 +23,7 @@
 //! | `choices` | the goods that places ask for, and their free units |
 //! | `places`, `names`, `aside` | a line's places by ticket; the index by buyer; the places that are set aside |
 //! | `record`, `by_ticket` | a line's public record; a sparse array of one byte per ticket |
+//! | `watch` | the counts of what has changed a frozen draw |
 //! | `offers`, `exchanges` | winners who change their offer, or exchange their paid order, for example for another size |
 
 mod aside;
@@ -44,6 +45,7 @@ mod places;
 mod read;
 mod record;
 mod serve;
+mod watch;
 pub(super) mod written;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -43,6 +43,7 @@ impl Inventory {
         let Some(line) = self.lines.get(sku).filter(|line| line.head.freezes_at().is_some_and(|at| at <= cx.clock)) else { return false };
         let draws_itself = line.head.terms.order.beacon().is_none();
         self.change_line(cx, sku, |line| line.head.frozen = Some(line.head.joined));
+        self.watch_draw(sku);
         if draws_itself {
             self.draw(cx, sku, None);
         }
@@ -110,6 +111,9 @@ impl Inventory {
             (line.head.frozen, line.head.drawn) = (Some(count), Some(drawn));
             line.turns = line.head.turns();
         });
+        if number.is_some() {
+            self.watch_delay(sku);
+        }
         cx.record(EventKind::Drawn { sku, count, seed });
     }
 }

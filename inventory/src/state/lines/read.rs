@@ -35,6 +35,7 @@ impl Inventory {
             aside,
             served,
             removed,
+            changes: line.record.watch.as_ref().map(|watch| watch.counts.clone()),
             passed: line.record.passed,
             front,
             commitment,

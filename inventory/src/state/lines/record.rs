@@ -7,13 +7,14 @@
 use std::sync::Arc;
 
 use super::by_ticket::{ByTicket, BytePage};
+use super::watch::Watch;
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::PAGE_PLACES;
 use crate::state::tables::records::Phase;
-use crate::{Author, Fate, Level, Line, Mark, Millis, OrderRef, Party, PlaceRef, Secret, SkuId, Ticket};
+use crate::{Author, Fate, Level, Line, Mark, Millis, OrderRef, Party, PlaceRef, Secret, SkuId, Ticket, codec};
 
 /// A chunk of orders with their tickets, sorted by order and never empty. Clones of the state share it.
 pub(super) type Offers = Arc<Vec<(OrderRef, Ticket)>>;
@@ -27,6 +28,8 @@ pub(super) struct Record {
     pub(super) removed: u32,
     /// Units of orders that staff have entered past the line.
     pub(super) passed: u64,
+    /// None until a draw is frozen, and below level 14.
+    pub(super) watch: Option<Watch>,
     /// Sum of the hashes of all entries in `marks` and `offers`, for the digest.
     sum: u128,
     secret: Secret,
@@ -34,13 +37,16 @@ pub(super) struct Record {
 
 impl Record {
     pub(super) fn new(secret: Secret) -> Self {
-        Self { marks: ByTicket::default(), offers: Vec::new(), shortest_offer: None, removed: 0, passed: 0, sum: 0, secret }
+        Self { marks: ByTicket::default(), offers: Vec::new(), shortest_offer: None, removed: 0, passed: 0, watch: None, sum: 0, secret }
     }
 
     /// Adds the record to the hash. An empty record leaves the hash unchanged.
     pub(super) fn hash_into(&self, hash: &mut Keyed) {
         if self.sum != 0 || self.shortest_offer.is_some() {
             hash.u128(self.sum).u64(self.shortest_offer.map_or(0, |time| time.0));
+        }
+        if let Some(watch) = &self.watch {
+            hash.bytes(&codec::encode(watch));
         }
         if self.passed > 0 {
             hash.u64(self.passed);
@@ -135,7 +141,9 @@ impl Inventory {
 
     /// If a waiting line created the order, notes in the public record of its ticket who has just returned the order or a part of it.
     pub(in crate::state) fn note_return_of_offer(&mut self, order: OrderRef, lines: &[Line], by: &Author) {
-        if let Some(place) = self.place_of_offer(order, lines) {
+        let place = self.place_of_offer(order, lines);
+        self.watch_returned(lines, place.map(|place| place.sku), by);
+        if let Some(place) = place {
             let by = Some(by.into());
             self.change_mark(place, |mark| if mark.fate == Some(Fate::Returned) { Mark { by, ..mark } } else { mark.changed(by) });
         }

@@ -14,6 +14,7 @@ use super::exchanges::ExchangesPart;
 use super::line::{Head, WaitingLine};
 use super::places::{Page, PicksPage};
 use super::record::Offers;
+use super::watch::Watch;
 use crate::planted::{self, Planted};
 use crate::state::hashing::record_hash;
 use crate::state::{Inventory, Sku};
@@ -40,6 +41,7 @@ pub(in crate::state) enum LinePart {
     Exchanges(SkuId, ExchangesPart),
     /// The units that staff have entered past the line.
     Passed(SkuId, u64),
+    Changes(SkuId, Box<Watch>),
 }
 
 impl LineTable {
@@ -61,6 +63,7 @@ impl LineTable {
             let offers = line.record.offers().iter().map(move |offers| LinePart::Offers(sku, Arc::clone(offers)));
             let record = marks.chain(offers).chain(line.record.shortest_offer.map(|time| LinePart::ShortestOffer(sku, time)));
             let record = record.chain(line.exchanges.parts().into_iter().map(move |part| LinePart::Exchanges(sku, part)));
+            let record = record.chain(line.record.watch.clone().map(|watch| LinePart::Changes(sku, Box::new(watch))));
             let record = record.chain((line.record.passed > 0).then_some(LinePart::Passed(sku, line.record.passed)));
             [LinePart::Head(sku, Box::new(line.head.clone()))].into_iter().chain(choices).chain(places).chain(aside).chain(record)
         })
@@ -129,6 +132,9 @@ impl Inventory {
             }
             LinePart::Exchanges(sku, part) => {
                 level >= Level::L12_CHAINS && self.lines.change(sku, |line| line.exchanges.push_part(part, line.places.len())) == Some(true)
+            }
+            LinePart::Changes(sku, watch) => {
+                level >= Level::L14_REMEDIES && self.lines.change(sku, |line| line.record.watch.replace(*watch)) == Some(None)
             }
             LinePart::Passed(sku, units) => {
                 level >= Level::L13_JOURNALS && self.lines.change(sku, |line| std::mem::replace(&mut line.record.passed, units)) == Some(0)

@@ -150,12 +150,7 @@ impl Inventory {
         }
         let all = self.validate_late(proposer, found, order)?;
         // Validation is done: change the state.
-        self.take_units(
-            cx,
-            proposer.session,
-            if planted::is(Planted::LateConfirmSkipsSale) { order.lines } else { &all },
-            Taken::Confirmed,
-        );
+        self.take_units(cx, proposer, if planted::is(Planted::LateConfirmSkipsSale) { order.lines } else { &all }, Taken::Confirmed, None);
         if !planted::is(Planted::LateConfirmWithoutSeats) {
             self.flip_seats(seats, Use::Free, Use::Confirmed);
         }

@@ -240,7 +240,7 @@ impl Inventory {
             previous: decision.previous,
         };
         let taken = if decision.hold.is_some() { Taken::Held } else { Taken::Confirmed };
-        self.take_units(cx, proposer.session, &decision.all, taken);
+        self.take_units(cx, proposer, &decision.all, taken, Some((buyer, decision.options)));
         if let Some(seats) = &decision.seats {
             self.flip_seats(seats, Use::Free, taken.into());
         }
@@ -252,15 +252,27 @@ impl Inventory {
         (at, status)
     }
 
-    /// Takes the units of validated lines from the session's slices and the pools. `lines` must include the implied lines.
-    pub(in crate::state) fn take_units(&mut self, cx: &mut EntryContext, session: SessionId, lines: &[Line], taken: Taken) {
+    /// Takes the units of validated lines from the session's slices and the pools. `lines` must include the implied lines. A `new`
+    /// order has its buyer and options. Every unit that an order gets goes through this function.
+    pub(in crate::state) fn take_units(
+        &mut self,
+        cx: &mut EntryContext,
+        Proposer { session, node }: Proposer,
+        lines: &[Line],
+        taken: Taken,
+        new: Option<(&str, &OrderOptions)>,
+    ) {
         for line in lines {
-            let had_slice = self.touch(cx, line.sku, |sku| {
+            let found = self.touch(cx, line.sku, |sku| {
                 let had = sku.slice(session) > 0;
                 sku.take(session, u64::from(line.units), taken);
-                had && sku.slice(session) == 0
+                (had && sku.slice(session) == 0, sku.waiting > Some(0))
             });
-            if had_slice == Some(true) {
+            let (had_slice, is_awaited) = found.unwrap_or_default();
+            if is_awaited && node != BY_THE_LINE {
+                self.watch_taken(*line, new);
+            }
+            if had_slice {
                 self.sessions.note_slice(session, line.sku, false);
             }
         }

@@ -1,6 +1,7 @@
 //! Tests pauses, call-offs, postponements, removals from a line and orders that staff enter, case by case. The model is in `changes`.
 
 mod entered;
+mod frozen_draws;
 mod halts;
 mod postponing;
 mod remedies;

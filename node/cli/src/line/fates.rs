@@ -53,6 +53,18 @@ pub(super) fn passed(units: u64) -> String {
     format!("{} went past the line, in orders that staff entered", counted(units, "unit"))
 }
 
+/// Describes one count of what has changed a frozen draw.
+pub(super) fn change(kind: &str, count: u64) -> String {
+    let (units, times) = (counted(count, "unit"), counted(count, "time"));
+    match kind {
+        "units" => format!("after the freeze, {units} left the sale other than by an offer"),
+        "returns" => format!("after the freeze, the shop or an operator gave back {units} that the line had not offered"),
+        "halts" => format!("after the freeze, the sale or an item was closed, paused, called off or opened {times}"),
+        "removals" => format!("after the freeze, buyers were removed or put back {times}"),
+        _ => format!("after the freeze, the {} changed {times}", kind.escape_debug()),
+    }
+}
+
 /// Warnings about interventions that may have influenced who won, even though buyers were served in the right order.
 pub(super) fn warnings(examined: &Examined) -> Vec<String> {
     let mut warnings = Vec::new();
@@ -62,6 +74,7 @@ pub(super) fn warnings(examined: &Examined) -> Vec<String> {
     }
     let ends: Vec<_> = examined.offers.iter().chain(&examined.passes).map(|count| (count.fate, count.by, count.tickets)).collect();
     warnings.extend(doubts(&ends, examined.shortest_offer_ms));
+    warnings.extend(examined.changes.iter().map(|(kind, count)| change(kind, *count)));
     warnings
 }
 

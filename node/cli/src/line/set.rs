@@ -79,6 +79,9 @@ impl SetArgs {
         if let Some(warning) = late_draw(&self.sku, board.board.opens_at, Round::of(&board).map(Round::time).or(line.draw_at)) {
             output::warning(&warning);
         }
+        if is_draw {
+            crate::level::warn_below_remedies(&client, "nothing counts the changes of a frozen draw").await;
+        }
         warn_without_limit(&client, &self.sku).await;
         Ok(board)
     }

@@ -34,6 +34,7 @@ pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
         ("offers", format!("up to {}, held {hold}{pace}", counted(board.max_quantity.into(), "unit"))),
     ];
     fields.extend(shown.passed.map(|units| ("staff", fates::passed(units))));
+    fields.extend(shown.changes.iter().flatten().map(|(kind, count)| ("changed", fates::change(kind, *count))));
     if let Some(draw) = board.draw.clone() {
         fields.extend([("draw at", draw.draw_at.to_string()), ("commitment", draw.commitment)]);
         let later = [

@@ -47,6 +47,8 @@ struct Report {
     /// Units that staff sold without going through the waiting line.
     #[serde(skip_serializing_if = "Option::is_none")]
     passed_units: Option<u64>,
+    /// Whether the cluster has counted the changes of the draw, on the saved board too.
+    changes_counted: bool,
 }
 
 impl VerifyArgs {
@@ -73,11 +75,17 @@ impl VerifyArgs {
         let late =
             is_late.then(|| "the board was saved when the round was already public, so the roll may be newer than the number".into());
         let warnings = fates::warnings(&found).into_iter().chain(board.passed.map(fates::passed)).chain(late).collect();
-        let report = Report { rank, warnings, examined: found, has_choices: !board.choices.is_empty(), passed_units: board.passed };
+        let changes_counted = saved.iter().chain([&board]).all(|board| board.changes.is_some());
+        let report =
+            Report { changes_counted, rank, warnings, examined: found, has_choices: !board.choices.is_empty(), passed_units: board.passed };
         if self.endpoints.json { output::json(&report) } else { self.show(report, round) }
     }
 
-    fn show(&self, Report { examined, rank, warnings, has_choices, .. }: Report, round: Option<Round>) -> Result<(), Failure> {
+    fn show(
+        &self,
+        Report { examined, rank, warnings, has_choices, changes_counted, .. }: Report,
+        round: Option<Round>,
+    ) -> Result<(), Failure> {
         let Verified { draw, winners, passed_over } = &examined.verified;
         let tickets = counted(draw.drawn.unwrap_or(0).into(), "ticket");
         let mut fields = vec![
@@ -105,6 +113,9 @@ impl VerifyArgs {
             fields.push(("not proved", "that the shop did not steer the draw: it has no beacon".into()));
         }
         fields.extend(has_choices.then(|| ("not proved", "that a place was rightly passed over: choices are not public".into())));
+        if !changes_counted {
+            fields.push(("not proved", "that nothing was changed and set back: below level 14, the cluster has not counted that".into()));
+        }
         output::fields(&fields)
     }
 }

@@ -116,6 +116,7 @@ pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply>
     shown.removed = Some(board.removed).filter(|removed| *removed > 0);
     (shown.passed, shown.halt) = (Some(board.passed).filter(|passed| *passed > 0), halt::to_api(&inventory, id));
     shown.unlimited = inventory.offer(id).is_some_and(|offer| is_unlimited(&offer, &inventory));
+    shown.changes = board.changes.as_ref().map(|all| all.iter().map(|(change, count)| (change.word().to_owned(), *count)).collect());
     shown.together = inventory.side_by_side(id);
     shown.choices = board.choices.iter().filter_map(|choice| super::choices::to_api(choice, &inventory)).collect();
     Ok(shown)

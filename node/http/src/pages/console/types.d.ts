@@ -206,6 +206,7 @@ export interface Board {
   removed?: number;
   /** Units that staff have sold past the line. */
   passed?: number;
+  changes?: Record<string, number>;
   halt?: Halt;
   max_places: number;
   max_quantity: number;

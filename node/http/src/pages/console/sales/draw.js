@@ -80,7 +80,7 @@ function roundForm(sku, { round, due }) {
   return form("Check and draw", [h("p", {}, link, `. It is published ${due}.`), pasted.element], () => {
     const beacon = /\b[0-9a-f]{96}\b/.exec(pasted.text())?.[0];
     if (!beacon) throw pasted.wrong("This text has no signature. Is the round published yet?");
-    const effect = "Save the frozen list first. A draw is made once, and cannot be undone.";
+    const effect = "A draw is made once, and cannot be undone.";
     ask({ question: "Draw with this round?", effect, confirm: "Draw", run: () => draw(sku, beacon) });
   });
 }
@@ -117,4 +117,13 @@ export function numberCard(sku, board) {
     publish,
     may("drawLine") ? entering.element : h("p", {}, "The draw waits for a merchant to enter its number."),
   );
+}
+
+/** @type {Record<string, string>} */
+const CHANGES = { halts: "stops and reopenings", units: "units sold without an offer", returns: "units back from other orders" };
+
+/** @param {Record<string, number>} changes */
+export function changesText(changes) {
+  const all = Object.entries(changes).map(([kind, count]) => `${CHANGES[kind] ?? kind} (${count})`);
+  return `${all.join(", ") || "nothing"}. Buyers are warned of each change, even if you set it back.`;
 }

@@ -12,7 +12,7 @@ import { timeField, zoneField } from "../ui/times.js";
 import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
 import { CHANGED_MEANWHILE, ownChanges } from "./changes.js";
-import { FORMATS, ROUND_MARGIN_MS, numberCard, roundOf, spellingOf } from "./draw.js";
+import { FORMATS, ROUND_MARGIN_MS, changesText, numberCard, roundOf, spellingOf } from "./draw.js";
 import { BESIDE_LINE, anyNameOption } from "./presales.js";
 import { isDraft, isIncomplete, isTrain, nameOf } from "./state.js";
 
@@ -89,6 +89,7 @@ function factsOf(board) {
     ["Published", roundOf(board)?.due],
     ["Written as", draw.beacon && !draw.seed && !roundOf(board) && spellingOf(board).rule],
     ["Number", draw.number],
+    ["Changed since joining ended", board.changes && changesText(board.changes)],
   );
 }
 
