@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -30,6 +32,37 @@ pub struct HistoryGap {
 pub struct GapList {
     /// All accepted gaps, oldest first.
     pub gaps: Vec<HistoryGap>,
+}
+
+/// Body of `POST /v1/cluster/history/fill`. `holdfast history fill` makes it from a backup.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct FillHistory {
+    /// The cluster that was backed up.
+    pub cluster_id: String,
+    /// A block of history in the format of a backup file, in Base64.
+    pub block: String,
+}
+
+impl FillHistory {
+    /// A request with the bytes of one block.
+    pub fn new(cluster_id: String, block: &[u8]) -> Self {
+        Self { cluster_id, block: STANDARD.encode(block) }
+    }
+
+    /// The bytes of the block; none if it is not Base64.
+    pub fn block_bytes(&self) -> Option<Vec<u8>> {
+        STANDARD.decode(&self.block).ok()
+    }
+}
+
+/// Answer to `POST /v1/cluster/history/fill`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct HistoryFilled {
+    /// The history that the answering node still lacks, oldest first.
+    pub lacks: Vec<HistoryGap>,
 }
 
 /// An order that may have changed within an accepted gap. It may be confirmed, or ended, or have fewer units by now.

@@ -112,6 +112,8 @@ pub const HEALTH: &str = "/v1/cluster/health";
 pub const GAPS: &str = "/v1/cluster/gaps";
 /// Drop the oldest history.
 pub const HISTORY_DROP: &str = "/v1/cluster/history/drop";
+/// Filling a gap in history from a backup.
+pub const HISTORY_FILL: &str = "/v1/cluster/history/fill";
 /// Read and change the replicated settings.
 pub const SETTINGS: &str = "/v1/cluster/settings";
 /// Raise the level of the cluster.

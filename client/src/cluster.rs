@@ -1,8 +1,8 @@
 //! Calls about the cluster itself.
 
 use holdfast_api::{
-    ClusterHealth, ClusterLevel, ClusterStatus, GapList, Leader, MemberChanged, MemberList, PatchMember, RemovalQuery, ServerTime,
-    TransferLeader, paths,
+    ClusterHealth, ClusterLevel, ClusterStatus, FillHistory, GapList, HistoryFilled, Leader, MemberChanged, MemberList, PatchMember,
+    RemovalQuery, ServerTime, TransferLeader, paths,
 };
 use http::Method;
 
@@ -26,6 +26,11 @@ impl Client {
     /// no further effect.
     pub async fn accept_gaps(&self) -> Result<GapList, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::GAPS.to_owned())).await
+    }
+
+    /// Gives one node a block of history from a backup. It keeps what it lacks, so a repeated call has no further effect.
+    pub async fn fill_history(&self, request: &FillHistory) -> Result<HistoryFilled, ClientError> {
+        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::HISTORY_FILL.to_owned()).with_body(request)?).await
     }
 
     /// Raises the cluster to the newest level that the asked node's build knows. Older builds are refused from then on.

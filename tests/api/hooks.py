@@ -79,6 +79,9 @@ def breaks_a_rule_without_schema(case):
         # It is of a sale or of one SKU.
         names = [query[name] for name in ("sale", "sku") if name in query]
         return len(names) > 1 or any(is_text(ANY, name) and name and not SKU.fullmatch(name) for name in names)
+    if case.path == "/v1/cluster/history/fill":
+        # Only a backup of this cluster has a valid block.
+        return True
     if case.path == "/v1/cluster/history/drop":
         # The time must be past, and not before 1970 in UTC.
         if is_text(TIME, body.get("before")) and not "1971" <= body["before"] < time.strftime("%Y"):

@@ -54,7 +54,7 @@ async fn lost_history_is_logged_set_aside_and_an_alarm_until_it_is_accepted() ->
     let kept = aside.join(database.strip_prefix(cluster.data(1).join("orders"))?);
     ensure!(fs::read(kept)? == damaged, "the database was not kept as it was found");
     ensure!(fs::read_to_string(cluster.log(1))?.contains(".journal is damaged"), "the log says nothing");
-    says(&cluster, "status --check", 1, &["set orders.damaged-1 aside", "no node has the history of orders of index"]).await?;
+    says(&cluster, "status --check", 1, &["set orders.damaged-1 aside", "Keep that", "no node has the history of orders of index"]).await?;
 
     operator::create_sku(cluster.admin(1), "new", 9).await?;
     Sale::begin(cluster.apis(), SalePlan::new("new", 3).named("later")).finish().await?.ensure_exactly(3, "")?;
@@ -74,6 +74,26 @@ async fn lost_history_is_logged_set_aside_and_an_alarm_until_it_is_accepted() ->
     let checked = async || says(&cluster, "status --check", 0, &["accepted gaps", "no alarms"]).await.ok();
     wait::until("a status that names the gap and has no alarm", AGREED_WITHIN, checked).await?;
     says(&cluster, "order export", 0, &["\"new\"", "INCOMPLETE: the history of index"]).await?;
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_backup_of_the_running_cluster_fills_its_gap() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = sold(&turn, 250).await?;
+    says(&cluster, "backup --data node-1 --may-lack-orders --out stopped", 0, &[]).await?;
+    cluster.start_all().await?;
+    says(&cluster, "backup --out saved", 0, &[]).await?;
+    cluster.stop(1).await?;
+    fs::remove_dir_all(cluster.data(1).join("orders"))?;
+    fs::write(cluster.dir().join("foreign"), include_bytes!("../../raft/tests/fixtures/backup-v1.bin"))?;
+    cluster.start_all().await?;
+    says(&cluster, "history fill foreign", 1, &["still lacks index", "not of this one"]).await?;
+    says(&cluster, "history fill stopped", 1, &["still lacks index", "made with --data"]).await?;
+    says(&cluster, "history fill saved", 0, &["Filled index"]).await?;
+    says(&cluster, "history fill saved", 0, &["Nothing was filled"]).await?;
+    cluster.stop(1).await?;
+    says(&cluster, "verify --data node-1", 0, &["by 250 orders"]).await?;
     cluster.end().await
 }
 

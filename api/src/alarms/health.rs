@@ -15,7 +15,8 @@ pub fn of_health(cluster: &ClusterStatus, health: &ClusterHealth) -> Vec<Alarm> 
     let mut alarms: Vec<Alarm> = health.members.iter().flat_map(|member| member_alarms(cluster, health, member)).collect();
     if let Some(lost) = unaccepted(health.lost.iter()) {
         alarms.push(Cause::Other.alarm(format!(
-            "no node has the history of orders of {lost}: lists, export and backup that need it fail until `holdfast history accept`"
+            "no node has the history of orders of {lost}: lists, export and backup that need it fail. Run `holdfast history fill \
+             BACKUP`. Only if no backup has it, give it up with `holdfast history accept`"
         )));
     }
     alarms.extend(health.alarms.iter().map(|text| Cause::Other.alarm(text)));

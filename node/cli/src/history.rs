@@ -1,4 +1,6 @@
-//! `holdfast history`: shows and accepts gaps in the history of orders, and drops its oldest part.
+//! `holdfast history`: shows, fills and accepts gaps in the history of orders, and drops its oldest part.
+
+use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use holdfast_api::alarms::in_words;
@@ -8,10 +10,10 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
 
-/// Show gaps in the history of orders, accept those that no node can fill, or drop old history.
+/// Show gaps in the history of orders, fill them from a backup or accept them, or drop old history.
 ///
 /// A node fetches missing history from the others by itself. If none has it, lists, export, feed and backup stop at the gap until it is
-/// accepted. Stock and sales do not depend on history.
+/// filled or accepted. Stock and sales do not depend on history.
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArgs {
     #[command(subcommand)]
@@ -22,11 +24,24 @@ pub(crate) struct HistoryArgs {
 enum HistoryCommand {
     /// Show which history each node lacks, and which is lost.
     Show(Endpoints),
+    /// Copy missing history from a backup into the cluster, while it sells. Changes no other order.
+    Fill(FillArgs),
     /// Accept the loss of the history that no node has, for good. Every member must be up.
     Accept(Endpoints),
     /// Delete the orders, events and audit entries before a date, for good, and free their space. Stock and sold counts stay. Shows what it
     /// would do until you add --apply.
     Drop(DropArgs),
+}
+
+/// The arguments of `history fill`.
+#[derive(Clone, Debug, Args)]
+pub struct FillArgs {
+    /// The backup: a file, or the folder of `holdfast backup --follow`.
+    #[arg(value_name = "BACKUP")]
+    pub backup: PathBuf,
+    /// The cluster.
+    #[command(flatten)]
+    pub endpoints: Endpoints,
 }
 
 #[derive(Debug, Args)]
@@ -56,9 +71,15 @@ fn date_or_time(text: &str) -> Result<Time, NotADate> {
 }
 
 impl HistoryArgs {
+    pub(crate) fn fill(&self) -> Option<&FillArgs> {
+        if let HistoryCommand::Fill(args) = &self.command { Some(args) } else { None }
+    }
+
     pub(crate) fn json(&self) -> bool {
-        let (HistoryCommand::Show(endpoints) | HistoryCommand::Accept(endpoints) | HistoryCommand::Drop(DropArgs { endpoints, .. })) =
-            &self.command;
+        let (HistoryCommand::Show(endpoints)
+        | HistoryCommand::Accept(endpoints)
+        | HistoryCommand::Fill(FillArgs { endpoints, .. })
+        | HistoryCommand::Drop(DropArgs { endpoints, .. })) = &self.command;
         endpoints.json
     }
 }
@@ -77,6 +98,7 @@ pub(crate) async fn run(args: HistoryArgs) -> Result<(), Failure> {
                 gaps => output::lines(&gaps.iter().map(lost).collect::<Vec<_>>()),
             }
         }
+        HistoryCommand::Fill(_) => Err(Failure::usage("this program cannot read backups")),
         HistoryCommand::Drop(args) => drop_history(args).await,
     }
 }
@@ -161,6 +183,6 @@ fn show(health: &ClusterHealth) -> Result<(), Failure> {
 fn lost(gap: &HistoryGap) -> String {
     match gap.accepted_at {
         Some(at) => format!("{gap} is lost; accepted at {at}"),
-        None => format!("{gap} is lost; `holdfast history accept` accepts that"),
+        None => format!("{gap} is lost; `holdfast history fill BACKUP` gets it back, and `holdfast history accept` gives it up"),
     }
 }

@@ -21,7 +21,7 @@ pub mod endpoints;
 pub mod failure;
 #[cfg(test)]
 mod fake_node;
-mod history;
+pub mod history;
 pub mod key;
 mod leader;
 mod level;
@@ -107,4 +107,11 @@ commands! {
     History(history::HistoryArgs),
     Webhook(webhook::WebhookArgs),
     Bench(bench::BenchArgs),
+}
+
+impl Command {
+    /// The arguments of `history fill`, if this is that command. The caller must run it, because this crate cannot read backups.
+    pub fn history_fill(&self) -> Option<history::FillArgs> {
+        if let Self::History(args) = self { args.fill().cloned() } else { None }
+    }
 }

@@ -16,6 +16,8 @@ pub const READY_READ_INDEX_AGE: Millis = Millis(2_000);
 pub const MAX_BODY_BYTES: usize = 64 << 10;
 /// Longest body of a batch of orders, in bytes, unless configured. The largest batch that the API allows fits.
 pub const MAX_BATCH_BODY_BYTES: usize = 16 << 20;
+/// Longest body with a block of history from a backup.
+pub const MAX_FILL_BODY_BYTES: usize = 1 << 20;
 /// Longer bodies are parsed on a blocking thread, because milliseconds of parsing would delay the other requests of a worker.
 pub const PARSE_INLINE_BYTES: usize = 64 << 10;
 /// Longest JSON string in a body outside of metadata, in bytes before unescaping. Any valid string fits, even if fully escaped.

@@ -2,7 +2,8 @@
 //!
 //! | file | purpose |
 //! |---|---|
-//! | `take` | writes a backup of a running cluster or a stopped node |
+//! | `take`, `salvage` | writes a backup of a running cluster; of a stopped node |
+//! | `fill` | gives a running cluster the history that it lacks |
 //! | `follow` | keeps the folder of a continuous backup up to date |
 //! | `download`, `draft` | fetches a backup, and lets the cluster record it; a file until it is checked |
 //! | `reserve` | the room that a node on the same disk needs |
@@ -15,6 +16,7 @@
 mod cost;
 mod download;
 mod draft;
+pub(crate) mod fill;
 mod follow;
 mod keys;
 mod lines;
@@ -22,6 +24,7 @@ mod lists;
 mod losses;
 mod reserve;
 pub(crate) mod restore;
+mod salvage;
 mod seats;
 pub(crate) mod source;
 mod summary;

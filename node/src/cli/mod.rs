@@ -164,7 +164,10 @@ impl Command {
             Self::Deploy(args) => Box::pin(deploy::run(args)).await,
             Self::Serve(args) => Box::pin(serve::run(args, disk, slow_build)).await,
             Self::Config(args) => config_check::run(&args),
-            Self::Call(command) => command.run().await,
+            Self::Call(command) => match command.history_fill() {
+                Some(args) => Box::pin(backup::fill::run(args)).await,
+                None => command.run().await,
+            },
             Self::Backup(args) => Box::pin(backup::take::run(args)).await,
             Self::Restore(args) => backup::restore::run(&args),
             Self::Scrub(args) => scrub::run(&args, disk),

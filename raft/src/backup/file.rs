@@ -52,6 +52,12 @@ pub enum BackupError {
     /// A log file names another state than the one that the file before it ends with.
     #[error("it continues another history than the file before it")]
     OtherHistory,
+    /// The backup cannot fill a gap of this cluster.
+    #[error("it is of cluster {0}, and not of this one")]
+    OtherCluster(ClusterId),
+    /// The backup of a stopped node cannot fill a gap.
+    #[error("it was made with --data, so it may have entries that the cluster never committed")]
+    OfStoppedNode,
     /// The backup folder has no base (a full backup).
     #[error("it has no file base-INDEX")]
     NoBase,

@@ -147,7 +147,7 @@ impl Folder {
         self.newest_base().map_or_else(Vec::new, |base| self.chain_after(base))
     }
 
-    fn chain_after(&self, mut last: LogIndex) -> Vec<Span> {
+    pub(super) fn chain_after(&self, mut last: LogIndex) -> Vec<Span> {
         let mut chain = Vec::new();
         for span in &self.logs {
             if span.after <= last && last < span.through {

@@ -17,9 +17,11 @@
 //! | `log_file`, `source` | making and checking a log file; the entries that a node keeps for one |
 //! | `folder`, `recover` | the files of a continuous backup; the state that they give |
 //! | `periods`, `left_out`, `later_orders` | the times that a folder can restore; what an earlier time gives up |
+//! | `fill` | the pages that a running node lacks |
 //! | `restore`, `leap` | writing the data directories of the new cluster; its first log index |
 
 mod file;
+mod fill;
 mod folder;
 #[cfg(test)]
 mod folder_tests;
@@ -41,6 +43,7 @@ mod tests;
 mod write;
 
 pub use file::BackupError;
+pub use fill::HistoryFill;
 pub use folder::{FileEnd, Folder, Span};
 pub use later_orders::{LaterChange, LaterOrders, LostOrder};
 pub use later_stock::{LaterStock, StockSum};

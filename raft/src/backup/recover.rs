@@ -219,6 +219,6 @@ fn replay_file(state: &mut Inventory, path: &Path, through: LogIndex, histories:
     Ok(())
 }
 
-fn apply(state: &mut Inventory, index: LogIndex, change: &Entry<'_>) -> Result<Applied, BackupError> {
+pub(super) fn apply(state: &mut Inventory, index: LogIndex, change: &Entry<'_>) -> Result<Applied, BackupError> {
     catch_unwind(AssertUnwindSafe(|| state.apply(index, change))).map_err(|_| BackupError::Diverged)
 }

@@ -54,7 +54,7 @@ pub(super) fn scrub(state: &ClusterState) -> Vec<Finding> {
             "stop it, run `holdfast scrub --data DIR` on its data directory as its user, and start it: one node at a time".to_owned()
         } else {
             format!(
-                "it cleans that within a day, or at once after `systemctl restart holdfast@{node}`; remove what it has set aside as damaged"
+                "it cleans that within a day, or at once after `systemctl restart holdfast@{node}`; `holdfast status` names damaged files that it keeps"
             )
         };
         Finding::fault(format!("node {node}: the texts of erased or dropped orders can still be read in its {}", dirty.parts()), fix)

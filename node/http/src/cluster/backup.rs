@@ -32,7 +32,7 @@ use crate::request::params::QueryOf;
 
 const BUSY: &str = "This node is giving a backup already. Ask another node, or repeat later.";
 const HAS_GAPS: &str = "This node lacks a part of the history of orders. Ask another node, or repeat when it has fetched that part. If no node \
-                        has it, accept the gap with `holdfast history accept`, or allow a backup that may lack orders.";
+                        has it, run `holdfast history fill BACKUP` or `holdfast history accept`, or allow a backup that may lack orders.";
 
 /// Streams a full backup. After the last byte, records in the cluster that a backup was taken.
 pub(crate) async fn create<P: Port>(caller: Caller<P>, query: QueryOf<BackupQuery>, head: HeaderMap) -> Response {

@@ -1,8 +1,10 @@
 //! The endpoints about the cluster and this node.
 
+mod acknowledged;
 mod alarm_log;
 mod backup;
 mod backup_log;
+mod fill;
 mod gaps;
 mod health;
 mod level;
@@ -18,14 +20,15 @@ mod status;
 mod survey;
 mod warnings;
 
+pub use acknowledged::Acknowledged;
 pub use alarm_log::run_alarm_log;
 pub use settings::params_by_name;
 
 use holdfast_api::{
     BackupLogQuery, BackupQuery, BackupReader, BackupReceipt, BackupRecorded, BackupReport, BackupSource, ClusterHealth, ClusterLevel,
-    ClusterSettings, ClusterStatus, DropHistory, GapList, Health, HistoryDrop, Leader, MemberChanged, MemberList, MonitorQuery,
-    MonitorsChanged, OverviewQuery, OverviewWithHealth, PatchMember, PatchSettings, ProblemKind as K, ProblemType as P, RemovalQuery,
-    ServerTime, SkuTable, SkuTableQuery, TransferLeader, WebhookReport,
+    ClusterSettings, ClusterStatus, DropHistory, FillHistory, GapList, Health, HistoryDrop, HistoryFilled, Leader, MemberChanged,
+    MemberList, MonitorQuery, MonitorsChanged, OverviewQuery, OverviewWithHealth, PatchMember, PatchSettings, ProblemKind as K,
+    ProblemType as P, RemovalQuery, ServerTime, SkuTable, SkuTableQuery, TransferLeader, WebhookReport,
 };
 
 use crate::gate::endpoints;
@@ -63,6 +66,10 @@ endpoints! {
     READ_HEALTH = "readHealth" GET HEALTH => health::health { may: Read, guard: AboutTheNode, answer: json::<ClusterHealth>() }
     /// Accepts the loss of the history of orders that no member has.
     ACCEPT_GAPS = "acceptGaps" POST GAPS => gaps::accept { answer: json::<GapList>(), problems: &[P::OlderMember] }
+    /// Fills a gap in this node's history with a block from a backup.
+    FILL_HISTORY = "fillHistory" POST HISTORY_FILL => fill::fill {
+        body: takes::<FillHistory>(), answer: json::<HistoryFilled>(), problems: &[P::Capacity],
+    }
     /// Drops the history before a time for good, and frees its space.
     DROP_HISTORY = "dropHistory" POST HISTORY_DROP => retention::drop_history {
         body: takes::<DropHistory>(), answer: json::<HistoryDrop>(), problems: &[P::UnknownSku, P::Stale, P::OlderMember],

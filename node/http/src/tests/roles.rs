@@ -66,6 +66,7 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("readCluster", "vo"),
     ("readHealth", "vo"),
     ("acceptGaps", "o"),
+    ("fillHistory", "o"),
     ("dropHistory", "o"),
     ("readSettings", "vmo"),
     ("patchSettings", "o"),

@@ -69,9 +69,15 @@ impl Runtime {
             let (data, name) = (self.config.data.clone(), first.clone());
             let why = holdfast_raft::blocking(move || why_set_aside(&data, &name)).await.ok().flatten();
             let why = why.map(|why| format!(" ({why})")).unwrap_or_default();
-            alarms.push(format!(
-                "this node found damage and set {first}{more} aside{why}: check the disk, then remove that from the data directory"
-            ));
+            let (missing, accepted) = (raft.orders().missing(), read(raft.inventory()).accepted_gaps().clone());
+            let advice = if missing.is_empty() {
+                "No history is missing, so you can delete that from the data directory"
+            } else if missing.iter().all(|range| accepted.since(range.entries()).is_some()) {
+                "That may have the only copy of the accepted gap: move it out of the data directory, and keep it"
+            } else {
+                "Keep that: it may have the only copy of the missing history, and the node keeps trying to read it"
+            };
+            alarms.push(format!("this node found damage and set {first}{more} aside{why}: check the disk. {advice}"));
         }
         alarms
     }

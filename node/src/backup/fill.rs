@@ -1,0 +1,59 @@
+//! `holdfast history fill`: sends a running node the history that it lacks, from a backup.
+
+use std::collections::BTreeSet;
+
+use holdfast_api::alarms::in_words;
+use holdfast_api::{FillHistory, HistoryGap};
+use holdfast_inventory::{Gap, LogIndex, codec};
+use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::history::FillArgs;
+use holdfast_node_cli::output;
+use holdfast_node_cli::progress::Progress;
+use holdfast_raft::backup::HistoryFill;
+use holdfast_storage::{ClusterId, PageBlock};
+use serde::Serialize;
+use tokio::runtime::Handle;
+use tokio::task::block_in_place;
+
+#[derive(Serialize)]
+struct Report {
+    filled: Vec<HistoryGap>,
+    /// The files that could not be used, each with the reason.
+    unused: BTreeSet<String>,
+}
+
+/// Fails unless the node lacks nothing afterwards.
+pub(crate) async fn run(args: FillArgs) -> Result<(), Failure> {
+    // A replay may need as much memory as a node on this machine. The kernel shall then kill this process, and not that node.
+    std::fs::write("/proc/self/oom_score_adj", "1000").ok();
+    let client = args.endpoints.client()?;
+    let id = client.cluster().await?.cluster_id;
+    let cluster = id.parse::<ClusterId>().map_err(|_| Failure::Failed(format!("the node names no cluster: {id}")))?;
+    let request = |block: &PageBlock| FillHistory::new(id.clone(), &codec::encode(block));
+    let before = client.fill_history(&request(&PageBlock::before(LogIndex(0)))).await.map_err(Failure::of_newer_call)?.lacks;
+    let (progress, mut lacks) = (Progress::of_time("searching the backup"), Ok(before.clone()));
+    let mut send = |block: &PageBlock| {
+        lacks = Handle::current().block_on(client.fill_history(&request(block))).map(|answer| answer.lacks);
+        entries(lacks.as_deref().unwrap_or_default())
+    };
+    let refused = block_in_place(|| HistoryFill { cluster, gaps: entries(&before), send: &mut send }.search(&args.backup));
+    drop(progress);
+    let refused = refused.map_err(|error| Failure::Failed(format!("cannot read {}: {error}", args.backup.display())))?;
+    let (lacks, unused) = (lacks?, refused.iter().map(ToString::to_string).collect::<BTreeSet<_>>());
+    let mut notes: Vec<String> = unused.iter().map(|reason| format!("Not used: {reason}.")).collect();
+    if let Some(at) = before.iter().filter(|gap| !lacks.contains(gap)).filter_map(|gap| gap.accepted_at).min() {
+        notes.push(format!("The gap was accepted at {at}: repeat the erasures of buyers since then, which could not reach its orders."));
+    }
+    if !lacks.is_empty() {
+        let (had, left) = (in_words(&before), in_words(&lacks));
+        notes.insert(0, format!("the node lacked {had}, and still lacks {left}. Try a newer or another backup."));
+        return Err(Failure::Failed(notes.join(" ")));
+    }
+    let done = if before.is_empty() { "Nothing was filled".to_owned() } else { format!("Filled {}", in_words(&before)) };
+    notes.insert(0, format!("{done}. No history is missing."));
+    if args.endpoints.json { output::json(&Report { filled: before, unused }) } else { output::lines(&notes) }
+}
+
+fn entries(gaps: &[HistoryGap]) -> Vec<Gap> {
+    gaps.iter().map(|gap| Gap { from: LogIndex(gap.from), through: LogIndex(gap.through) }).collect()
+}
