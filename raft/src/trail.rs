@@ -30,6 +30,10 @@ struct Digests {
     /// The peers that have agreed with this node since it last loaded a snapshot.
     vouched: BTreeSet<NodeId>,
     compared: BTreeMap<NodeId, Comparison>,
+    /// The highest index at which each peer has agreed, also if it differs by now.
+    agreed: BTreeMap<NodeId, LogIndex>,
+    /// The index of the snapshot that this node loaded last.
+    loaded: LogIndex,
 }
 
 /// A node's digest at the index that a peer has asked about. Nodes exchange this type: never add a field.
@@ -70,6 +74,7 @@ impl Trail {
     pub(crate) fn load(&self, index: LogIndex, digest: u128) {
         let mut digests = self.digests();
         (digests.latest, digests.applied, digests.changed) = (VecDeque::from([digest]), index, index);
+        digests.loaded = index;
         if !planted::is(Planted::VouchAfterSnapshot) {
             digests.vouched.clear();
         }
@@ -114,8 +119,16 @@ impl Trail {
         digests.compared.insert(peer, result);
         if digest == theirs {
             digests.vouched.insert(peer);
+            let agreed = digests.agreed.entry(peer).or_default();
+            *agreed = index.max(*agreed);
         }
         Some(Opinion { digest, vouches: digests.vouched.contains(&peer) })
+    }
+
+    /// The last entry at which one of `peers` has agreed with this process. If none has, the index of the snapshot that it loaded.
+    pub fn last_agreed(&self, peers: &[NodeId]) -> LogIndex {
+        let digests = self.digests();
+        peers.iter().filter_map(|peer| digests.agreed.get(peer).copied()).max().unwrap_or(digests.loaded)
     }
 
     /// The result for each of these members that this node has compared with. A difference stays while the peer is down.
@@ -173,6 +186,7 @@ mod tests {
         assert_eq!([after(3, 3), after(2, 2)], [Comparison::Agrees(LogIndex(3)); 2]);
         assert_eq!([after(5, 0), after(6, 0), after(4, 4)], [Comparison::Differs(LogIndex(5)); 3]);
         assert_eq!(trail.comparisons(&[NodeId(3)]), []);
+        assert_eq!([PEER, NodeId(3)].map(|peer| trail.last_agreed(&[peer])), [LogIndex(4), LogIndex(0)]);
         assert_eq!(after(8, 8), Comparison::Differs(LogIndex(5)));
     }
 

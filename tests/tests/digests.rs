@@ -30,6 +30,7 @@ async fn a_wrong_node_stops(leader: u64) -> Result<()> {
     let mut cluster = Cluster::shared(options).await?;
     operator::create_sku(cluster.admin(1), "tee", 100_000).await?;
     operator::create_sku_with(cluster.admin(1), &json!({ "sku": "rare", "stock": 90, "per_buyer_limit": 1 })).await?;
+    operator::create_sku(cluster.admin(1), "late", 100_000).await?;
     cluster.stop(3).await?;
     cluster.spawn_as(3, &Start { under: vec!["env".into(), "HOLDFAST_PLANT=LimitTooStrict".into()], ..Start::default() })?;
     cluster.ready(3).await?;
@@ -48,7 +49,16 @@ async fn a_wrong_node_stops(leader: u64) -> Result<()> {
     let began = Instant::now();
     // A wrong leader may give the wrong answer, or stop before it answers.
     drop(http::definite(cluster.api(1), &order("rare"), READY_WITHIN).await);
+    let mut only_here = Vec::new();
+    while let Ok(Ok(order)) = http::call(cluster.api(3), &Wanted::one("bo", &format!("late-{}", only_here.len()), "late").call())
+        .await
+        .map(|answer| answer.expect(201))
+    {
+        only_here.push(order["id"].as_str().context("an order has no id")?.to_owned());
+    }
     let code = cluster.left(3, STOPS_WITHIN).await?;
+    let listed = fs::read_to_string(cluster.data(3).join("outvoted-orders.csv"))?;
+    ensure!(only_here.iter().all(|id| listed.contains(id)) && !listed.contains(",ann,"), "{only_here:?} were acknowledged: {listed}");
     let log = fs::read_to_string(cluster.log(3))?;
     ensure!(
         code == Some(3) && log.contains("differs from that of nodes 1, 2") && log.contains("Keep its data directory"),

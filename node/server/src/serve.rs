@@ -169,6 +169,7 @@ async fn run(mut options: ServeOptions) -> Result<(), ServeError> {
         why = wait_fatal(&mut fatal) => {
             http_stop.cancel();
             drop(tokio::time::timeout(FAULT_LINGER, serving).await);
+            runtime.finish_outvoted(&raft).await;
             #[allow(clippy::mem_forget, reason = "dropping waits for the disk, which may hang")]
             std::mem::forget((runtime, pid));
             return Err(ServeError::from(why));

@@ -4,27 +4,16 @@
 //! build gives none. Any difference is an alarm at both nodes. A node stops only if it is [outvoted](holdfast_raft::outvoting), and the
 //! voters that outvote it are a majority, so they sell on.
 
-use std::fs::{self, File};
-use std::path::Path;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
 use holdfast_inventory::{LogIndex, NodeId};
 use holdfast_node_process::locks::read;
 use holdfast_raft::{Comparison, Opinion, RaftNode, outvoting};
-use tokio::time::{sleep, timeout};
+use tokio::time::sleep;
 
 use super::message::{Message, Reply};
 use super::{Runtime, limits};
-
-/// The file that has the reason of the stop. A restart may get the right state by replay, but would keep the wrong history that it wrote.
-const OUTVOTED: &str = "outvoted";
-
-/// Why a node must not start from this data directory, if it was outvoted.
-pub(crate) fn outvoted(data: &Path) -> Option<String> {
-    let path = data.join(OUTVOTED);
-    fs::read_to_string(&path).ok().map(|reason| format!("{} forbids a start: {reason}", path.display()))
-}
 
 impl Runtime {
     pub(crate) async fn run_digests(self: Arc<Self>) {
@@ -49,17 +38,7 @@ impl Runtime {
             join_all(members.into_iter().filter(|peer| *peer != self.config.node).map(ask)).await.into_iter().flatten().collect();
         // A snapshot may have replaced this state meanwhile.
         if let Some(against) = outvoting(digest, &voters, &opinions).filter(|_| raft.trail().at(index) == Some(digest)) {
-            let against: Vec<String> = against.iter().map(ToString::to_string).collect();
-            let reason = format!(
-                "this node's state at log index {index} differs from that of nodes {}, which agree. Keep its data directory: it may have \
-                 orders that no other node has. Replace the node: docs/operating/failures.md#nodes-differ",
-                against.join(", ")
-            );
-            let (path, text) = (self.config.data.join(OUTVOTED), reason.clone());
-            let mark = move || fs::write(&path, text).and_then(|()| File::open(&path)?.sync_all());
-            // The node stops even if its disk fails or hangs.
-            drop(timeout(limits::COMPARE_TIMEOUT, holdfast_raft::blocking(mark)).await);
-            raft.fail(reason);
+            self.stop_outvoted(raft, index, &against).await;
         }
     }
 

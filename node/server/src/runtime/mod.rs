@@ -18,7 +18,7 @@
 //! | `port`, `status`, `counters` | the interface of the HTTP handlers, and the cluster's status |
 //! | `readiness`, `health`, `level` | whether this node can sell; asks the members how they are; raises the cluster's level |
 //! | `facts`, `settings` | what each node reports of its set-up; warns of settings that differ from its file |
-//! | `digests` | compares the state with that of the other members |
+//! | `digests`, `outvoted` | compares the state with that of the other members; stops a node that differs |
 //! | `space`, `memory` | stopping new orders before disks or memory are full |
 //! | `superseded` | stopping all when a restored cluster has replaced this one |
 //! | `shared_disk` | a backup on the node's file system |
@@ -42,6 +42,7 @@ pub mod limits;
 mod links;
 mod memory;
 mod message;
+mod outvoted;
 mod peer_reports;
 mod port;
 mod proposals;
@@ -82,7 +83,7 @@ use waiter::Waiter;
 
 pub use answers::Answers;
 pub(crate) use clock::Clock;
-pub(crate) use digests::outvoted;
+pub(crate) use outvoted::outvoted;
 pub use port::Serving;
 
 /// Configuration of the runtime.
@@ -160,6 +161,8 @@ pub struct Runtime {
     memory: Mutex<memory::Memory>,
     /// The function that answers `/readyz`. The HTTP gate supplies it later, because the gate is created after the runtime.
     readiness: OnceLock<Readiness>,
+    /// Set when this node is outvoted: the last entry whose orders it has written down.
+    outvoted_listed: OnceLock<LogIndex>,
     /// The HTTP gate. The reference is weak, because the gate owns the runtime.
     gate: OnceLock<Weak<Gate<Serving>>>,
     leads: AtomicBool,
@@ -233,6 +236,7 @@ impl Runtime {
             space: Mutex::default(),
             memory: Mutex::default(),
             readiness: OnceLock::new(),
+            outvoted_listed: OnceLock::new(),
             gate: OnceLock::new(),
             leads: AtomicBool::new(false),
             had_majority: AtomicBool::new(false),
