@@ -55,7 +55,7 @@ kinds! {
     F14 => "fdatasync fails with EIO",
     F15 => "slow syncs and stalls of a disk",
     F16 => "disk full",
-    F17 => "identity, peers, log or a volume damaged while the node is down",
+    F17 => "identity, peers, log or a volume damaged while the node is down; reads of volumes fail for a while",
     F18 => "a wiped disk, or an older copy of it",
     F19 => "a clock that is an hour off",
     F20 => "file descriptors, processor time or memory run short",

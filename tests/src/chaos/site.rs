@@ -76,7 +76,7 @@ impl Site {
         if !plan.has_secret() {
             options = options.without_secret();
         }
-        options.can_abort = plan.has(FaultKind::F2);
+        options.can_abort = plan.has(FaultKind::F2) || plan.has(FaultKind::F17);
         options.founding_level = plan.begins_at_level_0().then_some(0);
         let cables = if on_cables { Some(Cables::join(HOSTS).await?) } else { None };
         options.hosts = cables.as_ref().map(Cables::hosts).unwrap_or_default();

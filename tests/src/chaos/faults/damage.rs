@@ -1,8 +1,9 @@
 //! F17: damaged files. A node must refuse to start if any byte is wrong in data that it may not lose. Without its newest snapshot it may
-//! serve or refuse. With a damaged volume of history it must serve, and get that history back.
+//! serve or refuse. With a damaged volume of history, or passing read errors, it must serve, and get that history back.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use rand::RngExt;
@@ -19,6 +20,7 @@ use crate::process::tail;
 use crate::{command_line, wait};
 
 const EXIT_DISK: i32 = 3;
+const READS_FAIL_MS: Range<u64> = 500..4_000;
 
 /// The log's layout, as `storage/src/log/group.rs` tells it.
 const SECTOR_BYTES: usize = 512;
@@ -60,24 +62,40 @@ pub(super) async fn damage(site: &mut Site, random: &mut StdRng) -> Result<Made>
     Ok(Made::fired(variant, format!("{told} of node {id}: it left with code {EXIT_DISK}")))
 }
 
-/// Flips a bit among the pages of a volume, and takes backups, which read all pages, until one succeeds.
+/// Flips a bit among the pages of a volume, or fails reads for a while. Takes backups, which read all pages, until one succeeds.
 async fn damage_history(site: &mut Site, id: u64, volumes: &[PathBuf], random: &mut StdRng) -> Result<Made> {
     let (data, volume) = (site.cluster.data(id), &volumes[random.random_range(0..volumes.len())]);
-    // Pages come first in the file.
-    let told = flip(volume, std::fs::read(volume)?, random.random_range(0..32), random)?;
+    let passes_after =
+        (cfg!(feature = "abort-points") && random.random()).then(|| Duration::from_millis(random.random_range(READS_FAIL_MS)));
+    let (variant, told) = match passes_after {
+        Some(time) => ("read-errors", format!("read errors for {time:.1?} in the volumes")),
+        // Pages come first in the file.
+        None => ("volume", flip(volume, std::fs::read(volume)?, random.random_range(0..32), random)?),
+    };
     site.cluster.spawn(id)?;
     site.cluster.ready(id).await.with_context(|| format!("node {id} does not start with {told}"))?;
     let read_all = async || {
         let mut backup = Operator::new(site).against(&[site.cluster.node(id)], &["backup"]);
         let file = site.note("read-all.backup");
         drop(std::fs::remove_file(&file));
-        command_line::succeed(backup.arg("--out").arg(file), VERIFIED_WITHIN).await.ok().filter(|_| !volume.exists())
+        command_line::succeed(backup.arg("--out").arg(file), VERIFIED_WITHIN)
+            .await
+            .ok()
+            .filter(|_| passes_after.is_some() || !volume.exists())
     };
+    if let Some(time) = passes_after {
+        std::fs::write(site.cluster.abort_file(id), holdfast_storage::abort::FAIL_READS)?;
+        let pass = async {
+            tokio::time::sleep(time).await;
+            std::fs::write(site.cluster.abort_file(id), "")
+        };
+        tokio::join!(read_all(), pass).1?;
+    }
     wait::until("the repair of a volume", VERIFIED_WITHIN, read_all).await.with_context(|| format!("I20: node {id}, {told}"))?;
     for name in holdfast_storage::set_aside_in(&data).iter().filter(|name| name.starts_with("orders")) {
         std::fs::remove_dir_all(data.join(name))?;
     }
-    Ok(Made::fired("volume", format!("{told} of node {id}: it has that history again")))
+    Ok(Made::fired(variant, format!("{told} of node {id}: it has that history again")))
 }
 
 /// Starts a node that may do without what it lost; false if it left instead.
