@@ -43,7 +43,8 @@ pub enum StartError {
     /// The newest snapshot is damaged or gone, and the log does not reach back to an older one.
     #[error(
         "the log starts at entry {}, but no local snapshot reaches it: copy the newest *.snap from the snapshots/ directory of a running \
-         node into {dir}, and start again",
+         node into {dir}, and start again. Without another node, check the disk and start again, and if that fails: \
+         docs/operating/failures.md#no-node-can-start",
         .purged.0 + 1
     )]
     SnapshotLost {

@@ -121,7 +121,7 @@ pub use net::PeerListener;
 pub use node::RaftNode;
 pub use observer::*;
 pub use readmit::readmit;
-pub use replay::{History, Ledger, OrdersByStatus, Replay, ReplayError, SkuLedger, replay};
+pub use replay::{EarlyEnd, EndCause, History, Ledger, OrdersByStatus, Replay, ReplayError, SkuLedger, replay};
 pub use runtime::CONSENSUS_TIME;
 pub use scrub::{ScrubError, Scrubbed, scrub};
 pub use status::*;

@@ -27,7 +27,7 @@
 //! store's memory has room, and wait on a blocking thread if it has none.
 
 use std::io;
-use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
@@ -43,11 +43,14 @@ use crate::members::Known;
 use crate::planted::{self, Planted};
 use crate::replica::Replica;
 use crate::snapshot::{self, SnapshotBuilder, SnapshotFile};
-use crate::types::{LogEntry, LogId, Response, SnapshotMeta, StoredMembership, TypeConfig, log_index, to_state_entry};
+use crate::types::{LogEntry, LogId, Response, SnapshotMeta, StoredMembership, TypeConfig, apply_to, log_index, to_state_entry};
 use crate::{blocking, limits, retention};
 
 /// The processor time that this process has spent on applying entries, including the calls of the observer.
 pub static APPLY_TIME: CpuTime = CpuTime::zero();
+
+const ASSERTION_FAILED: &str = "an assertion of the state failed";
+const WAY_OUT: &str = "Keep the data directory. If every node stops here: docs/operating/failures.md#every-node-stops-at-the-same-entry";
 
 /// The running consensus of this node.
 pub(crate) type Consensus = openraft::Raft<TypeConfig, Machine>;
@@ -101,11 +104,15 @@ impl Machine {
 
     fn apply_entry(&mut self, entry: &LogEntry) -> io::Result<Applied> {
         let index = log_index(&entry.log_id);
-        let fault = |error: &dyn std::fmt::Display| self.fault(&format!("cannot apply log entry {index}"), error);
+        let fault = |error: &dyn std::fmt::Display| self.fault(&format!("cannot apply log entry {index}"), format!("{error}. {WAY_OUT}"));
         let change = to_state_entry(entry).map_err(|error| fault(&error))?;
         let apply = || {
             let mut inventory = self.replica.inventory.write().unwrap_or_else(PoisonError::into_inner);
-            let applied = inventory.apply(index, &change);
+            // Name the entry before the lock is poisoned, because the next reader then ends the process.
+            let applied = catch_unwind(AssertUnwindSafe(|| apply_to(&mut inventory, entry, &change))).unwrap_or_else(|panic| {
+                drop(fault(&ASSERTION_FAILED));
+                resume_unwind(panic)
+            });
             self.replica.trail.push(index, inventory.digest(), is_idle(&change, &applied));
             let erased = inventory.erased().version();
             if erased != self.erased {
@@ -114,8 +121,7 @@ impl Machine {
             let is_new = !Arc::ptr_eq(inventory.member_records(), &self.records);
             (applied, inventory.level(), erased, is_new.then(|| Arc::clone(inventory.member_records())))
         };
-        let (applied, level, erased, records) =
-            catch_unwind(AssertUnwindSafe(apply)).map_err(|_| fault(&"an assertion of the state failed"))?;
+        let (applied, level, erased, records) = catch_unwind(AssertUnwindSafe(apply)).map_err(|_| fault(&ASSERTION_FAILED))?;
         self.erased = erased;
         self.note_level(level);
         if let EntryPayload::Membership(membership) = &entry.payload {

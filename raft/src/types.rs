@@ -6,7 +6,7 @@ use std::fmt;
 
 use bytes::Bytes;
 use holdfast_inventory::codec::{self, CodecError};
-use holdfast_inventory::{CommandOutcome, Entry, LogIndex, NodeId, Stamp};
+use holdfast_inventory::{Applied, CommandOutcome, Entry, Inventory, LogIndex, NodeId, Stamp};
 use openraft::impls::leader_id_adv::LeaderId;
 use openraft::impls::{BoxedErrorSource, InlineBatch};
 use openraft::raft::responder::Responder;
@@ -103,4 +103,13 @@ pub(crate) fn to_state_entry(entry: &LogEntry) -> Result<Entry<'_>, CodecError> 
             Entry::Command(stamp, command)
         }
     })
+}
+
+/// Applies `change`, which was decoded from `entry`. A test build may panic afterwards, as a failed assertion of the state would.
+pub(crate) fn apply_to(state: &mut Inventory, entry: &LogEntry, change: &Entry<'_>) -> Applied {
+    let applied = state.apply(log_index(&entry.log_id), change);
+    if let EntryPayload::Normal(payload) = &entry.payload {
+        holdfast_storage::abort::panic_if_poisoned(&payload.0);
+    }
+    applied
 }

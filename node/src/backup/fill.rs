@@ -31,6 +31,9 @@ pub(crate) async fn run(args: FillArgs) -> Result<(), Failure> {
     let cluster = id.parse::<ClusterId>().map_err(|_| Failure::Failed(format!("the node names no cluster: {id}")))?;
     let request = |block: &PageBlock| FillHistory::new(id.clone(), &codec::encode(block));
     let before = client.fill_history(&request(&PageBlock::before(LogIndex(0)))).await.map_err(Failure::of_newer_call)?.lacks;
+    if !before.is_empty() && args.backup.is_dir() && !args.endpoints.json {
+        output::warning("note: this may need as much memory as a node. If it is killed, run it on another machine");
+    }
     let (progress, mut lacks) = (Progress::of_time("searching the backup"), Ok(before.clone()));
     let mut send = |block: &PageBlock| {
         lacks = Handle::current().block_on(client.fill_history(&request(block))).map(|answer| answer.lacks);
@@ -50,7 +53,7 @@ pub(crate) async fn run(args: FillArgs) -> Result<(), Failure> {
         return Err(Failure::Failed(notes.join(" ")));
     }
     let done = if before.is_empty() { "Nothing was filled".to_owned() } else { format!("Filled {}", in_words(&before)) };
-    notes.insert(0, format!("{done}. No history is missing."));
+    notes.insert(0, format!("{done}. The node lacks no history."));
     if args.endpoints.json { output::json(&Report { filled: before, unused }) } else { output::lines(&notes) }
 }
 

@@ -5,18 +5,19 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use holdfast_api::BackupQuery;
 use holdfast_client::{Client, ClientError};
+use holdfast_inventory::LogIndex;
 use holdfast_node_cli::endpoints::Endpoints;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
 use holdfast_node_process::stop;
-use holdfast_raft::backup::{BackupChunks, Manifest};
+use holdfast_raft::backup::Manifest;
 
 use super::download::download;
 use super::draft::Draft;
 use super::follow::{self, Options};
+use super::salvage;
 use super::summary::Summary;
 use crate::limits::BACKUP_ATTEMPTS;
-use crate::verify;
 
 /// Write stock, orders and their history into one file, or continuously into a folder, while the cluster sells.
 #[derive(Debug, Args)]
@@ -30,9 +31,13 @@ pub(crate) struct BackupArgs {
     follow: Option<PathBuf>,
     #[command(flatten)]
     options: Options,
-    /// Read the data directory of a stopped node instead, if a majority is lost for good. Changes nothing in it.
+    /// Read the data directory of a stopped node instead, if no majority can start. Changes nothing in it. The backup stops
+    /// before an entry that is damaged or cannot be applied, and says what it leaves out.
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
+    /// With --data: stop before this log entry, if applying it hangs or kills the command.
+    #[arg(long, value_name = "INDEX", requires = "data", conflicts_with = "follow")]
+    before: Option<u64>,
     /// Accept a node that may lack orders: a stopped one, or one with gaps in its history.
     #[arg(long)]
     may_lack_orders: bool,
@@ -53,21 +58,17 @@ impl BackupArgs {
 pub(crate) async fn run(args: BackupArgs) -> Result<(), Failure> {
     match (&args.follow, &args.out) {
         (Some(folder), _) => follow::run(folder, args.options.clone(), args.endpoints.config()).await,
-        (None, Some(out)) => Summary::of(out, &write(&args, out).await?)?.show(args.json()),
+        (None, Some(out)) => match &args.data {
+            Some(_) if !args.may_lack_orders => Err(Failure::Usage(NEEDS_CONSENT.into())),
+            Some(data) => salvage::run(data, args.before.map(LogIndex), out, args.json()),
+            None => Summary::of(out, &write(&args, out).await?)?.show(args.json()),
+        },
         (None, None) => unreachable!("the command line needs one of them"),
     }
 }
 
 /// Writes the file, or nothing.
 async fn write(args: &BackupArgs, out: &Path) -> Result<Manifest, Failure> {
-    if args.data.is_some() && !args.may_lack_orders {
-        return Err(Failure::Usage(NEEDS_CONSENT.into()));
-    }
-    if let Some(data) = &args.data {
-        let draft = Draft::of(out)?;
-        copy_stopped(data, &draft)?;
-        return finish(draft, out);
-    }
     let (mut config, query, stop) = (args.endpoints.config(), BackupQuery { may_lack_orders: args.may_lack_orders }, stop::on_signal()?);
     // A node that meets damage breaks the backup off. The next attempt begins with the next node. One address may stand for several nodes,
     // and a single node may have repaired itself.
@@ -98,16 +99,4 @@ async fn write(args: &BackupArgs, out: &Path) -> Result<Manifest, Failure> {
 fn finish(draft: Draft, out: &Path) -> Result<Manifest, Failure> {
     let (checked, manifest) = draft.check(Manifest::of_whole)?;
     checked.keep(out).map(|()| manifest)
-}
-
-/// The outer error is a fault of the directory, the inner one of the file.
-fn copy_stopped(data: &Path, draft: &Draft) -> Result<(), Failure> {
-    verify::on_copy(data, |copy| {
-        for chunk in BackupChunks::of_stopped(copy)? {
-            if let Err(failure) = draft.write(&chunk?) {
-                return Ok(Err(failure));
-            }
-        }
-        Ok(Ok(()))
-    })?
 }

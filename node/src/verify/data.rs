@@ -21,7 +21,8 @@ use crate::failure::{of_node, of_replay};
 /// and is added to the digest.
 pub(super) fn verify(data: &Path) -> Result<Report, Failure> {
     let copying = Progress::of_time("copying the data directory");
-    on_copy(data, |copy| {
+    on_copy(data, |place| {
+        let copy = &DataDir::copy(data, place)?;
         drop(copying);
         let _progress = Progress::of_time("replaying the log and checking the orders");
         let (node, replay) = (copy.peek()?.map(|identity| identity.node), replay(copy)?);
@@ -36,16 +37,16 @@ fn refuse_lasting_gap(node: Option<NodeId>, replay: &Replay) -> Result<(), Repla
     match (node, &replay.history) {
         (Some(node), History::Missing { from, through, is_accepted: false }) if replay.inventory.members() == [node] => {
             Err(ReplayError::OrderLog(format!(
-                "it lacks history between index {from} and {through}, and the cluster has no other node. Put the missing files back, \
-                 restore a backup, or accept the gap with `holdfast history accept`"
+                "it lacks history between index {from} and {through}, and the cluster has no other node. Put missing files back, and start \
+                 the node. If the gap stays, run `holdfast history fill BACKUP`, or else `holdfast history accept`"
             )))
         }
         _ => Ok(()),
     }
 }
 
-/// Does `work` on a temporary copy of the directory. Errors name the original.
-pub(crate) fn on_copy<T>(data: &Path, work: impl FnOnce(&DataDir) -> Result<T, ReplayError>) -> Result<T, Failure> {
+/// Gives `work` the path for a temporary copy of the directory. Errors name the original.
+pub(crate) fn on_copy<T>(data: &Path, work: impl FnOnce(&Path) -> Result<T, ReplayError>) -> Result<T, Failure> {
     let panicked = keep_first_panic(|| true);
     let room = Room::for_copy_of(data)?;
     let copy = room.copy();
@@ -60,7 +61,7 @@ pub(crate) fn on_copy<T>(data: &Path, work: impl FnOnce(&DataDir) -> Result<T, R
             ServeError::Failed(text) => ServeError::Failed(names(text)),
         })
     };
-    let checked = catch_unwind(AssertUnwindSafe(|| work(&DataDir::copy(data, &copy)?).map_err(of_replay)));
+    let checked = catch_unwind(AssertUnwindSafe(|| work(&copy).map_err(of_replay)));
     let damaged = |_| Err(ServeError::Disk(format!("{} is damaged: its database cannot be read", data.display())));
     checked.unwrap_or_else(damaged).map_err(|error| {
         let failure = of_the_original(error);

@@ -1,8 +1,10 @@
 //! What a restore to an earlier point gives up, counted while the later entries of the folder are applied.
 
 use std::collections::BTreeSet;
+use std::io;
 
-use holdfast_inventory::{Applied, AuditEntry, EntryAt, EventKind, Inventory, OrderRef, Status};
+use holdfast_inventory::{Applied, AuditEntry, CommandOutcome, EntryAt, EventKind, Inventory, LogIndex, OrderRef, Status};
+use holdfast_storage::OrderLog;
 
 use super::LaterOrders;
 
@@ -28,6 +30,21 @@ impl LeftOut {
     /// The orders that were confirmed after the point, and are still confirmed at the last entry that was counted.
     pub fn paid_orders(&self) -> u64 {
         self.paid.len() as u64
+    }
+
+    /// What a node's history has of the entries after `state`, up to `through`. Erasures are not counted.
+    pub(super) fn in_history(orders: &OrderLog, state: &Inventory, through: LogIndex) -> io::Result<Self> {
+        let mut left_out = Self { is_partial: orders.appended_index() < Some(through), ..Self::default() };
+        for index in (state.last_index().0 + 1..=orders.appended_index().unwrap_or_default().0).map(LogIndex) {
+            let events = orders.events_of(index)?;
+            left_out.is_partial |= events.is_none();
+            if let Some(events) = events.filter(|events| !events.is_empty()) {
+                let stamp = orders.events((index, 0), 0)?.first().map_or(state.clock(), |(_, stamp, _)| *stamp);
+                left_out.count(&Applied { index, stamp, outcome: CommandOutcome::Done, events, touched: Vec::new() }, state);
+            }
+        }
+        left_out.state = left_out.through.map(|_| state.clone());
+        Ok(left_out)
     }
 
     /// Counts one entry. `state` has just applied it.

@@ -8,7 +8,7 @@ use super::*;
 use crate::limits::{RESTORE_ORIGIN_MS, RESTORE_TIER_ENTRIES};
 use crate::log::to_record;
 use crate::testing::{HALL, Seller, TRAIN, history};
-use crate::{History, PeerNode, replay};
+use crate::{EarlyEnd, EndCause, History, PeerNode, replay};
 
 const NOW: Stamp = Stamp(1_000);
 
@@ -226,16 +226,47 @@ fn a_stopped_node_gives_also_the_entries_that_it_did_not_know_to_be_committed() 
     let (root, (state, entries, _)) = (tempdir().unwrap(), history());
     let data = directory(&root, "survivor");
     let mut identity = data.start(NodeId(1)).unwrap();
-    assert!(BackupChunks::of_stopped(&data).is_err(), "it belongs to no cluster yet");
+    assert!(BackupChunks::of_stopped(&data, None).is_err(), "it belongs to no cluster yet");
     let roster = Roster { cluster: ClusterId(7), members: [(NodeId(1), identity.disk)].into() };
     data.set_roster(&mut identity, roster).unwrap();
     data.log().unwrap().append(entries.iter().map(to_record).collect(), Box::new(Result::unwrap));
     assert_eq!(replay(&data).unwrap().entries, 0);
 
-    let file: Vec<u8> = BackupChunks::of_stopped(&data).unwrap().flat_map(Result::unwrap).collect();
+    let file: Vec<u8> = BackupChunks::of_stopped(&data, None).unwrap().0.flat_map(Result::unwrap).collect();
     let Backup { manifest, .. } = Backup::read(&file[..]).unwrap();
     assert_eq!((manifest.digest, manifest.gaps), (state.digest(), Vec::new()));
     assert_eq!(manifest.log_end, Some(LogEnd { term: 1, leader: 1, index: 8 }));
+}
+
+#[test]
+fn a_stopped_node_gives_all_before_an_entry_that_is_unusable_or_named_and_counts_the_rest() {
+    for cause in [EndCause::Asked, EndCause::Lost, EndCause::Poisoned] {
+        let (root, (_, entries, events)) = (tempdir().unwrap(), history());
+        let data = directory(&root, "survivor");
+        let mut identity = data.start(NodeId(1)).unwrap();
+        data.set_roster(&mut identity, Roster { cluster: ClusterId(7), members: [].into() }).unwrap();
+        let orders = data.orders().unwrap();
+        for (mut record, applied) in entries.iter().map(to_record).zip(&events) {
+            if applied.index == LogIndex(6) && cause != EndCause::Asked {
+                record.payload = "rubbish".into();
+            }
+            data.log().unwrap().append(vec![record], Box::new(Result::unwrap));
+            orders.append(applied.index, applied.stamp, &applied.events).unwrap();
+        }
+        drop(orders);
+        if cause == EndCause::Lost {
+            let file = data.path().join("log/0000000001.segment");
+            let mut bytes = std::fs::read(&file).unwrap();
+            let at = bytes.windows(7).position(|text| text == b"rubbish").unwrap();
+            bytes[at] ^= 1;
+            std::fs::write(file, bytes).unwrap();
+        }
+        let (chunks, rest) = BackupChunks::of_stopped(&data, (cause == EndCause::Asked).then_some(LogIndex(6))).unwrap();
+        let (file, (end, left_out)) = (chunks.flat_map(Result::unwrap).collect::<Vec<u8>>(), rest.unwrap());
+        assert_eq!(Backup::read(&file[..]).unwrap().manifest.index, LogIndex(5));
+        assert_eq!(end, EarlyEnd { before: LogIndex(6), through: LogIndex(8), cause });
+        assert!(left_out.through.is_some() && !left_out.is_partial);
+    }
 }
 
 /// New builds must restore the backups of old ones. Never regenerate the fixture `backup-v1.bin`: add another for each new format version.

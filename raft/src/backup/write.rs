@@ -6,10 +6,10 @@ use holdfast_inventory::{ErasedOrders, Inventory, LogIndex, NodeId, SnapshotChun
 use holdfast_storage::{ClusterId, DataDir, LogPosition, Missing, OpenError, OrderLog};
 
 use super::file::{Kind, PartWriter};
-use super::{LogEnd, Manifest};
+use super::{LeftOut, LogEnd, Manifest};
 use crate::ReplayError;
 use crate::limits::BACKUP_PAGES_BYTES;
-use crate::replay::replay_to_end;
+use crate::replay::{EarlyEnd, Salvaged, salvage};
 use crate::types::log_index;
 
 /// An iterator over the bytes of a backup file, in chunks. Each step may block on the disk. The iterator ends after an error.
@@ -48,17 +48,23 @@ impl BackupChunks {
         Self { manifest, orders, erased: state.erased().clone(), parts: PartWriter::default(), next: Next::Manifest(Box::new(state)) }
     }
 
-    /// A backup of everything in the log of a stopped node, committed or not. Writes to the directory, so pass a copy. Blocks.
-    pub fn of_stopped(data: &DataDir) -> Result<Self, ReplayError> {
+    /// A backup of everything that can be replayed from the log of a stopped node, committed or not, up to the entry `before`. If that is
+    /// not the whole log, also returns what the node's history has of the rest. Writes to the directory, so pass a copy. Blocks.
+    pub fn of_stopped(data: &DataDir, before: Option<LogIndex>) -> Result<(Self, Option<(EarlyEnd, LeftOut)>), ReplayError> {
         let no_data = || OpenError::NoData(data.path().to_owned());
         let identity = data.peek()?.ok_or_else(no_data)?;
         let cluster = identity.cluster.ok_or_else(no_data)?.cluster;
-        let (state, orders, last) = replay_to_end(data)?;
-        let last = last.filter(|_| state.is_bootstrapped()).ok_or_else(no_data)?;
+        let Salvaged { state, orders, last, early_end } = salvage(data, before)?;
+        let Some(last) = last.filter(|_| state.is_bootstrapped()) else {
+            return Err(if early_end.is_some() { ReplayError::NoState } else { no_data().into() });
+        };
+        let rest = early_end.map(|end| LeftOut::in_history(&orders, &state, end.through).map(|left_out| (end, left_out))).transpose()?;
+        // An identity that was made anew has only the disk.
+        let node = state.member_records().iter().find(|record| record.disk == identity.disk).map_or(identity.node, |record| record.node);
         let leader = last.committed_leader_id();
-        let mut chunks = Self::new(cluster, identity.node, state, orders);
+        let mut chunks = Self::new(cluster, node, state, orders);
         chunks.manifest.log_end = Some(LogEnd { term: leader.term, leader: leader.node_id, index: log_index(&last).0 });
-        Ok(chunks)
+        Ok((chunks, rest))
     }
 
     /// The manifest of the backup that is being produced.

@@ -69,7 +69,9 @@ pub(super) fn jump(orders: &OrderLog, snapshot: Option<&Inventory>) -> io::Resul
 /// Checks that the order log can be read, and that it has not lost its end.
 pub(super) fn check(orders: &OrderLog, certainly_reached: LogIndex) -> Result<(), ReplayError> {
     if orders.was_reset() {
-        return Err(ReplayError::OrderLog("it cannot be opened; a start will set it aside and fetch its pages from a peer".into()));
+        return Err(ReplayError::OrderLog(
+            "it cannot be opened; a start will set it aside, and its history must come from a peer or a backup".into(),
+        ));
     }
     let reached = orders.appended_index();
     if reached.unwrap_or_default() < certainly_reached {

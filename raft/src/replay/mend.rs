@@ -31,7 +31,7 @@ impl Stores {
             let dropped = if reached < snapshot { lacks } else { "history, which the Raft log writes anew,".to_owned() };
             let why = format!("the order log is damaged or incomplete: its {dropped} was dropped");
             let path = data.set_orders_aside(&why)?;
-            tracing::error!(path = %path.display(), "alarm: {why}; what is missing is fetched from another node, if one has it");
+            tracing::error!(path = %path.display(), "alarm: {why}; keep these files until `holdfast status` says that no history is missing");
             return Ok(self);
         }
         if damage.is_some() {

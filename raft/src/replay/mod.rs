@@ -23,6 +23,7 @@ mod mend;
 mod owners;
 #[cfg(test)]
 mod owners_tests;
+mod salvage;
 
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -33,13 +34,14 @@ use thiserror::Error;
 
 pub use history::History;
 pub use ledger::{Ledger, OrdersByStatus, SkuLedger};
+pub use salvage::{EarlyEnd, EndCause};
+pub(crate) use salvage::{Salvaged, salvage};
 
 use crate::StartError;
 use crate::limits::REPLAY_BYTES;
 use crate::log::{committed_in, to_entry};
-use crate::snapshot::newest;
 use crate::stores::{Stores, last_purged, refuse_gap};
-use crate::types::{LogEntry, LogId, log_index, to_state_entry};
+use crate::types::{LogEntry, apply_to, log_index, to_state_entry};
 
 /// The result of a replay.
 pub struct Replay {
@@ -75,6 +77,12 @@ pub enum ReplayError {
     /// The log has lost entries.
     #[error("the Raft log is empty, but this node had reached index {0}: {MEMBER_LOST}")]
     LogLost(LogIndex),
+    /// The replay was to end before the newest snapshot, which has this index.
+    #[error("this node's snapshot already includes entry {0}: name a later entry, or restore a continuous backup with --before")]
+    BeforeSnapshot(LogIndex),
+    /// Neither a snapshot nor the start of the log is left.
+    #[error("no snapshot can be read, and the Raft log lacks its first entries: keep this directory, and restore a backup")]
+    NoState,
     /// A node would refuse to start from this directory.
     #[error(transparent)]
     Start(#[from] StartError),
@@ -99,7 +107,9 @@ pub fn replay(data: &DataDir) -> Result<Replay, ReplayError> {
     let refused = stores.refuse(&identity, data);
     let replay = check_stores(data, stores)?;
     if has_holes && replay.history.ledger().is_none() {
-        return Err(ReplayError::OrderLog("its file has a bad record; a start will set it aside and fetch its pages from a peer".into()));
+        return Err(ReplayError::OrderLog(
+            "its file has a bad record; a start will set it aside, and its history must come from a peer or a backup".into(),
+        ));
     }
     Ok(refused.map(|()| replay)?)
 }
@@ -138,32 +148,10 @@ fn replay_stores(log: &LogStore, orders: &OrderLog, stored: Option<Inventory>) -
     Ok(Replay { inventory, first, entries, snapshot, passed_snapshot, history })
 }
 
-/// Replays the newest good snapshot and all entries after it, as this node would after it had won an election. A follower learns of a
-/// commit later than the leader, so acknowledged orders may lie after its stored commit index. Tolerates all damage that a starting node
-/// tolerates, because this may be the cluster's last surviving disk. Returns the state, the order log, and the id of the last entry.
-pub(crate) fn replay_to_end(data: &DataDir) -> Result<(Inventory, OrderLog, Option<LogId>), ReplayError> {
-    let damage = data.suspect_orders()?;
-    let stores = Stores::read(data)?.mend(data, damage)?;
-    let (log, snapshots) = (stores.log.clone(), stores.snapshots.clone());
-    let (begin, end) = (stores.snapshot().unwrap_or_default().0, log.bounds().last.map_or(0, |(last, _)| last + 1));
-    let (inventory, orders) = replay_after_snapshot(data, stores, end)?;
-    let last = if begin < end {
-        log.read(end - 1, end, REPLAY_BYTES)?.pop().map(to_entry).transpose()?.map(|entry| entry.log_id)
-    } else {
-        newest(&snapshots)?.and_then(|newest| newest.meta.last_log_id)
-    };
-    Ok((inventory, orders, last))
-}
-
 /// Replays the newest good snapshot and the entries after it that the log marks as committed, as a start does. Returns the state and its
 /// history.
 pub(crate) fn replay_committed(data: &DataDir, stores: Stores) -> Result<(Inventory, OrderLog), ReplayError> {
     let end = committed_in(&stores.log)?.map_or(0, |committed| committed + 1);
-    replay_after_snapshot(data, stores, end)
-}
-
-/// Replays the newest good snapshot and the entries after it, up to `end`: an exclusive, zero-based index of the Raft log.
-fn replay_after_snapshot(data: &DataDir, stores: Stores, end: u64) -> Result<(Inventory, OrderLog), ReplayError> {
     let snapshot = stores.snapshot();
     let Stores { log, orders, snapshots, loaded } = stores;
     refuse_lost_log(&log, snapshot.max(orders.appended_index()))?;
@@ -251,7 +239,7 @@ impl Replaying {
     fn apply(&mut self, entry: &LogEntry, orders: &OrderLog) -> Result<(), ReplayError> {
         let index = log_index(&entry.log_id);
         let change = to_state_entry(entry).map_err(|error| contradiction(index.0, &error.to_string()))?;
-        let applied = catch_unwind(AssertUnwindSafe(|| self.inventory.apply(index, &change)))
+        let applied = catch_unwind(AssertUnwindSafe(|| apply_to(&mut self.inventory, entry, &change)))
             .map_err(|_| contradiction(index.0, "an assertion of the state failed"))?;
         self.entries += 1;
         orders.erase(self.inventory.erased());

@@ -93,8 +93,8 @@ fn copy_dir(from: &Path, to: &Path, copy_file: &mut dyn FnMut(&Path, &Path) -> i
 
 /// Copies a file block by block, and leaves zeros for each that cannot be read. Returns whether all could be read.
 fn copy_readable(from: &Path, to: &Path) -> io::Result<bool> {
-    let (original, copy, mut block, mut is_whole) = (File::open(from)?, File::create(to)?, [0; BLOCK_BYTES], true);
-    let bytes = original.metadata()?.len();
+    let (copy, mut block, mut is_whole) = (File::create(to)?, [0; BLOCK_BYTES], true);
+    let Ok((bytes, original)) = File::open(from).and_then(|file| Ok((file.metadata()?.len(), file))) else { return Ok(false) };
     copy.set_len(bytes)?;
     for at in (0..bytes).step_by(BLOCK_BYTES) {
         let block = &mut block[..usize::try_from(bytes - at).unwrap_or(BLOCK_BYTES).min(BLOCK_BYTES)];

@@ -1,0 +1,95 @@
+//! `holdfast backup --data`: backs up a stopped node as far as its disk allows, and says what that leaves out.
+
+use std::path::{Path, PathBuf};
+
+use holdfast_inventory::LogIndex;
+use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::output;
+use holdfast_raft::backup::{BackupChunks, LeftOut, Manifest};
+use holdfast_raft::{EarlyEnd, EndCause};
+use holdfast_storage::{DataDir, create_dir_durably};
+use serde::Serialize;
+
+use super::draft::Draft;
+use super::lists::Lists;
+use super::summary::Summary;
+use crate::verify;
+
+#[derive(Serialize)]
+struct Report {
+    #[serde(flatten)]
+    backup: Summary,
+    /// The files that had read errors.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unreadable: Vec<PathBuf>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    left_out: Option<Rest>,
+}
+
+/// The entries of the node's log that the backup lacks.
+#[derive(Serialize)]
+struct Rest {
+    from: u64,
+    through: u64,
+    reason: String,
+    /// What that means for acknowledged orders.
+    orders: &'static str,
+    lists: Option<Lists>,
+}
+
+/// Blocks.
+pub(super) fn run(data: &Path, before: Option<LogIndex>, out: &Path, json: bool) -> Result<(), Failure> {
+    let draft = Draft::of(out)?;
+    // The outer error is a fault of the directory, the inner one of the file.
+    let (unreadable, rest) = verify::on_copy(data, |place| {
+        let (copy, unreadable) = DataDir::copy_remains(data, place)?;
+        let (chunks, rest) = BackupChunks::of_stopped(&copy, before)?;
+        for chunk in chunks {
+            if let Err(failure) = draft.write(&chunk?) {
+                return Ok(Err(failure));
+            }
+        }
+        Ok(Ok((unreadable, rest)))
+    })??;
+    let (checked, manifest) = draft.check(Manifest::of_whole)?;
+    let left_out = rest.map(|(end, left_out)| Rest::write(end, left_out, out)).transpose()?;
+    checked.keep(out)?;
+    let report = Report { backup: Summary::of(out, &manifest)?, unreadable, left_out };
+    if json { output::json(&report) } else { output::fields(&report.fields()) }
+}
+
+impl Rest {
+    /// Writes the lists into a folder beside the backup `out`, if the node's history has later events.
+    fn write(end: EarlyEnd, left_out: LeftOut, out: &Path) -> Result<Self, Failure> {
+        let orders = match (end.cause, left_out.is_partial, left_out.through) {
+            (EndCause::Poisoned, true, None) => "if every node stops at that entry, no order in them was acknowledged",
+            (_, true, _) => "THEY MAY HAVE ACKNOWLEDGED ORDERS that this disk cannot list: try the other nodes and the continuous backup",
+            (_, false, None) => "they have no order",
+            (_, false, Some(_)) => "AFTER A RESTORE, WORK THROUGH THE TWO LISTS of what they have changed",
+        };
+        let folder = out.with_added_extension("left-out");
+        if left_out.through.is_some() {
+            create_dir_durably(&folder, 0o700)?;
+        }
+        Ok(Self {
+            from: end.before.0,
+            through: end.through.0,
+            reason: end.cause.to_string(),
+            orders,
+            lists: Lists::write(left_out, &folder)?,
+        })
+    }
+}
+
+impl Report {
+    fn fields(&self) -> Vec<(&'static str, String)> {
+        let mut fields = self.backup.fields();
+        fields.extend(self.unreadable.iter().map(|file| ("read errors", format!("in {}; a later attempt may get more", file.display()))));
+        if let Some(Rest { from, through, reason, orders, lists }) = &self.left_out {
+            fields.push(("STOPS BEFORE", format!("entry {from}: {reason}")));
+            fields.push(("leaves out", format!("entries {from} to {through}; {orders}")));
+            fields.extend(lists.iter().flat_map(Lists::fields));
+        }
+        fields
+    }
+}

@@ -1,0 +1,65 @@
+"""In a rush, applying one entry panics on all three nodes. After the manual's commands, every acknowledged order must be there.
+
+The program needs the feature `holdfast-storage/abort-points`. The defect stays in it for all commands, and for the new cluster.
+"""
+
+import json
+import shlex
+import time
+from contextlib import suppress
+from http.client import HTTPException
+
+from harness import NODES, SKU, Checks, Cluster, arguments, blocks, http, order_of, until
+from sellers import Sellers
+
+POISON = "the-poisoned-buyer"
+DEFECT = {"HOLDFAST_TEST_POISON": POISON}
+
+
+class Defective(Cluster):
+    def environment(self) -> dict[str, str]:
+        return super().environment() | DEFECT
+
+
+def main() -> None:
+    parser = arguments(__doc__)
+    parser.add_argument("--orders", type=int, default=300_000, help="acknowledged before the entry")
+    args, checks, sellers = parser.parse_args(), Checks(), Sellers(has_metadata=False)
+    with Defective(args.holdfast, args.base_port) as cluster:
+        cluster.node_environment = DEFECT
+        cluster.configure("[orders]\nrequest_ttl_ms = 10000")
+        cluster.open()
+
+        def stopped() -> list[int]:
+            return [node for node in NODES if cluster.processes[node].poll() is not None]
+
+        def poison() -> bool:
+            with suppress(OSError, HTTPException):
+                assert http("POST", f"{cluster.url(1)}/v1/orders", order_of(POISON)).status != 201, "this build has no planted panic"
+            return bool(stopped())
+
+        with sellers.rush(cluster, NODES):
+            until("the orders", lambda: len(sellers.rushes[0]) >= args.orders)
+            until("the panic", poison)
+            # The last node may never learn that the entry is committed.
+            until("the end of a majority", lambda: len(stopped()) >= 2)
+        node, began = stopped()[0], time.monotonic()
+        checks.that("#every-node-stops-at-the-same-entry" in cluster.log(f"node-{node}"), f"nodes {stopped()} stop, and name the procedure")
+        cluster.kill_all()
+        for command in blocks("docs/operating/failures.md", "Every node stops at the same entry")[0].splitlines():
+            if command.startswith("holdfast "):
+                print(cluster.run(*shlex.split(command.replace("node-1", f"node-{node}"))[1:], seconds=600))
+        for name in (f"node-{node}" for node in NODES):
+            (cluster.dir / name).rename(cluster.dir / f"old-{name}")
+            (cluster.dir / "restored" / name).rename(cluster.dir / name)
+        cluster.serve(*NODES)
+        cluster.run("sku", "open", SKU)
+        checks.that(cluster.buy(1).status == 201, f"it sells again after {(time.monotonic() - began) / 60:.2f} minutes")
+        exported = map(json.loads, cluster.run("order", "export", "--json", seconds=600).splitlines())
+        lost = set(sellers.sold()) - {(order["id"], order["buyer"]) for order in exported if order["status"] == "confirmed"}
+        checks.that(not lost, f"{len(lost)} of {len(sellers.sold())} acknowledged orders are lost")
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()
