@@ -104,6 +104,8 @@ impl Level {
     /// buyers' counts until they sell. The digest covers the names and settings of all SKUs.
     ///
     /// A winner can replace her offer. The best seats of a hall do not strand seats on both sides.
+    ///
+    /// A line keeps the time and the [tag](crate::OrderOption::Tag) of each join, and a [notice](crate::Notice). A served buyer can be barred.
     pub const L14_REMEDIES: Self = Self(14);
 
     /// The newest level that this build knows.

@@ -179,6 +179,13 @@ pub enum OperatorCommand {
         /// A hash of the request's idempotency key.
         key: Fingerprint,
     },
+    /// Post or clear the [notice](crate::Notice) of a waiting line.
+    SetNotice {
+        /// The SKU that has the line.
+        sku: SkuId,
+        /// `None` clears the notice.
+        text: Option<Box<str>>,
+    },
 }
 
 impl OperatorCommand {
@@ -213,7 +220,7 @@ impl OperatorCommand {
             | Self::Halt { .. }
             | Self::Postpone { .. }
             | Self::Bar { .. } => Level::L13_JOURNALS,
-            Self::Open { .. } => Level::L14_REMEDIES,
+            Self::Open { .. } | Self::SetNotice { .. } => Level::L14_REMEDIES,
         }
     }
 
@@ -276,6 +283,7 @@ impl OperatorCommand {
             Self::Bar { sku, tickets, undo } => {
                 AuditAction::new(if *undo { "line restore" } else { "line remove" }, &name(*sku), &format!("buyers={}", tickets.len()))
             }
+            Self::SetNotice { sku, text } => AuditAction::new("line notice", &name(*sku), text.as_deref().unwrap_or_default()),
             Self::AddPlan(rows) => added(rows, &[]),
             Self::AddLabelledPlan { rows, labels } => added(rows, labels),
             Self::SetStock(SetStock { sku, stock, close_if_short, reason, .. }) => {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{LineTerms, LogIndex, Millis, Rank, SkuId, Stamp};
+use crate::{LineTerms, LogIndex, MAX_NOTICE_CHARS, Millis, Rank, SkuId, Stamp};
 
 /// The public state of a waiting line at one applied log index. It names no buyer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -121,4 +121,18 @@ pub struct Drawn {
     pub index: LogIndex,
     /// Stamp of that entry.
     pub stamp: Stamp,
+}
+
+/// What the merchant tells the buyers in a line. The serialized layout is frozen and hashed: never add a field.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Notice {
+    /// Plain text.
+    pub text: Box<str>,
+    /// Stamp of the entry that posted this text.
+    pub posted_at: Stamp,
+}
+
+/// Whether a [`Notice`] can have this text.
+pub fn is_notice_text(text: &str) -> bool {
+    (1..=MAX_NOTICE_CHARS).contains(&text.chars().count()) && !text.contains(char::is_control)
 }

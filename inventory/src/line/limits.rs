@@ -37,3 +37,9 @@ pub const LEAST_TICKET_SHARE: u32 = 3;
 
 /// Most tickets that one buyer gets of any line.
 pub const MOST_TICKET_SHARE: u32 = 100;
+
+/// Longest tag of a place, in bytes.
+pub const MAX_TAG_BYTES: usize = 64;
+
+/// Longest notice of a line, in characters.
+pub const MAX_NOTICE_CHARS: usize = 500;

@@ -75,13 +75,15 @@ pub enum PlaceStatus {
 pub enum Barring {
     /// The buyer is barred.
     Barred,
+    /// The buyer is barred, and keeps a held or confirmed order.
+    BarredWithOrder,
     /// The place waits again.
     Restored,
     /// The place does not wait again, but its buyer may join.
     Lifted,
     /// The buyer is already as requested.
     Unchanged,
-    /// The place has got its order, and stays as it is.
+    /// The place has got its order, and stays as it is: its buyer is barred already, or the level is below 14.
     Served,
 }
 

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Entered, Optional, Options, TakeBack};
 use crate::{
-    Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_WHO_BYTES, Millis, OrderRef, OrderRequest, Request, SeatPreference,
-    Seated, Seats, SkuId, Stamp, Status, Who, is_presale_name,
+    Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_TAG_BYTES, MAX_WHO_BYTES, Millis, OrderRef, OrderRequest, Request,
+    SeatPreference, Seated, Seats, SkuId, Stamp, Status, Who, is_presale_name,
 };
 
 /// Longest [`OrderOption::Reference`], in characters.
@@ -89,6 +89,8 @@ pub enum OrderOption {
     TakenBack,
     /// In the confirm of a cancelled order: the list of a call-off has its refund, but no payment. The order records that of this confirm.
     InCallOff,
+    /// In a join: the text by which the shop groups places, such as a hash of the buyer's network.
+    Tag(Arc<str>),
 }
 
 /// The options of a request or an event.
@@ -146,6 +148,7 @@ impl OrderOption {
             Self::TakeBack(_) => Traits { rank: 21, level: Level::L14_REMEDIES, is_kept: false, is_personal: false },
             Self::TakenBack => Traits { rank: 22, level: Level::L14_REMEDIES, is_kept: true, is_personal: false },
             Self::InCallOff => Traits { rank: 23, level: Level::L14_REMEDIES, is_kept: false, is_personal: false },
+            Self::Tag(_) => Traits { rank: 24, level: Level::L14_REMEDIES, is_kept: false, is_personal: true },
         }
     }
 }
@@ -165,6 +168,7 @@ impl Optional for OrderOption {
             Self::Metadata(text) => (1..=MAX_METADATA_BYTES).contains(&text.len()),
             Self::Payment(text) => (1..=MAX_PAYMENT_BYTES).contains(&text.len()),
             Self::By(Author::Operator(who)) | Self::Audited(who) => who.as_str().len() <= MAX_WHO_BYTES,
+            Self::Tag(text) => (1..=MAX_TAG_BYTES).contains(&text.len()),
             Self::Presale(name) => is_presale_name(name),
             Self::Choices(goods) => {
                 (1..=MAX_CHOICES).contains(&goods.len()) && (1..goods.len()).all(|at| !goods[..at].contains(&goods[at]))
@@ -219,7 +223,7 @@ impl OrderOption {
             Self::WriteOff | Self::Audited(_) => {
                 matches!(request, Request::Cancel(_) | Request::CancelPart(_) | Request::Order(OrderRequest { confirm: true, .. }))
             }
-            Self::Choices(_) => matches!(request, Request::Join(_)),
+            Self::Choices(_) | Self::Tag(_) => matches!(request, Request::Join(_)),
             Self::Payment(_) | Self::PaymentHash(_) | Self::NewestOrder(_) | Self::InCallOff => matches!(request, Request::Confirm(_)),
             Self::Forgotten { .. } => matches!(request, Request::Cancel(_) | Request::CancelPart(_)),
             Self::SeatPreferences(_) => matches!(request, Request::Order(_) | Request::ReleasePart(_) | Request::CancelPart(_)),
@@ -287,6 +291,11 @@ impl OrderOptions {
     /// See [`OrderOption::Choices`]. Empty without that option.
     pub fn choices(&self) -> &[SkuId] {
         self.iter().find_map(|option| if let OrderOption::Choices(goods) = option { Some(&**goods) } else { None }).unwrap_or_default()
+    }
+
+    /// See [`OrderOption::Tag`].
+    pub fn tag(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::Tag(text) = option { Some(&**text) } else { None })
     }
 
     /// See [`OrderOption::Forgotten`].

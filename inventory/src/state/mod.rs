@@ -66,6 +66,7 @@ pub use fills::{Fill, Fills};
 pub use hashes::{Hashes, reference_hash};
 pub use holds::LiveHold;
 pub use limits::MAX_PARTS_OF_BUYER;
+pub use lines::arrivals::TaggedPlaces;
 pub(crate) use maps::{Room, SeatParty};
 pub use read::{Gauges, OrderNow};
 pub use sales::StoppedGoods;

@@ -117,7 +117,12 @@ fn request() -> impl Strategy<Value = Request<'static>> {
         Just(OrderOption::House),
         Just(OrderOption::WriteOff),
         crate::mishaps::any_entered(),
-        prop::sample::select(vec![OrderOption::TakenBack, OrderOption::InCallOff]),
+        prop::sample::select(vec![
+            OrderOption::TakenBack,
+            OrderOption::InCallOff,
+            OrderOption::Tag("".into()),
+            OrderOption::Tag("nö".into())
+        ]),
         (0_u128..9, good_lines()).prop_map(|(id, units)| {
             OrderOption::TakeBack(TakeBack { import: KeyHash(id), units: units.into(), seats: Seats::default() }.into())
         }),
@@ -247,6 +252,8 @@ fn upkeep() -> impl Strategy<Value = OperatorCommand> {
         }),
         (number(), prop::collection::vec(number().prop_map(|ticket| Ticket(ticket as u32)), 0..4), any::<bool>())
             .prop_map(|(sku, tickets, undo)| OperatorCommand::Bar { sku: SkuId(sku as u32), tickets, undo }),
+        (number(), prop::option::of(".{0,2}"))
+            .prop_map(|(sku, text)| OperatorCommand::SetNotice { sku: SkuId(sku as u32), text: text.map(Box::from) }),
         ".{0,1}".prop_map(|name| OperatorCommand::RemoveMonitors(name.into())),
         number().prop_map(|index| OperatorCommand::NoteBackup { index: LogIndex(index) }),
         (number(), number(), maybe(), any::<bool>(), ".{0,3}", number()).prop_map(|(sku, stock, if_stock, close_if_short, reason, key)| {

@@ -136,7 +136,7 @@ impl Inventory {
             Request::Return { sku, units } => self.return_units(cx, proposer, *sku, *units),
             Request::ReleasePart(part) => self.return_part(cx, part, Phase::Held, options),
             Request::CancelPart(part) => self.return_part(cx, part, Phase::Confirmed, options),
-            Request::Join(join) => self.join(cx, join, options.choices()),
+            Request::Join(join) => self.join(cx, join, options.choices(), options.tag()),
             Request::Leave { place, apply_before } => self.leave(cx, *place, *apply_before, options.author()),
             Request::ChangePlace(change) => self.change_place(cx, change, options.author()),
         }

@@ -100,6 +100,7 @@ impl Inventory {
             OperatorCommand::Halt { sku, change } => CommandOutcome::Sku(self.halt(cx, *sku, *change)),
             OperatorCommand::Postpone { sku, opens_at, if_version } => CommandOutcome::Sku(self.postpone(cx, *sku, *opens_at, *if_version)),
             OperatorCommand::Bar { sku, tickets, undo } => CommandOutcome::Sku(self.bar(cx, *sku, tickets, *undo)),
+            OperatorCommand::SetNotice { sku, text } => CommandOutcome::Sku(self.set_notice(cx, *sku, text.as_deref())),
             OperatorCommand::RemovePlan { plan, forget_names } => CommandOutcome::Upkeep(self.remove_plan(*plan, *forget_names)),
             OperatorCommand::DropHistory { index, at } | OperatorCommand::DropHistoryWith { index, at, .. } => {
                 CommandOutcome::Upkeep(self.drop_history(cx, *index, *at))
@@ -141,6 +142,7 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::Halt { .. }
         | OperatorCommand::Postpone { .. }
         | OperatorCommand::Bar { .. }
+        | OperatorCommand::SetNotice { .. }
         | OperatorCommand::Open { .. }
         | OperatorCommand::RetireSku { .. }
         | OperatorCommand::RemoveSku { .. } => CommandOutcome::Sku(Err(of_sku)),

@@ -3,6 +3,8 @@
 //! The bar is the status of the buyer's latest place, so it costs no memory and no second list of names. An erasure therefore ends it. The
 //! public record shows an ordinary removal, which released verifiers know.
 //!
+//! From level 14 on, a served buyer can be barred too. Her order and her public record stay, because her turn did happen.
+//!
 //! A place comes back only while nobody can know its chance or has been served in its stead: before its draw closes, or before its turn.
 
 use super::erase::kept_receipt;
@@ -58,6 +60,17 @@ impl Inventory {
         let named = self.claim(place).filter(|(buyer, _)| kept_receipt(buyer).is_none());
         let (line, (_, claim)) = self.lines.get(place.sku).zip(named).ok_or(Barring::Unchanged)?;
         let (fate, may_return) = (line.record.mark(place.ticket).fate, self.may_return(line, place.ticket));
+        if claim.status == PlaceStatus::Served && self.has_remedies() {
+            let has_ended = matches!(fate, Some(Fate::Expired | Fate::Returned));
+            let barring = match (undo, claim.is_barred_winner, has_ended) {
+                (false, false, true) => Barring::Barred,
+                (false, false, false) => Barring::BarredWithOrder,
+                (true, true, _) => Barring::Lifted,
+                (false, true, false) => return Err(Barring::Served),
+                (false, true, true) | (true, false, _) => return Err(Barring::Unchanged),
+            };
+            return Ok((barring, Claim { is_barred_winner: !undo, ..claim }));
+        }
         let (barring, status) = match (undo, claim.status) {
             (false, PlaceStatus::Served) => return Err(Barring::Served),
             (false, PlaceStatus::Barred) => return Err(Barring::Unchanged),
@@ -79,8 +92,8 @@ impl Inventory {
     }
 
     /// Refuses the join of a buyer whose latest place is barred, or was removed from the draw that a new ticket would enter.
-    pub(super) fn validate_not_removed(&self, line: &WaitingLine, place: PlaceRef, status: PlaceStatus) -> Result<(), Refusal> {
-        let for_good = status == PlaceStatus::Barred;
+    pub(super) fn validate_not_removed(&self, line: &WaitingLine, place: PlaceRef, claim: Claim) -> Result<(), Refusal> {
+        let for_good = claim.bars_buyer();
         let is_in_draw = self.level >= Level::L13_JOURNALS && line.head.freezes_at().is_some_and(|at| self.clock < at);
         if for_good || is_in_draw && line.record.mark(place.ticket).fate == Some(Fate::Removed) {
             return Err(Refusal::Removed { place, for_good });

@@ -45,6 +45,7 @@ impl Inventory {
             // An import may also have replaced an offer of the line, whose idempotency key cannot be used twice.
             let had_offer = self.order_of_key(Hashes::new(*self.secret()).place_key(place)).is_some();
             if had_offer
+                || claim.is_barred_winner
                 || self.erased.contains(order)
                 || self.lines.change(place.sku, |line| line.exchanges.unlink(place.ticket, order)) != Some(true)
             {

@@ -1,5 +1,5 @@
-//! Erases the buyer's name from places. The name is replaced by a space followed by the place's receipt, so that a draw can still be
-//! verified. A real name never contains a space.
+//! Erases the buyer's name and tags from places. The name is replaced by a space followed by the place's receipt, so that a draw can
+//! still be verified. A real name never contains a space.
 //!
 //! All tickets of a buyer in one line are erased together. Snapshots do not store a buyer's ticket count and latest ticket, but derive them
 //! from the names. After a partial erasure, a replica that loads a snapshot would therefore count differently from the others.
@@ -54,6 +54,7 @@ impl Inventory {
         let waits = claim.status.is_waiting();
         self.change_line(cx, place.sku, |line| {
             line.places.rename(place.ticket, &format!(" {:0DIGITS$x}", u128::from_le_bytes(receipt.0)));
+            line.places.arrivals.erase_tag(place.ticket);
             if waits {
                 line.places.set(place.ticket, Claim { status: PlaceStatus::Gone, ..claim });
             }

@@ -27,7 +27,7 @@ enum JoinDecision {
 }
 
 impl Inventory {
-    pub(in crate::state) fn join(&mut self, cx: &mut EntryContext, join: &Join<'_>, choices: &[SkuId]) -> Outcome {
+    pub(in crate::state) fn join(&mut self, cx: &mut EntryContext, join: &Join<'_>, choices: &[SkuId], tag: Option<&str>) -> Outcome {
         let (ticket, decision) = match self.validate_join(cx.clock, join, choices) {
             Ok(judged) => judged,
             Err(refusal) => return Outcome::Refused(refusal),
@@ -48,9 +48,13 @@ impl Inventory {
             JoinDecision::Append(claim) => {
                 self.freeze_if_due(cx, join.sku);
                 let receipt = Hashes::new(*self.secret()).receipt(place, &join.buyer);
+                let joined_at = self.has_remedies().then_some(cx.clock);
                 self.change_line(cx, join.sku, |line| {
                     let picks = line.pick(choices);
                     line.push(&join.buyer, Claim { picks, ..claim }, receipt);
+                    if let Some(clock) = joined_at {
+                        line.places.arrivals.push(ticket, clock, tag);
+                    }
                 });
             }
         }
@@ -72,7 +76,7 @@ impl Inventory {
         if let Some((place, claim)) = latest.filter(|(place, claim)| self.is_live(*place, claim.status)) {
             return if is_same(claim) { Ok((place.ticket, JoinDecision::Keep)) } else { Err(Refusal::OtherPlace { place }) };
         }
-        latest.map_or(Ok(()), |(place, claim)| self.validate_not_removed(line, place, claim.status))?;
+        latest.map_or(Ok(()), |(place, claim)| self.validate_not_removed(line, place, claim))?;
         let claim = self.validate_claim(clock, line, join, if choices.is_empty() { std::slice::from_ref(&sku.id) } else { choices })?;
         let most = line.head.terms.ticket_share();
         let has_share = self.level >= Level::L6_SAFEGUARDS && !planted::is(Planted::TicketsWithoutShare);
@@ -116,7 +120,7 @@ impl Inventory {
         }
         let buyer = self.buyers.get(self.buyer_hash(&join.buyer));
         goods.iter().flat_map(|goods| self.upwards(*goods)).try_for_each(|sku| validate_limit(sku, buyer, join.quantity))?;
-        Ok(Claim { quantity, confirm: join.confirm, status: PlaceStatus::Waiting, picks: Picks::NONE })
+        Ok(Claim { quantity, confirm: join.confirm, status: PlaceStatus::Waiting, is_barred_winner: false, picks: Picks::NONE })
     }
 
     fn is_live(&self, place: PlaceRef, status: PlaceStatus) -> bool {

@@ -12,7 +12,8 @@ use crate::planted::{self, Planted};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::limits::PACE_CREDIT;
 use crate::{
-    DrawSecret, Drawn, EMPTY_ROLL, LineOrder, LineTerms, Millis, Rank, Receipt, Secret, Shuffle, SkuId, Stamp, Ticket, codec, next_roll,
+    DrawSecret, Drawn, EMPTY_ROLL, LineOrder, LineTerms, Millis, Notice, Rank, Receipt, Secret, Shuffle, SkuId, Stamp, Ticket, codec,
+    next_roll,
 };
 
 const NANOS_PER_MILLI: u128 = 1_000_000;
@@ -84,6 +85,7 @@ pub(super) struct WaitingLine {
     pub(super) places: Places,
     pub(super) aside: Aside,
     pub(super) record: Record,
+    pub(super) notice: Option<Notice>,
     pub(super) exchanges: Exchanges,
     /// The order in which tickets are served, cached from [`Head::turns`]. None while the draw is pending.
     pub(super) turns: Option<Shuffle>,
@@ -91,10 +93,13 @@ pub(super) struct WaitingLine {
 
 impl StateHash for WaitingLine {
     fn hash_into(&self, hash: &mut Keyed) {
-        let Self { head, choices, places, aside, record, exchanges, turns: _ } = self;
+        let Self { head, choices, places, aside, record, notice, exchanges, turns: _ } = self;
         hash.bytes(&codec::encode(head)).u128(places.sum()).u128(aside.sum());
         record.hash_into(hash);
         exchanges.hash_into(hash);
+        if let Some(notice) = notice {
+            hash.bytes(&codec::encode(notice));
+        }
         if !choices.is_empty() {
             hash.bytes(&codec::encode(choices));
         }
@@ -105,7 +110,7 @@ impl WaitingLine {
     /// Creates a line that has no places yet.
     pub(super) fn new(head: Head, secret: Secret) -> Self {
         let (places, aside, record) = (Places::new(secret), Aside::new(secret), Record::new(secret));
-        Self { turns: head.turns(), head, choices: Vec::new(), places, aside, record, exchanges: Exchanges::new(secret) }
+        Self { turns: head.turns(), head, choices: Vec::new(), places, aside, record, notice: None, exchanges: Exchanges::new(secret) }
     }
 
     pub(super) fn push(&mut self, buyer: &str, claim: Claim, receipt: Receipt) {

@@ -15,7 +15,8 @@
 //! | `operate`, `guards` | operator commands; the constraints between a line and its SKU's settings |
 //! | `join`, `change` | joining; leaving, removing a place and lowering its quantity |
 //! | `bar` | removing many buyers for good, and taking that back |
-//! | `erase` | erasing buyers' names from places |
+//! | `arrivals`, `notice` | the time and the tag of each join; the merchant's notice |
+//! | `erase` | erasing buyers' names and tags from places |
 //! | `serve` | serving the lines at the end of each command |
 //! | `held_back`, `entered` | the turns that a pause keeps; the places that entered orders settle |
 //! | `read`, `written` | read access; lines in snapshots |
@@ -26,6 +27,7 @@
 //! | `watch` | the counts of what has changed a frozen draw |
 //! | `offers`, `exchanges` | winners who change their offer, or exchange their paid order, for example for another size |
 
+pub(super) mod arrivals;
 mod aside;
 mod bar;
 mod by_ticket;
@@ -39,6 +41,7 @@ mod held_back;
 mod join;
 mod line;
 mod names;
+mod notice;
 mod offers;
 mod operate;
 mod places;

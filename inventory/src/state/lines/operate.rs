@@ -92,8 +92,9 @@ impl Inventory {
         self.set_mode(cx, &[sku], Mode::Pooled);
         if self.lines.get(sku).is_none_or(|line| line.head.ended || line.head.terms.order != terms.order) {
             // Nobody has joined, so start afresh with the new draw secret. A draw without participants may have published the old secret.
+            let line =
+                WaitingLine { notice: self.notice(sku).cloned(), ..WaitingLine::new(Head::new(terms.clone(), secret), *self.secret()) };
             self.lines.remove(sku);
-            let line = WaitingLine::new(Head::new(terms.clone(), secret), *self.secret());
             self.lines.by_sku.insert(sku, Arc::new(line));
         }
         self.change_line(cx, sku, |line| line.head.terms.clone_from(terms));

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::arrivals::Arrivals;
 use super::by_ticket::ByTicket;
 use super::choices::Picks;
 use super::names::Names;
@@ -25,18 +26,25 @@ pub(super) struct Claim {
     pub(super) quantity: u8,
     pub(super) confirm: bool,
     pub(super) status: PlaceStatus,
+    /// Whether the place is served and its buyer is barred. Its byte has this as an eighth status.
+    pub(super) is_barred_winner: bool,
     pub(super) picks: Picks,
 }
 
 impl Claim {
+    pub(super) fn bars_buyer(self) -> bool {
+        self.is_barred_winner || self.status == PlaceStatus::Barred
+    }
+
     fn byte(self) -> u8 {
-        (self.status as u8) << 5 | u8::from(self.confirm) << 4 | (self.quantity - 1)
+        let status = if self.is_barred_winner { 7 } else { self.status as u8 };
+        status << 5 | u8::from(self.confirm) << 4 | (self.quantity - 1)
     }
 
     fn of_byte(byte: u8) -> Option<Self> {
         use PlaceStatus::{Aside, Barred, Gone, Left, OverLimit, Served, Waiting};
-        let status = *[Waiting, Aside, Served, Left, Gone, OverLimit, Barred].get(usize::from(byte >> 5))?;
-        Some(Self { quantity: (byte & 15) + 1, confirm: byte & 16 != 0, status, picks: Picks::NONE })
+        let status = *[Waiting, Aside, Served, Left, Gone, OverLimit, Barred, Served].get(usize::from(byte >> 5))?;
+        Some(Self { quantity: (byte & 15) + 1, confirm: byte & 16 != 0, status, is_barred_winner: byte >> 5 == 7, picks: Picks::NONE })
     }
 }
 
@@ -97,6 +105,7 @@ pub(super) struct Places {
     pages: Vec<Arc<Page>>,
     /// The goods that each place has chosen, in pages parallel to `pages`. Empty unless the waiting line belongs to a sale.
     picks: Vec<PicksPage>,
+    pub(super) arrivals: Arrivals,
     names: Names,
     /// For each ticket, how many earlier tickets its buyer has, capped at 255. Derived from the pages.
     earlier: ByTicket,
@@ -121,6 +130,7 @@ impl Places {
         Self {
             pages: Vec::new(),
             picks: Vec::new(),
+            arrivals: Arrivals::new(secret),
             names,
             earlier,
             len: 0,
@@ -139,7 +149,7 @@ impl Places {
     }
 
     pub(super) fn sum(&self) -> u128 {
-        self.sum
+        self.sum.wrapping_add(self.arrivals.sum())
     }
 
     pub(super) fn pages(&self) -> &[Arc<Page>] {
@@ -266,7 +276,8 @@ impl Places {
     /// Appends the places of a page from a snapshot. `picks` yields the chosen goods of each place. Returns false if a place is malformed.
     pub(super) fn push_page(&mut self, page: &Page, mut picks: impl Iterator<Item = Picks>, level: Level) -> bool {
         let is_allowed = |(buyer, claim): &(&str, Claim)| {
-            buyer.len() <= longest_buyer(level) && (claim.status != PlaceStatus::Barred || level >= Level::L13_JOURNALS)
+            let bars_from = if claim.is_barred_winner { Level::L14_REMEDIES } else { Level::L13_JOURNALS };
+            buyer.len() <= longest_buyer(level) && (!claim.bars_buyer() || level >= bars_from)
         };
         let mut places = page.written_places().map(|place| place.filter(is_allowed));
         places.all(|place| place.zip(picks.next()).map(|((buyer, claim), picks)| self.push(buyer, Claim { picks, ..claim })).is_some())
@@ -281,6 +292,7 @@ impl Places {
     pub(super) fn free_some(mut self) -> Option<Self> {
         self.pages.truncate(self.pages.len().saturating_sub(FREED_PLACES / PAGE_PLACES));
         self.picks.truncate(self.pages.len());
+        self.arrivals.truncate(self.pages.len());
         self.names.free(FREED_PLACES);
         (!self.pages.is_empty()).then_some(self)
     }
@@ -332,7 +344,7 @@ mod tests {
     #[test]
     fn discarded_places_are_freed_in_steps() {
         let mut places = Places::new(Secret([1; 16]));
-        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting, picks: Picks::NONE };
+        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting, is_barred_winner: false, picks: Picks::NONE };
         (0..=FREED_PLACES).for_each(|buyer| places.push(&buyer.to_string(), claim));
         let rest = places.free_some().unwrap();
         assert_eq!(rest.pages().len(), 1);
@@ -341,7 +353,7 @@ mod tests {
 
     #[test]
     fn pages_of_long_names_read_back() {
-        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting, picks: Picks::NONE };
+        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting, is_barred_winner: false, picks: Picks::NONE };
         // Long names make a page's 16-bit offsets wrap around. Names of 128 bytes are the edge case: they fill exactly 65,536 bytes.
         for length in [MAX_BUYER_BYTES, 200, 128] {
             let (mut places, mut read) = (Places::new(Secret([1; 16])), Places::new(Secret([1; 16])));
@@ -359,7 +371,7 @@ mod tests {
     fn each_buyer_finds_the_latest_ticket_also_among_equal_tags() {
         const BUYERS: u32 = 200_000;
         let mut places = Places::new(Secret([1; 16]));
-        let claim = Claim { quantity: 16, confirm: true, status: PlaceStatus::Waiting, picks: Picks::NONE };
+        let claim = Claim { quantity: 16, confirm: true, status: PlaceStatus::Waiting, is_barred_winner: false, picks: Picks::NONE };
         (0..BUYERS).chain(0..1_000).for_each(|buyer| places.push(&buyer.to_string(), claim));
         let tags: BTreeSet<u32> = (0..BUYERS).map(|buyer| places.tag(&buyer.to_string())).collect();
         assert!(tags.len() < BUYERS as usize, "no two names share a tag");

@@ -62,7 +62,7 @@ impl Inventory {
 
     /// Looks up a place. None if it does not exist, or its line has ended.
     pub fn place(&self, at: PlaceRef) -> Option<Place> {
-        let (line, (buyer, Claim { quantity, confirm, status, picks })) = (self.lines.get(at.sku)?, self.claim(at)?);
+        let (line, (buyer, Claim { quantity, confirm, status, picks, .. })) = (self.lines.get(at.sku)?, self.claim(at)?);
         let mut goods = picks.numbers().map(|number| line.choice(number).map_or(at.sku, |choice| choice.sku));
         let exchange = line.exchanges.of(at.ticket);
         Some(Place {

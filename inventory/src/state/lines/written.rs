@@ -7,6 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::LineTable;
+use super::arrivals::ArrivalPage;
 use super::aside::Chunk;
 use super::by_ticket::BytePage;
 use super::choices::{Choice, Picks};
@@ -18,7 +19,7 @@ use super::watch::Watch;
 use crate::planted::{self, Planted};
 use crate::state::hashing::record_hash;
 use crate::state::{Inventory, Sku};
-use crate::{Level, MAX_LINE_SKUS, Millis, Mode, SkuId, Ticket};
+use crate::{Level, MAX_LINE_SKUS, Millis, Mode, Notice, SkuId, Ticket, is_notice_text};
 
 /// A part of a snapshot with data of one waiting line. The serialized layout is frozen: append variants, but never add fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,6 +43,9 @@ pub(in crate::state) enum LinePart {
     /// The units that staff have entered past the line.
     Passed(SkuId, u64),
     Changes(SkuId, Box<Watch>),
+    /// The times and tags of a page of joins. The `Ticket` is the first ticket of the page.
+    Arrivals(SkuId, Ticket, Arc<ArrivalPage>),
+    Notice(SkuId, Notice),
 }
 
 impl LineTable {
@@ -65,6 +69,8 @@ impl LineTable {
             let record = record.chain(line.exchanges.parts().into_iter().map(move |part| LinePart::Exchanges(sku, part)));
             let record = record.chain(line.record.watch.clone().map(|watch| LinePart::Changes(sku, Box::new(watch))));
             let record = record.chain((line.record.passed > 0).then_some(LinePart::Passed(sku, line.record.passed)));
+            let arrivals = line.places.arrivals.pages().map(move |(first, page)| LinePart::Arrivals(sku, first, Arc::clone(page)));
+            let record = record.chain(arrivals).chain(line.notice.clone().map(|notice| LinePart::Notice(sku, notice)));
             [LinePart::Head(sku, Box::new(line.head.clone()))].into_iter().chain(choices).chain(places).chain(aside).chain(record)
         })
     }
@@ -129,6 +135,15 @@ impl Inventory {
             }
             LinePart::Offers(sku, offers) => {
                 self.lines.change(sku, |line| line.record.push_offers(&offers, line.places.len())) == Some(true)
+            }
+            LinePart::Arrivals(..) | LinePart::Notice(..) if level < Level::L14_REMEDIES => false,
+            LinePart::Arrivals(sku, first, page) => {
+                let push =
+                    |WaitingLine { places, .. }: &mut WaitingLine| places.arrivals.push_page(first, page, places.len(), places.only_counts);
+                self.lines.change(sku, push) == Some(true)
+            }
+            LinePart::Notice(sku, notice) => {
+                is_notice_text(&notice.text) && self.lines.change(sku, |line| line.notice.replace(notice)) == Some(None)
             }
             LinePart::Exchanges(sku, part) => {
                 level >= Level::L12_CHAINS && self.lines.change(sku, |line| line.exchanges.push_part(part, line.places.len())) == Some(true)

@@ -1,5 +1,6 @@
-//! Tests waiting lines: single cases here and in `safeguards`, random histories in `model`.
+//! Tests waiting lines: single cases here and in `safeguards`, random histories in `model` and `bots`.
 
+mod bots;
 mod model;
 mod safeguards;
 

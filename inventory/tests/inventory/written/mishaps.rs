@@ -70,3 +70,19 @@ fn so_is_what_the_state_remembers_of_remedies() {
     let written: Vec<String> = all.into_iter().map(|(name, bytes)| format!("{name}: {}", hex(&bytes))).collect();
     assert!(written.iter().eq(include_str!("../../fixtures/remedies.txt").lines()), "written is:\n{}", written.join("\n"));
 }
+
+#[test]
+fn so_are_tags_notices_and_barred_winners() {
+    let (venue, sku) = Venue::caps(1);
+    let mut venue = venue.with_remedies();
+    venue.open_line(sku, LineOrder::Arrival, None);
+    let (tag, notice) = (OrderOption::Tag("farm".into()), OperatorCommand::SetNotice { sku, text: Some("soon".into()) });
+    let mut all = vec![("command and option".into(), codec::encode(&(&notice, &tag)))];
+    let join = Join { sku, buyer: "bot".into(), quantity: 1, confirm: true, apply_before: Stamp(u64::MAX) };
+    venue.batch(vec![Request::Join(join).with(tag.into())]);
+    venue.bar(&[PlaceRef { sku, ticket: Ticket(0) }], false);
+    venue.operate(Command::Operate(Box::new(notice))).unwrap();
+    all.extend(run::parts("", &through_bytes(venue.state())));
+    let written: Vec<String> = all.into_iter().map(|(name, bytes)| format!("{name}: {}", hex(&bytes))).collect();
+    assert!(written.iter().eq(include_str!("../../fixtures/tags.txt").lines()), "written is:\n{}", written.join("\n"));
+}

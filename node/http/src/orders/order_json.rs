@@ -173,6 +173,7 @@ fn put_options(out: &mut impl BufMut, options: &OrderOptions, id_codec: Option<&
             | OrderOption::By(_)
             | OrderOption::Presale(_)
             | OrderOption::Choices(_)
+            | OrderOption::Tag(_)
             | OrderOption::Forgotten { .. }
             | OrderOption::SeatPreferences(_)
             | OrderOption::Seats(_)

@@ -15,7 +15,9 @@ impl Model {
                 return self.at_years(|model| model.drop_history(begin));
             }
             OperatorCommand::RetireSku { sku, .. } => return CommandOutcome::Sku(self.retire(index, sku)),
-            OperatorCommand::Line(_) | OperatorCommand::Bar { .. } => unreachable!("lines have a model of their own"),
+            OperatorCommand::Line(_) | OperatorCommand::Bar { .. } | OperatorCommand::SetNotice { .. } => {
+                unreachable!("lines have a model of their own")
+            }
             OperatorCommand::AddPlan(_)
             | OperatorCommand::AddLabelledPlan { .. }
             | OperatorCommand::RemovePlan { .. }
