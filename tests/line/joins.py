@@ -1,0 +1,61 @@
+#!/usr/bin/env python3
+"""Joins a second, and the memory for a place without a tag, ÷ another build. Both clusters have their newest level, and take turns. Needs wrk."""
+
+import re
+import statistics
+from pathlib import Path
+
+from harness import NODES, Checks, Cluster, arguments, run, running
+
+
+class Line:
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+        self.rates: list[float] = []
+        self.places: list[float] = []
+        self.resident: list[float] = []
+        cluster.run("level", "raise")
+        cluster.run("sku", "create", "drop", "--stock", 0)
+        cluster.run("line", "set", "drop", "--max-places", 50_000_000)
+
+    def fill(self, seconds: int, connections: int) -> None:
+        leader = self.cluster.leader()
+        load = ["-t1", f"-c{connections}", f"-d{seconds}s", "-s", Path(__file__).with_name("joins.lua")]
+        report = run("wrk", *load, f"{self.cluster.url(leader)}/v1/skus/drop/line", "--", f"buyer-{len(self.rates):06}")
+        sent, refused, rate = (sum(map(float, re.findall(it, report))) for it in (r"(\d+) requests in", r"responses: (\d+)", r"Requests/sec: +(\S+)"))
+        self.rates.append(rate * (1 - refused / sent))
+        self.places.append(self.cluster.ask("line", "show", "drop")["joined"])
+        self.resident.append(statistics.mean(self.cluster.metric(node, "process_resident_memory_bytes") for node in NODES))
+
+    def bytes_per_place(self) -> float:
+        """The median slope between any two rounds, which a snapshot's passing peak does not move."""
+        points = list(zip(self.places, self.resident, strict=True))
+        return statistics.median((more - less) / (late - early) for early, less in points for late, more in points if early < late)
+
+
+def main() -> None:
+    parser, checks = arguments(__doc__), Checks()
+    parser.add_argument("other", type=Path, help="the program to compare with")
+    parser.add_argument("--rounds", type=int, default=20, help="twice as many if the result is close")
+    parser.add_argument("--seconds", type=int, default=1)
+    parser.add_argument("--connections", type=int, default=256)
+    given = parser.parse_args()
+    with running(given.holdfast, given.base_port) as ours, running(given.other, given.base_port + 50) as theirs:
+        new, old = Line(ours), Line(theirs)
+
+        def slowdown(number: int) -> float:
+            for line in (new, old) if number % 2 else (old, new):
+                line.fill(given.seconds, given.connections)
+            return old.rates[-1] / new.rates[-1]
+
+        checks.median_at_most(1 / 0.95, "time for a join ÷ the other build", lambda: [slowdown(number) for number in range(given.rounds)])
+    for name, line in (("this build", new), ("the other", old)):
+        print(f"{name}: {statistics.median(line.rates):,.0f} joins a second, {line.places[-1]:,} places, {line.bytes_per_place():.1f} bytes each")
+    print(f"joins a second ÷ the other build: {statistics.median(a / b for a, b in zip(new.rates, old.rates, strict=True)):.3f}")
+    memory = new.bytes_per_place() / old.bytes_per_place()
+    checks.that(0 < memory <= 1.1, f"memory for a place ÷ the other build: {memory:.3f}, at most 1.1")
+    checks.end()
+
+
+if __name__ == "__main__":
+    main()
