@@ -18,7 +18,7 @@
 //! | `sale`, `report` | sales over several SKUs, and presales; how a sale went |
 //! | `plan`, `seat_map` | seating plans, and which of their seats are free |
 //! | `order`, `order_line`, `batch`, `order_list`, `order_history`, `event`, `feed_query` | orders |
-//! | `line`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
+//! | `line`, `line_notice`, `line_tag`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
 //! | `beacon_format`, `line_record` | the one spelling of a draw's number; what became of each ticket |
 //! | `time`, `idempotency_key`, `whole`, `names` | text formats of times, of the key header, of whole numbers and of lists of names |
 //! | `overview`, `sku_table` | what the console shows |
@@ -69,7 +69,9 @@ pub mod hex;
 mod idempotency_key;
 pub mod limits;
 mod line;
+mod line_notice;
 mod line_record;
+mod line_tag;
 mod members;
 mod monitor;
 mod names;
@@ -127,7 +129,9 @@ pub use halt::*;
 pub use health::*;
 pub use idempotency_key::*;
 pub use line::*;
+pub use line_notice::*;
 pub use line_record::*;
+pub use line_tag::*;
 pub use members::*;
 pub use monitor::*;
 pub use node_facts::*;

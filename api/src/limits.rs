@@ -20,6 +20,10 @@ pub const MAX_PLACES: u32 = 50_000_000;
 pub const DEFAULT_PLACES: u32 = 1_000_000;
 /// Most units of one place.
 pub const MAX_PLACE_QUANTITY: u32 = 16;
+/// Longest tag of a place, in bytes; the shortest is 1.
+pub const MAX_TAG_BYTES: usize = 64;
+/// Longest notice of a line, in characters; the shortest is 1.
+pub const MAX_NOTICE_CHARS: usize = 500;
 /// Most buyers in one removal from a line, and most ids in one look-up of imported orders.
 pub const MAX_LISTED_NAMES: usize = 1_000;
 /// Most choices of one place in the line of a sale; the fewest is 1.

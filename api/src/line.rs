@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{BeaconFormat, Halt, SaleState, Time, whole};
+use crate::{BeaconFormat, Halt, LineNotice, SaleState, Time, whole};
 
 /// How a line decides whose turn it is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -147,6 +147,9 @@ pub struct LineBoard {
     /// Set while the sale is paused or called off.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub halt: Option<Halt>,
+    /// The merchant's notice to the buyers; absent if there is none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub notice: Option<LineNotice>,
     /// Whether nothing limits the units. Then `available` is a huge number.
     #[serde(default, skip_serializing_if = "is_false")]
     pub unlimited: bool,
@@ -253,6 +256,7 @@ impl From<Board> for LineBoard {
             passed: None,
             changes: None,
             halt: None,
+            notice: None,
             unlimited: false,
             together: None,
             choices: Vec::new(),

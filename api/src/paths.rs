@@ -44,6 +44,10 @@ pub const DRAW: &str = "/v1/skus/{sku}/line/draw";
 pub const PLACES: &str = "/v1/skus/{sku}/line/places";
 /// Remove many buyers from a line.
 pub const REMOVALS: &str = "/v1/skus/{sku}/line/removals";
+/// Read the largest groups of places in a line that share a tag.
+pub const TAGS: &str = "/v1/skus/{sku}/line/tags";
+/// Post and clear the notice of a line.
+pub const NOTICE: &str = "/v1/skus/{sku}/line/notice";
 /// Read, lower and leave a place in a line.
 pub const PLACE: &str = "/v1/places/{place}";
 /// Create and list orders.

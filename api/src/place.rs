@@ -9,7 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use self::written::WrittenPlace;
 use crate::order::is_false;
-use crate::{Order, OrderInfo, Party, TicketFate, whole};
+use crate::{Order, OrderInfo, Party, TicketFate, Time, whole};
 
 /// Body of `POST /v1/skus/{sku}/line`. It needs no `Idempotency-Key`: a buyer who has a place gets that place again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -31,6 +31,11 @@ pub struct NewPlace {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 4)]
     pub choices: Vec<String>,
+    /// Groups places so that you can find bots, such as a keyed hash of the buyer's network: 1–64 visible ASCII characters. A ticket keeps
+    /// the tag of its first join. Not for a buyer's token, which has the claim `line_tag` instead.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(pattern = "^[!-~]{1,64}$")]
+    pub tag: Option<String>,
 }
 
 /// Query of `GET /v1/places/{place}`.
@@ -104,6 +109,12 @@ pub struct LinePlace {
     /// Whether the buyer was erased. Then `buyer` is empty.
     #[serde(default, skip_serializing_if = "is_false")]
     pub erased: bool,
+    /// In a list: the tag of its join. A buyer never gets it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tag: Option<String>,
+    /// In a list: when it got its ticket, in whole seconds. Absent if that was below level 14.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub joined_at: Option<Time>,
     /// The seats of its order. JSON has them in the order's lines, where a [`Place`] has no field for them.
     #[serde(skip)]
     pub seats: Vec<String>,
@@ -141,7 +152,7 @@ pub enum PlaceStatus {
 impl NewPlace {
     /// One unit, to be held.
     pub fn new(buyer: impl Into<String>) -> Self {
-        Self { buyer: buyer.into(), quantity: one(), confirm: false, choices: Vec::new() }
+        Self { buyer: buyer.into(), quantity: one(), confirm: false, choices: Vec::new(), tag: None }
     }
 }
 
@@ -187,6 +198,8 @@ impl From<Place> for LinePlace {
             is_final: false,
             goods: None,
             erased: false,
+            tag: None,
+            joined_at: None,
             seats: Vec::new(),
             whole: None,
         }

@@ -18,6 +18,10 @@ pub struct PlacesQuery {
     /// Only places that now have this status.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub status: Option<PlaceStatus>,
+    /// Only places with this tag. Not for a buyer's token.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(pattern = "^[!-~]{1,64}$")]
+    pub tag: Option<String>,
     /// The first ticket to look at: `next` of the previous page. Default: 0.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::parameter")]
     pub from: Option<u32>,

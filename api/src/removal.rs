@@ -30,6 +30,9 @@ pub struct Removals {
     pub applied: bool,
     /// One result for each buyer of the request, in the same order.
     pub results: Vec<RemovalResult>,
+    /// Whether a buyer with the result `served` cannot join again either. That needs level 14.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub keeps_served_out: bool,
 }
 
 /// What a removal, or taking it back, does to one buyer. Later releases may add values.
@@ -45,7 +48,7 @@ pub enum RemovalResult {
     MayJoin,
     /// The buyer is already removed or, with `undo`, is not removed.
     Unchanged,
-    /// The place has got its order, and stays. Release or cancel that order instead.
+    /// The place has got its order, which stays until you release or cancel it. See `keeps_served_out`.
     Served,
     /// The buyer has never joined this line, and still may.
     NotInLine,

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use holdfast_api::{Board, DrawLine, LineBoard, LinePlace, LineSettings, LowerPlace, NewPlace, PlacePage, PlacesQuery, RollPage, paths};
+use holdfast_api::{
+    Board, DrawLine, LineBoard, LinePlace, LineSettings, LowerPlace, NewPlace, PlacePage, PlacesQuery, RollPage, SetNotice, TagGroups,
+    paths,
+};
 use http::Method;
 
 use crate::call::Call;
@@ -30,6 +33,25 @@ impl Client {
     /// Ends a line for ever, and forgets its places and its roll. Its orders stay, and the SKU takes direct orders again.
     pub async fn end_line(&self, sku: &str) -> Result<Board, ClientError> {
         self.answer(&ending(sku)).await
+    }
+
+    /// Posts a notice on the board of a line, in place of any earlier one. Needs level 14.
+    pub async fn set_notice(&self, sku: &str, notice: &SetNotice) -> Result<LineBoard, ClientError> {
+        let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::NOTICE, sku)).with_body(notice)?;
+        call.request.method = Method::PUT;
+        self.answer(&call).await
+    }
+
+    /// Takes the notice off the board of a line.
+    pub async fn clear_notice(&self, sku: &str) -> Result<LineBoard, ClientError> {
+        let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::NOTICE, sku));
+        call.request.method = Method::DELETE;
+        self.answer(&call).await
+    }
+
+    /// The largest groups of places in a line that share a tag.
+    pub async fn line_tags(&self, sku: &str) -> Result<TagGroups, ClientError> {
+        self.answer(&Call::read(Listener::Admin, paths::fill(paths::TAGS, sku))).await
     }
 
     /// The public board of a line.
@@ -69,12 +91,14 @@ impl Client {
         self.answer(&call).await
     }
 
-    /// One page of the places of a line. Without a buyer it asks the admin listener. Pass the answer's `next` as `from` for the next page.
+    /// One page of the places of a line. Without a buyer, or with a tag, it asks the admin listener. Pass the answer's `next` as `from` for
+    /// the next page.
     pub async fn places(&self, sku: &str, query: &PlacesQuery) -> Result<PlacePage, ClientError> {
-        let listener = if query.buyer.is_some() { Listener::Api } else { Listener::Admin };
+        let listener = if query.buyer.is_some() && query.tag.is_none() { Listener::Api } else { Listener::Admin };
         let values = [
             ("buyer", query.buyer.clone()),
             ("status", query.status.map(|status| status.to_string())),
+            ("tag", query.tag.clone()),
             ("from", query.from.map(|from| from.to_string())),
             ("limit", query.limit.map(|limit| limit.to_string())),
         ];

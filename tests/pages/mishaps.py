@@ -243,6 +243,38 @@ def a_hundred_thousand_names_are_removed_and_one_is_let_back_in(stage: Stage) ->
     expect(page.locator("#removed")).to_have_text("3 were removed")
 
 
+def a_group_of_bots_is_removed_and_the_others_get_a_notice(stage: Stage) -> None:
+    url, farm = sell(stage, "drop", stock=1), "<i>&" + "f" * 60
+    stage.run("line", "set", "drop")
+    for buyer, tag in (("bot-1", farm), ("bot-2", farm), ("cy", "home")):
+        stage.run("line", "join", "drop", "--buyer", buyer, "--tag", tag)
+    ann = device(stage, url, "ann", line_tag="office")
+    choose(ann, "Join the line")
+    says(ann, "Receipt 3-")
+    page = merchant(stage, "sales/drop/line")
+    follow(page, "Remove buyers")
+    expect(page.locator("#groups tbody th")).to_have_text([farm, "home", "office"])
+    act(page, f"Preview removal: {farm}")
+    office.says(page, "Will be kept from joining again. Their orders stay unless you cancel them: 1")
+    stage.look(page, "group-preview")
+    act(page, "Remove 2 buyers", "Remove them for good")
+    expect(page.locator("#groups tbody th")).to_have_text(["home", "office"])
+    assert waiting(stage, "drop") == ["cy", "ann"]
+    act(page, "Take this back", "Let 2 buyers back in", "Let them back in")
+    expect(page.locator("#groups tbody th")).to_have_text([farm, "home", "office"])
+
+    follow(page, "Show the line")
+    act(page, "Post a notice")
+    enter(page, {"Notice": "We have removed <b>bots</b>.\nYou keep your place."})
+    stage.look(page, "notice-question")
+    act(page, "Post it")
+    says(ann, "We have removed <b>bots</b>. You keep your place.")
+    office.says(page, "We have removed <b>bots</b>. You keep your place.")
+    stage.look(page, "notice-posted")
+    act(page, "Clear the notice", "Clear it")
+    office.says(page, "There is no notice.")
+
+
 def a_removed_buyer_is_told_that_she_cannot_join_again(stage: Stage) -> None:
     url = sell(stage, "list", stock=0)
     stage.run("line", "set", "list")
@@ -308,6 +340,7 @@ if __name__ == "__main__":
             stopped_items_are_named_for_what_they_are,
             a_sale_is_put_off_as_its_preview_says,
             a_hundred_thousand_names_are_removed_and_one_is_let_back_in,
+            a_group_of_bots_is_removed_and_the_others_get_a_notice,
             a_removed_buyer_is_told_that_she_cannot_join_again,
             a_called_off_show_invites_nobody,
         )

@@ -269,6 +269,9 @@ async fn a_place_gets_its_best_choice_that_is_left_and_a_loser_learns_that() -> 
     ensure!(shop.run("line join drop --buyer di --choice s --wait").await?["goods"] == "s");
     let sheet = shop.enter("line export drop").await?.stdout;
     let ends = [r#""won","m, l","m","""#, r#""won","m, l","l","""#, r#""lost","l, m","","""#, r#""won","s","s","""#];
-    ensure!(sheet.lines().count() == 5 && sheet.lines().skip(1).zip(ends).all(|(row, end)| row.ends_with(end)), "{sheet}");
+    ensure!(
+        sheet.lines().count() == 5 && sheet.lines().skip(1).zip(ends).all(|(row, end)| row.contains(&format!(r#"{end},"","20"#))),
+        "{sheet}"
+    );
     cluster.end().await
 }

@@ -125,6 +125,6 @@ impl<'a> From<CreateOrders<'a>> for NewOrders<'a> {
 
 impl From<JoinLine> for NewPlace {
     fn from(JoinLine { buyer, quantity, confirm }: JoinLine) -> Self {
-        Self { buyer, quantity, confirm, choices: Vec::new() }
+        Self { buyer, quantity, confirm, choices: Vec::new(), tag: None }
     }
 }

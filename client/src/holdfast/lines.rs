@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
-use holdfast_api::{LineBoard, LinePlace, LineSettings, NewPlace, PlacePage, PlaceStatus, PlacesQuery, RollPage};
+use holdfast_api::{LineBoard, LinePlace, LineSettings, NewPlace, PlacePage, PlaceStatus, PlacesQuery, RollPage, SetNotice, TagGroups};
 use tokio::time::{Instant, sleep};
 
 use super::List;
 use crate::limits::POLL_PAUSE;
 use crate::{Client, ClientError, line};
 
-/// The calls of lines and draws. [`set`](Self::set), [`draw`](Self::draw) and [`end`](Self::end) need the admin listener.
+/// The calls of lines and draws. All but [`join`](Self::join), [`board`](Self::board) and [`roll`](Self::roll) need the admin listener.
 #[derive(Clone, Copy, Debug)]
 pub struct Lines<'a>(pub(super) &'a Client);
 
@@ -53,6 +53,21 @@ impl Lines<'_> {
     /// Runs the draw of a line. `beacon` is the public number that the line's beacon has published.
     pub async fn draw(self, sku: &str, beacon: &str) -> Result<LineBoard, ClientError> {
         self.0.enter_number(sku, beacon).await
+    }
+
+    /// Posts a notice on the board, in place of any earlier one.
+    pub async fn set_notice(self, sku: &str, notice: &SetNotice) -> Result<LineBoard, ClientError> {
+        self.0.set_notice(sku, notice).await
+    }
+
+    /// Takes the notice off the board.
+    pub async fn clear_notice(self, sku: &str) -> Result<LineBoard, ClientError> {
+        self.0.clear_notice(sku).await
+    }
+
+    /// The largest groups of places that share a tag.
+    pub async fn tags(self, sku: &str) -> Result<TagGroups, ClientError> {
+        self.0.line_tags(sku).await
     }
 
     /// Ends a line for ever, and forgets its places. Its orders stay.

@@ -37,6 +37,8 @@ pub enum Identity {
         presale: Option<Arc<str>>,
         /// The SKU that has this presale. None: any SKU with a presale of that name.
         sale: Option<Box<str>>,
+        /// The tag that the buyer's places in lines get.
+        tag: Option<Arc<str>>,
     },
 }
 
@@ -209,12 +211,12 @@ impl Keyring {
             return Err(Refused::BadProof);
         }
         key.check_valid(now_ms)?;
-        let Token { buyer, standing, presale, sale, ends_ms } = token::buyer(claims, now_ms)?;
+        let Token { buyer, standing, presale, sale, tag, ends_ms } = token::buyer(claims, now_ms)?;
         if self.refused_buyers.contains(&buyer) {
             return Err(Refused::Unwanted);
         }
         let ends_ms = key.entry.ends_ms.map_or(ends_ms, |of_key| of_key.min(ends_ms));
-        Ok((Identity::Buyer { shop: Arc::clone(&key.name), buyer, standing, presale, sale }, Some(ends_ms)))
+        Ok((Identity::Buyer { shop: Arc::clone(&key.name), buyer, standing, presale, sale, tag }, Some(ends_ms)))
     }
 
     fn held(&self, name: &str) -> Result<&HeldKey, Refused> {

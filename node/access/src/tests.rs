@@ -36,7 +36,7 @@ fn token(wanted: &str) -> &'static str {
 }
 
 fn buyer(shop: &str, standing: Option<u32>) -> Identity {
-    Identity::Buyer { shop: shop.into(), buyer: "ann".into(), standing, presale: None, sale: None }
+    Identity::Buyer { shop: shop.into(), buyer: "ann".into(), standing, presale: None, sale: None, tag: None }
 }
 
 #[test]

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use holdfast_api::limits::MAX_BUYER_BYTES;
-use holdfast_api::{is_presale_name, optional_whole};
+use holdfast_api::{is_line_tag, is_presale_name, optional_whole};
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
@@ -39,6 +39,8 @@ struct Claims {
     presale: Option<Value>,
     /// The sale that has the presale. Anything but a text entitles to none.
     presale_of: Option<Value>,
+    /// Anything but a valid tag is ignored, so that a shop's mistake locks no buyer out.
+    line_tag: Option<Value>,
 }
 
 /// What a valid token says.
@@ -47,6 +49,7 @@ pub(crate) struct Token {
     pub standing: Option<u32>,
     pub presale: Option<Arc<str>>,
     pub sale: Option<Box<str>>,
+    pub tag: Option<Arc<str>>,
     /// The first moment at which it is not valid.
     pub ends_ms: u64,
 }
@@ -99,7 +102,8 @@ pub(crate) fn buyer(claims: &str, now_ms: u64) -> Result<Token, Refused> {
     let presale = claims.presale.as_ref().and_then(Value::as_str).filter(|name| is_presale_name(name)).map(Arc::from);
     let sale = claims.presale_of.as_ref().and_then(Value::as_str).map(Box::from);
     let presale = presale.filter(|_| sale.is_some() == claims.presale_of.is_some());
-    Ok(Token { buyer, standing, presale, sale, ends_ms })
+    let tag = claims.line_tag.as_ref().and_then(Value::as_str).filter(|tag| is_line_tag(tag)).map(Arc::from);
+    Ok(Token { buyer, standing, presale, sale, tag, ends_ms })
 }
 
 /// Whether an order can have this buyer.

@@ -5,14 +5,30 @@ use holdfast_api::{LinePlace, PlaceStatus, TicketFate};
 use crate::{Cell, name_list};
 
 /// The first row.
-pub const HEADINGS: [&str; 14] =
-    ["place", "status", "buyer", "sku", "units", "ticket", "rank", "fate", "by", "order", "result", "choices", "goods", "seats"];
+pub const HEADINGS: [&str; 16] = [
+    "place",
+    "status",
+    "buyer",
+    "sku",
+    "units",
+    "ticket",
+    "rank",
+    "fate",
+    "by",
+    "order",
+    "result",
+    "choices",
+    "goods",
+    "seats",
+    "tag",
+    "joined_at",
+];
 
 /// The row of a place.
 pub fn row(shown: &LinePlace) -> Vec<Cell<'_>> {
     let place = &shown.place;
     let [id, buyer, sku] = [&place.id, &place.buyer, &place.sku].map(Cell::text);
-    let [order, goods] = [&shown.order_id, &shown.goods].map(|text| Cell::optional(text.as_ref()));
+    let [order, goods, tag] = [&shown.order_id, &shown.goods, &shown.tag].map(|text| Cell::optional(text.as_ref()));
     let choices = (!shown.choices.is_empty()).then(|| shown.choices.join(", "));
     let seats = (!shown.seats.is_empty()).then(|| name_list(&shown.seats));
     let words =
@@ -20,7 +36,8 @@ pub fn row(shown: &LinePlace) -> Vec<Cell<'_>> {
     let [status, fate, by, choices, seats] = words.map(Cell::optional);
     let numbers = [Some(place.quantity), Some(place.ticket), place.rank];
     let [units, ticket, rank] = numbers.map(|number| number.map_or(Cell::Empty, |number| Cell::Number(number.into())));
-    vec![id, status, buyer, sku, units, ticket, rank, fate, by, order, Cell::text(result(shown)), choices, goods, seats]
+    let joined_at = shown.joined_at.map_or(Cell::Empty, Cell::Time);
+    vec![id, status, buyer, sku, units, ticket, rank, fate, by, order, Cell::text(result(shown)), choices, goods, seats, tag, joined_at]
 }
 
 /// What the shop's mail should tell the buyer.

@@ -43,6 +43,8 @@ const TOPICS: [(&str, &[Limit]); 6] = [
             ("SKUs that ask for a standing", "api/src", "MAX_STANDING_SKUS"),
             ("Places in all lines of buyers together", "api/src", "MAX_PLACES"),
             ("Units that one place asks for", "api/src", "MAX_PLACE_QUANTITY"),
+            ("Length of a place's tag", "api/src", "MAX_TAG_BYTES"),
+            ("Characters in the notice of a line", "api/src", "MAX_NOTICE_CHARS"),
             ("Length of a draw's beacon, or of its number", "api/src", "MAX_BEACON_BYTES"),
             ("Time that one read waits for a place's turn", "api/src", "MAX_WAIT_MS"),
             ("Entries on one page of a list", "api/src", "MAX_PAGE"),

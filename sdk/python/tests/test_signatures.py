@@ -25,10 +25,10 @@ def signed(*secrets: str, age: int = 0) -> dict[str, str]:
 
 def test_a_token_names_its_key_its_buyer_and_its_end() -> None:
     secret = "s3cret" * 6
-    token = sign_buyer_token(f"shop-web.1.{secret}\n", buyer="a?>~", standing=0, presale="fans", sale="Größe 5")
+    token = sign_buyer_token(f"shop-web.1.{secret}\n", buyer="a?>~", standing=0, presale="fans", sale="Größe 5", line_tag="net")
     assert jwt.get_unverified_header(token)["kid"] == "shop-web.1"
     claims = {"sub": "a?>~", "standing": 0, "presale": "fans", "presale_of": "Größe 5", "exp": pytest.approx(time.time() + 900, abs=60)}
-    assert jwt.decode(token, secret, ["HS256"]) == claims
+    assert jwt.decode(token, secret, ["HS256"]) == claims | {"line_tag": "net"}
 
 
 def test_no_token_is_signed_that_a_node_would_refuse() -> None:
@@ -38,6 +38,7 @@ def test_no_token_is_signed_that_a_node_would_refuse() -> None:
     wrong += [{"buyer": "ann", "standing": standing} for standing in (1.5, True)]
     wrong += [{"buyer": "ann", "presale": presale} for presale in ("", "our fans", ["fans"])]
     wrong += [{"buyer": "ann", "sale": "drop"}, *({"buyer": "ann", "presale": "fans", "sale": sale} for sale in ("", "ö" * 65, 5))]
+    wrong += [{"buyer": "ann", "line_tag": tag} for tag in ("", "a b", "x" * 65, 5)]
     for claims in wrong:
         pytest.raises(UsageError, sign_buyer_token, "shop.1.s", **claims)
 

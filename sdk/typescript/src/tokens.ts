@@ -16,17 +16,23 @@ export interface BuyerClaims {
   presale?: string;
   /** The SKU that has this presale. Without it the token enters every presale of that name. */
   sale?: string;
+  /** The tag of the buyer's places in lines, such as a keyed hash of her network. She can read it in her token. */
+  lineTag?: string;
 }
 
 /** A buyer's token. Call it on your server only: a shop's key can sign for every buyer. */
 export async function signBuyerToken(shopKey: string, claims: BuyerClaims): Promise<string> {
-  const { buyer, expiresInSeconds = 900, standing, presale, sale } = only(claims, "buyer", "expiresInSeconds", "standing", "presale", "sale");
+  const known = only(claims, "buyer", "expiresInSeconds", "standing", "presale", "sale", "lineTag");
+  const { buyer, expiresInSeconds = 900, standing, presale, sale, lineTag } = known;
   // A node would take the token, and it would entitle to nothing.
   if (presale !== undefined && !(typeof presale === "string" && /^[\w.-]{1,64}$/.test(presale))) {
     throw new UsageError("presale must be a name of 1 to 64 letters, digits, dots, underscores and hyphens.");
   }
   if (sale !== undefined && !(presale && typeof sale === "string" && sale && utf8(sale).length <= MAX_SKU_BYTES)) {
     throw new UsageError("sale must be the name of a SKU, and needs presale.");
+  }
+  if (lineTag !== undefined && !(typeof lineTag === "string" && /^[!-~]{1,64}$/.test(lineTag))) {
+    throw new UsageError("lineTag must be a text of 1 to 64 visible ASCII characters.");
   }
   const [, kid, secret] = /^([!-~]+\.\d+)\.([^.\s]+)$/.exec(String(shopKey).trim()) ?? [];
   if (!kid || !secret) throw new UsageError("This is not a shop's key, which looks like shop-web.1.SECRET.");
@@ -36,6 +42,7 @@ export async function signBuyerToken(shopKey: string, claims: BuyerClaims): Prom
     standing: standing === undefined ? undefined : whole("standing", standing, 0, 2 ** 32 - 1),
     presale,
     presale_of: sale,
+    line_tag: lineTag,
   };
   const signed = [{ alg: "HS256", typ: "JWT", kid }, payload].map((part) => toBase64Url(utf8(JSON.stringify(part)))).join(".");
   const signature = await subtle().sign("HMAC", await hmacKey(utf8(secret)), utf8(signed));

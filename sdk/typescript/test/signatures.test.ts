@@ -17,18 +17,21 @@ function signed(secrets: string[], ageSeconds = 0): Record<string, string> {
 }
 
 it("a token names its key, its buyer and its end", async () => {
-  const token = await signBuyerToken("shop-web.1.s3cret\n", { buyer: "a?>~", standing: 0, presale: "fans", sale: "Größe 5" });
+  const token = await signBuyerToken("shop-web.1.s3cret\n", { buyer: "a?>~", standing: 0, presale: "fans", sale: "Größe 5", lineTag: "net" });
   const [head, claims, signature] = token.split(".");
   const read = (part = "") => JSON.parse(Buffer.from(part, "base64url").toString());
   const { exp, ...rest } = read(claims);
   assert.deepEqual(read(head), { alg: "HS256", typ: "JWT", kid: "shop-web.1" });
-  assert.deepEqual(rest, { sub: "a?>~", standing: 0, presale: "fans", presale_of: "Größe 5" });
+  assert.deepEqual(rest, { sub: "a?>~", standing: 0, presale: "fans", presale_of: "Größe 5", line_tag: "net" });
   assert.ok(Math.abs(exp - Date.now() / 1000 - 900) < 60);
   assert.equal(signature, createHmac("sha256", "s3cret").update(`${head}.${claims}`).digest("base64url"));
 });
 
 it("no token is signed that a node would refuse", async () => {
   await assert.rejects(signBuyerToken("s3cret", { buyer: "ann" }), /^UsageError: (?!.*s3cret)/);
+  for (const lineTag of ["", "a b", "x".repeat(65), 5 as never]) {
+    await assert.rejects(signBuyerToken("shop.1.s", { buyer: "ann", lineTag }), UsageError);
+  }
   for (const presale of ["", "our fans", ["fans"] as never]) {
     await assert.rejects(signBuyerToken("shop.1.s", { buyer: "ann", presale }), UsageError);
   }

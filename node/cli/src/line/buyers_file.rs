@@ -21,16 +21,16 @@ const NAME_COLUMN: &str = "If this is a table, name its column with --buyer-colu
 #[derive(Debug, Default, Args)]
 pub(super) struct Reading {
     /// With --file: heading of the column with the buyers. Default: Buyer, or else Customer, Email or the like.
-    #[arg(long, value_name = "HEADING", conflicts_with = "buyer")]
+    #[arg(long, value_name = "HEADING", conflicts_with_all = ["buyer", "tag"])]
     buyer_column: Option<String>,
     /// With --file: the sheet of a workbook to read. Required if several have buyers.
-    #[arg(long, value_name = "NAME", conflicts_with = "buyer")]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["buyer", "tag"])]
     sheet: Option<String>,
     /// With --file: `skip` or `include` the rows that a workbook hides or filters out. Required if it has such rows.
-    #[arg(long, value_name = "WHAT", hide_possible_values = true, conflicts_with = "buyer")]
+    #[arg(long, value_name = "WHAT", hide_possible_values = true, conflicts_with_all = ["buyer", "tag"])]
     hidden_rows: Option<HiddenRows>,
     /// With --file: encoding of a text file without a byte-order mark, such as windows-1251. Default: detected.
-    #[arg(long, value_name = "NAME", value_parser = encoding::named, conflicts_with = "buyer")]
+    #[arg(long, value_name = "NAME", value_parser = encoding::named, conflicts_with_all = ["buyer", "tag"])]
     encoding: Option<&'static Encoding>,
 }
 

@@ -1,9 +1,11 @@
-//! `holdfast line list` and `export`: the places of a line, by ticket.
+//! `holdfast line list`, `export` and `tags`: the places of a line, by ticket or by tag.
+
+use std::collections::BTreeSet;
 
 use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::limits::MAX_PAGE;
-use holdfast_client::api::{LinePlace, PlacePage, PlaceStatus, PlacesQuery};
+use holdfast_client::api::{LinePlace, PlacePage, PlaceStatus, PlacesQuery, TagGroup};
 use holdfast_node_export::places;
 
 use super::show::{choices, status};
@@ -22,6 +24,9 @@ struct PlaceFilter {
     #[arg(long, value_parser = read_word::<PlaceStatus>)]
     #[allow(clippy::doc_markdown, reason = "clap shows it as help")]
     status: Option<PlaceStatus>,
+    /// Only places with this tag.
+    #[arg(long)]
+    tag: Option<String>,
 }
 
 #[derive(Debug, Args)]
@@ -51,10 +56,45 @@ pub(super) struct ExportArgs {
     pub(super) endpoints: Endpoints,
 }
 
+#[derive(Debug, Args)]
+pub(super) struct TagsArgs {
+    /// Name of the SKU.
+    sku: String,
+    #[command(flatten)]
+    pub(super) endpoints: Endpoints,
+}
+
+/// Each buyer who has a place with this tag.
+pub(super) async fn buyers_with(client: &Client, sku: &str, tag: &str) -> Result<Vec<String>, Failure> {
+    let which = PlaceFilter { sku: sku.to_owned(), status: None, tag: Some(tag.to_owned()) };
+    let (mut query, mut buyers) = (PlacesQuery::default(), BTreeSet::new());
+    loop {
+        buyers.extend(which.page(client, &mut query, MAX_PAGE).await?.into_iter().map(|shown| shown.place.buyer));
+        if query.from.is_none() {
+            return Ok(buyers.into_iter().collect());
+        }
+    }
+}
+
+impl TagsArgs {
+    pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
+        let found = client.line_tags(&self.sku).await.map_err(Failure::of_newer_call)?;
+        if !found.keeps_tags {
+            output::warning("the cluster keeps no tags below level 14. Run `holdfast level raise` while all nodes are up");
+        }
+        if self.endpoints.json {
+            return output::json(&found);
+        }
+        let row = |group: &TagGroup| [group.tag.clone(), group.places.to_string(), group.waiting.to_string(), group.served.to_string()];
+        output::table(["TAG", "PLACES", "WAITING", "SERVED"], &found.groups.iter().map(row).collect::<Vec<_>>())?;
+        output::line(&format!("{} with a tag, not counting removed buyers", output::counted(found.tagged.into(), "place")))
+    }
+}
+
 impl PlaceFilter {
     /// Reads the page that `query` asks for, and moves the query to the next one.
     async fn page(&self, client: &Client, query: &mut PlacesQuery, limit: u32) -> Result<Vec<LinePlace>, Failure> {
-        (query.status, query.limit) = (self.status, Some(limit.min(MAX_PAGE)));
+        (query.status, query.tag, query.limit) = (self.status, self.tag.clone(), Some(limit.min(MAX_PAGE)));
         let page = client.places(&self.sku, query).await.map_err(Failure::of_newer_call)?;
         query.from = page.next;
         Ok(page.places)

@@ -11,7 +11,7 @@ mod verify;
 
 use clap::{Args, Subcommand};
 use holdfast_client::Client;
-use holdfast_client::api::{Board, LinePlace, NewPlace, PlaceStatus};
+use holdfast_client::api::{Board, LinePlace, NewPlace, PlaceStatus, SetNotice};
 use holdfast_client::limits::LONGEST_POLL;
 
 use crate::endpoints::Endpoints;
@@ -40,6 +40,10 @@ enum LineCommand {
     List(list::ListArgs),
     /// Write the places of a line as a spreadsheet: buyers, their choices, and who has won or lost.
     Export(list::ExportArgs),
+    /// Show the largest groups of places that share a tag, to find bots.
+    Tags(list::TagsArgs),
+    /// Post a notice that all waiting buyers see, or clear it.
+    Notice(NoticeArgs),
     /// Remove the place of a buyer, or remove many buyers for good. The public record shows it.
     Remove(remove::RemoveArgs),
     /// Hold the draw, with its round of drand or the public number that its beacon names. This cannot be undone.
@@ -78,9 +82,26 @@ struct JoinArgs {
     /// Confirm the order when the turn comes, instead of holding it.
     #[arg(long)]
     confirm: bool,
+    /// Groups places so that you can find bots, such as a hash of the buyer's network.
+    #[arg(long)]
+    tag: Option<String>,
     /// Wait until the place is served or ends, or until all its choices are sold out. Ctrl-C keeps the place.
     #[arg(long)]
     wait: bool,
+    #[command(flatten)]
+    endpoints: Endpoints,
+}
+
+#[derive(Debug, Args)]
+struct NoticeArgs {
+    /// Name of the SKU.
+    sku: String,
+    /// One paragraph of plain text, with up to 500 characters. Anybody can read it.
+    #[arg(required_unless_present = "clear")]
+    text: Option<String>,
+    /// Take the notice down.
+    #[arg(long, conflicts_with = "text")]
+    clear: bool,
     #[command(flatten)]
     endpoints: Endpoints,
 }
@@ -128,6 +149,8 @@ impl LineArgs {
             LineCommand::Leave(args) => &args.endpoints,
             LineCommand::Lower(args) => &args.endpoints,
             LineCommand::List(args) => &args.endpoints,
+            LineCommand::Tags(args) => &args.endpoints,
+            LineCommand::Notice(args) => &args.endpoints,
             LineCommand::Export(args) => &args.endpoints,
             LineCommand::Remove(args) => &args.endpoints,
             LineCommand::Draw(args) => &args.endpoints,
@@ -148,6 +171,11 @@ pub(crate) async fn run(args: LineArgs) -> Result<(), Failure> {
         LineCommand::Leave(args) => show::place(&client.leave_place(&args.place).await?, json),
         LineCommand::Lower(args) => show::place(&client.lower_place(&args.place, args.quantity).await?, json),
         LineCommand::List(args) => args.run(&client).await,
+        LineCommand::Tags(args) => args.run(&client).await,
+        LineCommand::Notice(NoticeArgs { sku, text: Some(text), clear: false, .. }) => {
+            show::board(&client.set_notice(&sku, &SetNotice::new(text)).await.map_err(Failure::of_newer_call)?, json)
+        }
+        LineCommand::Notice(args) => show::board(&client.clear_notice(&args.sku).await.map_err(Failure::of_newer_call)?, json),
         LineCommand::Export(args) => args.run(&client).await,
         LineCommand::Remove(args) => args.run(&client).await,
         LineCommand::Draw(args) => show::board(&args.send(&client).await?, json),
@@ -165,9 +193,9 @@ async fn end(client: &Client, args: &EndArgs) -> Result<Board, Failure> {
     Ok(client.end_line(&args.sku).await?)
 }
 
-async fn join(client: &Client, JoinArgs { sku, buyer, choices, quantity, confirm, wait, .. }: JoinArgs) -> Result<LinePlace, Failure> {
+async fn join(client: &Client, JoinArgs { sku, buyer, choices, quantity, confirm, tag, wait, .. }: JoinArgs) -> Result<LinePlace, Failure> {
     let mut wanted = NewPlace::new(buyer);
-    (wanted.choices, wanted.quantity, wanted.confirm) = (choices, quantity, confirm);
+    (wanted.choices, wanted.quantity, wanted.confirm, wanted.tag) = (choices, quantity, confirm, tag);
     let mut shown = client.take_place(&sku, &wanted).await?;
     // With `--wait`, poll while the place is waiting. If everything that it wants is sold (`is_final`), stop only in the line of a sale,
     // where places have choices. In the line of a single SKU, users' scripts rely on waiting on, because a cancel may still free units.

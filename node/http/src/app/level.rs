@@ -2,11 +2,14 @@
 //!
 //! Until somebody uses a new feature, the cluster keeps writing the older release's formats. So an upgrade can be rolled back.
 
+use std::sync::PoisonError;
+
 use holdfast_api::ProblemType;
 use holdfast_inventory::{Level, NodeId};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::App;
+use crate::limits::{OPTIONAL_RAISE_BACKOFF, OPTIONAL_RAISE_WITHIN};
 use crate::port::{Port, RaiseError, Unavailable};
 use crate::reply::{Reply, problem};
 
@@ -18,6 +21,22 @@ impl<P: Port> App<P> {
         }
         // Boxed, because this rarely needed future would otherwise enlarge the future of every order that calls this function.
         Box::pin(self.raise_to(level)).await
+    }
+
+    /// Whether the cluster has `level`, after a brief attempt to raise it. For a request that must succeed either way.
+    pub(crate) async fn try_level(&self, level: Level) -> bool {
+        if self.port.inventory().level() >= level {
+            return true;
+        }
+        let failed = || self.optional_raise_failed.lock().unwrap_or_else(PoisonError::into_inner);
+        if failed().is_some_and(|at| at.elapsed() < OPTIONAL_RAISE_BACKOFF) {
+            return false;
+        }
+        let is_raised = matches!(Box::pin(timeout(OPTIONAL_RAISE_WITHIN, self.raise_to(level))).await, Ok(Ok(())));
+        if !is_raised {
+            *failed() = Some(Instant::now());
+        }
+        is_raised
     }
 
     async fn raise_to(&self, level: Level) -> Result<(), Reply> {

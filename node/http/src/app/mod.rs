@@ -117,6 +117,8 @@ pub(crate) struct App<P> {
     pub(crate) polls: Arc<Semaphore>,
     /// The latest failed attempt to raise the cluster's level, if any. The lock lets only one request at a time make an attempt.
     level_raise: Mutex<Option<FailedRaise>>,
+    /// When [`try_level`](Self::try_level) last gave up.
+    optional_raise_failed: std::sync::Mutex<Option<tokio::time::Instant>>,
     id_codec: OnceLock<IdCodec>,
     failures: FailureLog,
 }
@@ -195,6 +197,7 @@ impl<P: Port> App<P> {
             uploads: Mutex::default(),
             polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),
             level_raise: Mutex::default(),
+            optional_raise_failed: None.into(),
             id_codec: OnceLock::new(),
             failures: FailureLog::default(),
         })

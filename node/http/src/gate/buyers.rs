@@ -61,6 +61,24 @@ impl<P: Port> Caller<P> {
         has_own.then_some(presale)
     }
 
+    /// The tag of a join, which the shop must vouch for: that of the caller's token, or else the one in the request's body.
+    pub(crate) fn vouched_tag(&self, in_body: Option<&str>) -> Result<Option<Arc<str>>, Reply> {
+        let Identity::Buyer { tag, .. } = self.identity_or_nobody() else { return Ok(in_body.map(Arc::from)) };
+        if in_body.is_some() {
+            self.breach(Refusal::ShopsOnly("A join with a tag in its body"))?;
+        }
+        Ok(tag.clone())
+    }
+
+    /// Whether the caller may read the tags of places. In every mode, the api listener shows them only to a key.
+    pub(crate) fn sees_tags(&self, on_admin: bool) -> bool {
+        match self.identity_or_nobody() {
+            Identity::Key { .. } => true,
+            Identity::Nobody => on_admin,
+            Identity::Buyer { .. } => false,
+        }
+    }
+
     /// Checks that the caller may see and change an order of `buyer`. If not, the response is the same as for an unknown order.
     pub(crate) fn may_see(&self, buyer: &str) -> Result<(), Reply> {
         match self.token_of() {

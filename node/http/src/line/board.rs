@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
-use holdfast_api::{BeaconFormat, Board, Draw, LineBoard, LineOrder, Roll, RollPage, RollQuery, Time, hex};
+use holdfast_api::{BeaconFormat, Board, Draw, LineBoard, LineNotice, LineOrder, Roll, RollPage, RollQuery, Time, hex};
 use holdfast_inventory::{self as core, Inventory, PlaceRef, Sku, SkuId, Stamp, Ticket};
 use http::StatusCode;
 
@@ -117,6 +117,7 @@ pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply>
     (shown.passed, shown.halt) = (Some(board.passed).filter(|passed| *passed > 0), halt::to_api(&inventory, id));
     shown.unlimited = inventory.offer(id).is_some_and(|offer| is_unlimited(&offer, &inventory));
     shown.changes = board.changes.as_ref().map(|all| all.iter().map(|(change, count)| (change.word().to_owned(), *count)).collect());
+    shown.notice = inventory.notice(id).map(|notice| LineNotice::new(&*notice.text, Time(notice.posted_at.0)));
     shown.together = inventory.side_by_side(id);
     shown.choices = board.choices.iter().filter_map(|choice| super::choices::to_api(choice, &inventory)).collect();
     Ok(shown)

@@ -6,12 +6,12 @@ use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::NewPlace;
 use holdfast_api::limits::MAX_PLACE_QUANTITY;
-use holdfast_inventory::{Answer, BuyerRequest, Join, OrderOption, PlaceRef, Refusal, Request, SkuId, check_visible};
+use holdfast_inventory::{Answer, BuyerRequest, Join, Level, OrderOption, OrderOptions, PlaceRef, Refusal, Request, SkuId, check_visible};
 use http::StatusCode;
 
 use super::board::with_line;
-use super::choices;
 use super::place::PlaceView;
+use super::{choices, tags};
 use crate::app::App;
 use crate::gate::{Arrival, Caller};
 use crate::orders::create;
@@ -38,9 +38,17 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let sku = with_line(caller, name.text()?).await?;
     let NewPlace { ref buyer, quantity, confirm, .. } = asked;
     caller.may_place(buyer, confirm, false)?;
+    let tag = caller.vouched_tag(asked.tag.as_deref())?;
     let choices = Box::pin(choices::find(caller, sku, &asked.choices)).await?;
     let join = Request::Join(Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: deadline.apply_before });
-    let join = if choices.is_empty() { join } else { join.with(OrderOption::Choices(choices.clone()).into()) };
+    let mut options: OrderOptions = (!choices.is_empty()).then(|| OrderOption::Choices(choices.clone())).into_iter().collect();
+    // The level cannot rise while a node is down. The buyer's turn matters more than her tag.
+    if let Some(tag) = tag
+        && caller.try_level(Level::L14_REMEDIES).await
+    {
+        options.set(OrderOption::Tag(tag));
+    }
+    let join = join.with(options);
     caller.ensure_level(join.level()).await?;
     let admitted = async {
         let mut pass = caller.admit_join(limited.as_deref(), deadline, buyer, sku, &choices)?;
@@ -82,6 +90,7 @@ fn checked(body: &[u8]) -> Result<NewPlace, Reply> {
     let asked: NewPlace = json::parse(body)?;
     check_visible(&asked.buyer).map_err(|error| Reply::malformed_at("/buyer", format!("The buyer {error}.")))?;
     choices::check_count(&asked.choices)?;
+    tags::check(asked.tag.as_deref(), "/tag")?;
     if (1..=MAX_PLACE_QUANTITY).contains(&asked.quantity) { Ok(asked) } else { Err(problems::too_many_units(MAX_PLACE_QUANTITY)) }
 }
 

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use axum::response::Response;
-use holdfast_api::{PlacePage, PlacesQuery, TicketFate};
+use holdfast_api::{PlacePage, PlacesQuery, TicketFate, Time};
 use holdfast_inventory::{Inventory, OrderRef, Place, PlaceRef, SkuId, Stamp, Ticket, check_visible};
 use http::StatusCode;
 
 use super::board::with_line;
 use super::place::{PlaceView, order_of, stamped};
-use super::record;
+use super::{record, tags};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::TICKETS_PER_LOCK;
@@ -50,7 +50,15 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<Place
     if query.buyer.is_some() || !lists_all {
         named_buyer(query.buyer.as_deref())?;
     }
-    let (page, stamp) = page(caller, name.text()?, query).await?;
+    tags::check(query.tag.as_deref(), "query/tag")?;
+    let sees_tags = caller.sees_tags(lists_all);
+    if query.tag.is_some() && !sees_tags {
+        return Err(Reply::malformed_at("query/tag", "Tags are not public. Ask the admin listener, without a buyer's token."));
+    }
+    let (mut page, stamp) = page(caller, name.text()?, query).await?;
+    for place in &mut page.places {
+        place.tag.take_if(|_| !sees_tags);
+    }
     Ok(stamped(json_answer(StatusCode::OK, &page), stamp))
 }
 
@@ -88,14 +96,16 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) ->
     let has_seats = inventory.skus_under(sku).into_iter().chain([sku]).any(|sku| inventory.seating(sku).is_some());
     let seated = seen.iter().enumerate().filter_map(|(position, seen)| Some((position, live_order(&seen.place).filter(|_| has_seats)?)));
     let seated: Vec<_> = seated.collect();
+    let joins: Vec<_> =
+        seen.iter().map(|seen| (inventory.tag(seen.place.at).map(str::to_owned), inventory.joined_at(seen.place.at))).collect();
     let stamp = inventory.clock();
     drop(inventory);
     let mut page = PlacePage::default();
     page.next = next.map(|ticket| ticket.0);
-    for seen in seen {
+    for (seen, (tag, joined_at)) in seen.into_iter().zip(joins) {
         let order_id = seen.place.order.map(|order| app.id_codec().map(|id_codec| id_codec.order_id(order))).transpose()?;
         let mut place = seen.to_api(app)?;
-        place.order_id = order_id;
+        (place.order_id, place.tag, place.joined_at) = (order_id, tag, joined_at.map(|at| Time(at.0)));
         page.places.push(place);
     }
     Ok(Listed { page, seated, stamp })
@@ -111,16 +121,23 @@ fn live_order(place: &Place) -> Option<OrderRef> {
 /// Selects the tickets of a page. Also returns the ticket at which the next page starts.
 fn choose(inventory: &Inventory, sku: SkuId, query: &PlacesQuery, limit: usize) -> (Vec<Ticket>, Option<Ticket>) {
     let from = Ticket(query.from.unwrap_or(0));
-    let is_wanted = |status| query.status.is_none_or(|wanted| wanted == record::status(status));
+    let is_wanted = |ticket, status| {
+        query.status.is_none_or(|wanted| wanted == record::status(status))
+            && query.tag.as_deref().is_none_or(|tag| inventory.tag(PlaceRef { sku, ticket }) == Some(tag))
+    };
     if let Some(buyer) = &query.buyer {
         let place = inventory.place_of(sku, buyer).and_then(|at| inventory.place(at));
         return (
-            place.filter(|place| place.at.ticket >= from && is_wanted(place.status)).map(|place| place.at.ticket).into_iter().collect(),
+            place
+                .filter(|place| place.at.ticket >= from && is_wanted(place.at.ticket, place.status))
+                .map(|place| place.at.ticket)
+                .into_iter()
+                .collect(),
             None,
         );
     }
     let mut places = inventory.place_statuses(sku, from);
-    let wanted = places.by_ref().take(TICKETS_PER_LOCK).filter(|(_, status)| is_wanted(*status));
+    let wanted = places.by_ref().take(TICKETS_PER_LOCK).filter(|(ticket, status)| is_wanted(*ticket, *status));
     let tickets = wanted.take(limit).map(|(ticket, _)| ticket).collect();
     (tickets, places.next().map(|(ticket, _)| ticket))
 }

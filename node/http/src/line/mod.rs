@@ -10,14 +10,16 @@ mod choices;
 mod drand;
 mod join;
 pub(crate) mod list;
+mod notice;
 mod operate;
 pub(crate) mod place;
 mod record;
 mod removals;
+mod tags;
 
 use holdfast_api::{
     DrawLine, LineBoard, LinePlace, LineSettings, LowerPlace, NewPlace, PlacePage, PlaceQuery, PlacesQuery, ProblemKind as K,
-    ProblemType as P, Removals, RemoveBuyers, RemovePlaceQuery, RollPage, RollQuery,
+    ProblemType as P, Removals, RemoveBuyers, RemovePlaceQuery, RollPage, RollQuery, SetNotice, TagGroups,
 };
 
 use crate::gate::endpoints;
@@ -91,5 +93,19 @@ endpoints! {
     REMOVE_BUYERS = "removeBuyers" POST REMOVALS => removals::remove {
         may: Permission::Manage, body: takes::<RemoveBuyers>(), answer: json::<Removals>(),
         problems: &[P::UnknownSku, P::NoLine, P::Stale, P::OlderMember],
+    }
+    /// Lists the largest groups of places in a line that share a tag.
+    READ_TAGS = "readTags" GET TAGS => tags::groups {
+        may: Permission::ReadSales, answer: json::<TagGroups>(),
+        problems: &[P::UnknownSku, P::NoLine, P::NoLeader, P::Overloaded, P::Draining],
+    }
+    /// Posts a notice on the public board of a line, in place of any earlier one.
+    SET_NOTICE = "setNotice" PUT NOTICE => notice::set {
+        may: Permission::Manage, body: takes::<SetNotice>(), answer: json::<LineBoard>(), sends: &[STAMP],
+        problems: &[P::UnknownSku, P::NoLine, P::Stale, P::OlderMember],
+    }
+    /// Takes the notice off the board of a line.
+    CLEAR_NOTICE = "clearNotice" DELETE NOTICE => notice::clear {
+        may: Permission::Manage, answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::Stale],
     }
 }

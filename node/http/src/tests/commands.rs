@@ -133,7 +133,7 @@ async fn places_are_lowered_removed_and_exported_and_their_sku_goes_only_when_to
     node.run(&format!("line export boots --status waiting --out {}", file.display())).await;
     let sheet = std::fs::read_to_string(file).unwrap().replace('"', "");
     let rows: Vec<_> = sheet.lines().skip(1).map(|row| row.split_once(',').unwrap().1).collect();
-    assert_eq!(rows, ["waiting,ann,boots,1,0,0,,,,lost,,,", "waiting,'=1+1,boots,2,1,1,,,,lost,,,"]);
+    assert_eq!(rows, ["waiting,ann,boots,1,0,0,,,,lost,,,,,", "waiting,'=1+1,boots,2,1,1,,,,lost,,,,,"]);
 
     let remove = Command::from_arg_matches(&node.parse("sku remove boots", Command::augment_subcommands)).unwrap();
     assert!(remove.run().await.unwrap_err().to_string().starts_with("2 buyers would lose a place"));

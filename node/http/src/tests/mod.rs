@@ -31,6 +31,7 @@ mod limited;
 mod line;
 mod line_draw;
 mod line_record;
+mod line_tags;
 mod listing;
 mod members;
 mod merchants;

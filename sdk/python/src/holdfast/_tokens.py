@@ -12,7 +12,14 @@ from ._limits import MAX_SKU_BYTES, MAX_TOKEN_SECONDS
 
 
 def sign_buyer_token(
-    shop_key: str, *, buyer: str, expires_in: float = 900, standing: int | None = None, presale: str | None = None, sale: str | None = None
+    shop_key: str,
+    *,
+    buyer: str,
+    expires_in: float = 900,
+    standing: int | None = None,
+    presale: str | None = None,
+    sale: str | None = None,
+    line_tag: str | None = None,
 ) -> str:
     """A buyer's token. Call it on your server only: a shop's key can sign for every buyer.
 
@@ -22,6 +29,7 @@ def sign_buyer_token(
         standing: How far you trust the account, for SKUs that ask for a standing.
         presale: The name of a presale in which the buyer may order.
         sale: The SKU that has this presale. Without it the token enters every presale of that name.
+        line_tag: The tag of the buyer's places in lines, such as a keyed hash of her network. She can read it in her token.
     """
     parts = re.fullmatch(r"([!-~]+\.[0-9]+)\.([^.\s]+)", str(shop_key).strip())
     if not parts:
@@ -38,6 +46,10 @@ def sign_buyer_token(
         if presale is None or not isinstance(sale, str) or not 1 <= len(sale.encode(errors="replace")) <= MAX_SKU_BYTES:
             raise UsageError("sale must be the name of a SKU, and needs presale.")
         claims["presale_of"] = sale
+    if line_tag is not None:
+        if not isinstance(line_tag, str) or not re.fullmatch("[!-~]{1,64}", line_tag):
+            raise UsageError("line_tag must be a text of 1 to 64 visible ASCII characters.")
+        claims["line_tag"] = line_tag
     head = {"alg": "HS256", "typ": "JWT", "kid": parts[1]}
     signed = ".".join(_base64_url(json.dumps(part, separators=(",", ":")).encode()) for part in (head, claims))
     return f"{signed}.{_base64_url(hmac.digest(parts[2].encode(), signed.encode(), 'sha256'))}"

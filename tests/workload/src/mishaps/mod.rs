@@ -9,9 +9,11 @@
 //! | `show` | buyers who hold and pay, and the refunds of a call-off |
 //! | `raffle` | a draw that is put off and loses buyers, and its judge |
 //! | `hall` | a line in which one item is paused, and an entered order settles a place |
+//! | `bots` | a line with tags and a notice, whose winner is removed |
 //! | `halts` | the pauses and call-offs of the audit log |
 //! | `judge` | orders, deadlines and payments against them |
 
+mod bots;
 mod hall;
 mod halts;
 mod judge;
@@ -62,7 +64,8 @@ impl Mishaps {
             let skus = [&show.sale, &show.goods[0], &show.goods[2], &raffle.sku].map(String::clone);
             let pauses = try_join_all((0..OPERATORS).map(|_| self.pause_some(&skus)));
             let hall = Box::pin(hall::play(&self.actor, self.sales.borrow().len()));
-            tokio::try_join!(Box::pin(show.play(self)), Box::pin(raffle.play(self)), hall, pauses)?;
+            let bots = Box::pin(bots::play(&self.actor, self.sales.borrow().len()));
+            tokio::try_join!(Box::pin(show.play(self)), Box::pin(raffle.play(self)), hall, bots, pauses)?;
             self.sales.borrow_mut().push((show, raffle));
             if !self.actor.turn(0..50).await {
                 return Ok(());

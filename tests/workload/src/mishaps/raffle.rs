@@ -36,7 +36,7 @@ pub(super) struct Raffle {
 #[derive(Clone, Debug)]
 struct Entrant {
     place: Place,
-    /// Whether a removal has found it waiting.
+    /// Whether a removal has found it without a live order.
     is_removed: bool,
     /// What taking that back did.
     undone: Option<RemovalResult>,
@@ -133,8 +133,9 @@ impl Raffle {
         let Removals { results, .. } = answer.expect(200)?;
         let is_right = |(entrant, result): (&Entrant, &RemovalResult)| match result {
             Removed | Served => !undo,
-            Restored | MayJoin => entrant.is_removed,
-            Unchanged => !answer.is_first || undo && !entrant.is_removed,
+            Restored => entrant.is_removed,
+            MayJoin => undo,
+            Unchanged => !answer.is_first,
             _ => false,
         };
         ensure!(results.len() == entrants.len() && entrants.iter().zip(&results).all(is_right), "I46: {request:?} gets {answer:?}");
@@ -173,6 +174,10 @@ impl Raffle {
         let is_in_doubt = restored.is_none() && done("line restore").next().is_some();
         for entrant in self.entrants.iter().filter(|entrant| !(is_in_doubt && entrant.undone.is_some())) {
             let now = actor.get(&Request::get(format!("/v1/places/{}", entrant.place.id)).at(node)).await?;
+            // A removal leaves a place that has had its offer as it is.
+            let is_early = |offer: &ChangeEvent| done("line remove").all(|remove| offer.index < remove.index);
+            let had_offer = offers.iter().any(|(offer, ticket)| *ticket == entrant.place.ticket && is_early(offer));
+            let entrant = Entrant { is_removed: entrant.is_removed && !had_offer, ..entrant.clone() };
             entrant.check(&now, draw, restored, &offers, &feed.mishaps).with_context(|| format!("{entrant:?} is {now:?}"))?;
         }
         Ok(())
@@ -255,6 +260,6 @@ fn line(sku: &str) -> String {
     format!("/v1/skus/{sku}/line")
 }
 
-fn is_refused_as_removed(answer: &Answer) -> bool {
+pub(super) fn is_refused_as_removed(answer: &Answer) -> bool {
     answer.is("place-state") && answer.body.contains("\"rule\":\"removed\"")
 }

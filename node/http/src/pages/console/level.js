@@ -8,9 +8,9 @@ import { Wrong } from "./ui/forms.js";
 export const RAISE = "An operator must upgrade every node, and then run “holdfast level raise” while all are up.";
 
 /** For the dialog of a step that would raise the level. Otherwise empty. */
-export const raisesLevel = () =>
-  (live.overview?.cluster.level ?? 0) < MISHAPS_LEVEL
-    ? ` This raises the cluster to level ${MISHAPS_LEVEL}, so its nodes cannot go back to an older release.`
+export const raisesLevel = (level = MISHAPS_LEVEL) =>
+  (live.overview?.cluster.level ?? 0) < level
+    ? ` This raises the cluster to level ${level}, so its nodes cannot go back to an older release.`
     : "";
 
 /** For `catch`. `instead` names what works at any level. @returns {(error: unknown) => never} */

@@ -69,6 +69,7 @@ export const DEFAULT_PLACES = 1_000_000;
 export const MAX_PLACES = 50_000_000;
 export const MAX_PER_SECOND = 1_000_000;
 export const MAX_BEACON_BYTES = 500;
+export const MAX_NOTICE_CHARS = 500;
 export const MAX_BLOCK_SEATS = 1000;
 export const MAX_STOPS = 65;
 export const MAX_STOP_BYTES = 64;

@@ -209,6 +209,7 @@ export interface Board {
   changes?: Record<string, number>;
   halt?: Halt;
   max_places: number;
+  notice?: { text: string; posted_at: string };
   max_quantity: number;
   offer_ttl_ms?: number | null;
   per_second?: number | null;

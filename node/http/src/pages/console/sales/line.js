@@ -13,6 +13,7 @@ import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
 import { CHANGED_MEANWHILE, ownChanges } from "./changes.js";
 import { FORMATS, ROUND_MARGIN_MS, changesText, numberCard, roundOf, spellingOf } from "./draw.js";
+import { noticeCard } from "./notice.js";
 import { BESIDE_LINE, anyNameOption } from "./presales.js";
 import { isDraft, isIncomplete, isTrain, nameOf } from "./state.js";
 
@@ -68,6 +69,7 @@ export async function lineTab(row, sku) {
     patch(
       rest,
       card(board.draw ? "The draw" : "The line", factsOf(board), passedNote(board), h("div", "buttons start", buttons)),
+      noticeCard(row.sku, board),
       choices?.length ? card("What buyers wait for", table("Choices", ["Item", "Waiting#", "Held#", "Left#"], choices)) : "",
     );
   }

@@ -3,7 +3,7 @@
 import { saleAddress } from "../address.js";
 import { call, insist, isFailure, skuPath, unless } from "../api.js";
 import { now } from "../cluster/watch.js";
-import { needsLevel, raisesLevel } from "../level.js";
+import { RAISE, needsLevel, raisesLevel } from "../level.js";
 import { MAX_LISTED_BUYERS, MAX_REMOVED_AT_ONCE, NAMED_BUYERS } from "../limits.js";
 import { offer } from "../ui/acts.js";
 import { download, fill, h, patch } from "../ui/dom.js";
@@ -13,19 +13,27 @@ import { button, card, notice } from "../ui/parts.js";
 import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
 import { buyersIn, textOf } from "./buyers.js";
+import { buyersWith, groupsCard } from "./tags.js";
 
 /** @import { Act, Board, Row, Tab } from "../types.js" */
-/** `results` are those of the first buyers. @typedef {{buyers: string[], undo: boolean, dry_run: boolean, results: string[]}} Run */
+/**
+ * `results` are those of the first buyers.
+ * @typedef {{buyers: string[], undo: boolean, dry_run: boolean, results: string[], tag?: string}} Run
+ */
 
 /** What a result means in the preview, and afterwards. @type {Record<string, [string, string] | [string]>} */
 const RESULTS = {
   removed: ["Will be removed for good", "Removed for good"],
   restored: ["Will get the place back", "Back in place"],
   may_join: ["Will be free to join again, without the old place", "Free to join again, without the old place"],
-  served: ["Served already. Their orders stay unless you cancel them"],
+  served: ["Served already, and free to join again. Their orders stay unless you cancel them"],
+  with_order: [
+    "Will be kept from joining again. Their orders stay unless you cancel them",
+    "Kept from joining again. Their orders stay unless you cancel them",
+  ],
   not_in_line: ["Never in this line, and free to join it"],
 };
-const CHANGES = ["removed", "restored", "may_join"];
+const CHANGES = ["removed", "with_order", "restored", "may_join"];
 
 /** @param {Run} run @param {string} result */
 function wordsOf({ undo, dry_run }, result) {
@@ -78,6 +86,7 @@ export async function removalTab({ sku }) {
   const pasted = field("Buyers", h("textarea", { rows: 5, spellcheck: "false" }), { hint });
   const file = field("Or choose a file", h("input", { type: "file", accept: ".csv,.tsv,.txt,text/*" }));
   const fields = h("fieldset", "stack", step.element, pasted.element, file.element);
+  const groups = groupsCard(sku, previewGroup);
   let isShown = true;
 
   /** Goes on where the run stands. @param {Run} run */
@@ -90,9 +99,9 @@ export async function removalTab({ sku }) {
         const bar = h("progress", { value: results.length, max: buyers.length, "aria-label": "Progress" });
         patch(shown, h("div", "card stack", bar, h("p", {}, text)));
         const body = { buyers: buyers.slice(results.length, results.length + MAX_REMOVED_AT_ONCE), undo, dry_run };
-        /** @type {{results: string[]}} */
+        /** @type {{results: string[], keeps_served_out?: boolean}} */
         const answer = await insist(() => call(skuPath(sku, "/line/removals"), { method: "POST", body })).catch(needsLevel());
-        results.push(...answer.results);
+        results.push(...answer.results.map((result) => (result === "served" && answer.keeps_served_out ? "with_order" : result)));
       }
       show(run);
     } catch (error) {
@@ -100,6 +109,21 @@ export async function removalTab({ sku }) {
     } finally {
       fields.disabled = false;
       shown.focus();
+      if (!dry_run) groups.refresh();
+    }
+  }
+
+  /** @param {string} tag */
+  async function previewGroup(tag) {
+    if (fields.disabled) return;
+    fields.disabled = true;
+    fill(shown, h("p", "card", "Reading the buyers of this group…"));
+    shown.focus();
+    try {
+      await send({ buyers: await buyersWith(sku, tag), undo: false, dry_run: true, results: [], tag });
+    } catch (error) {
+      fields.disabled = false;
+      fill(shown, h("div", { role: "alert" }, notice("warn", h("p", {}, `${explained(error)} Nothing was changed.`))));
     }
   }
 
@@ -118,12 +142,20 @@ export async function removalTab({ sku }) {
     const note = h("p", "soft", count > 0 ? "Nothing is changed yet." : "This list would change nothing.");
     const last = run.dry_run
       ? h("div", "top", note, count > 0 && offer(name, "", () => act(run, name)))
-      : h("div", {}, button(saleAddress(sku, "line"), "Show the line"));
-    fill(shown, card(run.dry_run ? "Preview" : "Done", summary(sku, run), last));
+      : h("div", "buttons start", button(saleAddress(sku, "line"), "Show the line"), !run.undo && count > 0 && undoButton(run));
+    const group = run.tag && h("p", {}, `The buyers with the tag ${run.tag}. Others can still join with it.`);
+    const level = run.results.includes("served") && h("p", "soft", `The cluster cannot keep served buyers out yet. ${RAISE}`);
+    fill(shown, card(run.dry_run ? "Preview" : "Done", group, summary(sku, run), level, last));
+  }
+
+  /** Previews the way back for the buyers whom this run has removed. @param {Run} done */
+  function undoButton(done) {
+    const buyers = done.buyers.filter((_, at) => CHANGES.includes(done.results[at]));
+    return h("button", { type: "button", onclick: () => send({ buyers, undo: true, dry_run: true, results: [] }) }, "Take this back");
   }
 
   /** @param {Run} previewed @param {string} name @returns {Act} */
-  const act = ({ buyers, undo }, name) => ({
+  const act = ({ buyers, undo, tag }, name) => ({
     question: `${name}?`,
     effect: undo
       ? "Those who get their places back wait as before. The others may join again, at the end."
@@ -134,7 +166,7 @@ export async function removalTab({ sku }) {
     isGrave: !undo,
     run: async () => {
       // After the dialog has closed and given the focus back.
-      setTimeout(() => send({ buyers, undo, dry_run: false, results: [] }));
+      setTimeout(() => send({ buyers, undo, dry_run: false, results: [], tag }));
       return "";
     },
   });
@@ -158,5 +190,5 @@ export async function removalTab({ sku }) {
   const end = () => {
     isShown = false;
   };
-  return { element: h("div", "stack narrow", card("Remove buyers from the line", checking.element), shown), end };
+  return { element: h("div", "stack narrow", groups.element, card("Remove buyers from the line", checking.element), shown), end };
 }
