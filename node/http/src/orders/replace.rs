@@ -132,7 +132,8 @@ async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line],
     if caller.port.inventory().level() >= Level::L12_CHAINS {
         let Side { orders: earlier, is_whole } = Side::before(caller, &found).await?;
         if earlier.len() + 1 >= MAX_CHAIN_ORDERS {
-            let detail = format!("A chain of replacements has at most {MAX_CHAIN_ORDERS} orders. End this order, and place a new one.");
+            let advice = if found.order.node == BY_THE_LINE { "Keep this order as it is" } else { "End this order, and place a new one" };
+            let detail = format!("A chain of replacements has at most {MAX_CHAIN_ORDERS} orders. {advice}.");
             return Err(at(Reply::new(ProblemKind::ChainTooLong, detail).with(|problem| problem.limit = Some(MAX_CHAIN_ORDERS as u64))));
         }
         // The maximum hold time counts from the creation of the chain's first order. If that order is lost, use time 0, so that the maximum
