@@ -55,6 +55,9 @@ export interface Shapes {
   previewItems: { query: undefined; body: types.Upload; answer: types.ItemsPreview };
   previewPlan: { query: undefined; body: types.Upload; answer: types.PlanPreview };
   removeBuyers: { query: undefined; body: types.RemoveBuyers; answer: types.Removals };
+  readTags: { query: undefined; body: undefined; answer: types.TagGroups };
+  setNotice: { query: undefined; body: types.SetNotice; answer: types.LineBoard };
+  clearNotice: { query: undefined; body: undefined; answer: types.LineBoard };
   lookUpImports: { query: undefined; body: types.ImportLookup; answer: types.KnownImports };
   takeBackOrder: { query: undefined; body: types.TakeBack; answer: types.TakenBack };
   exportOrders: { query: types.ExportOrdersQuery; body: undefined; answer: types.ExportPage };
@@ -272,6 +275,18 @@ export const OPERATIONS = {
   removeBuyers: {
     method: "POST", path: "/v1/skus/{sku}/line/removals", admin: true, bounded: false,
     fields: ["applied", "results"],
+  },
+  readTags: {
+    method: "GET", path: "/v1/skus/{sku}/line/tags", admin: true, bounded: false,
+    fields: ["groups", "tagged", "keeps_tags"],
+  },
+  setNotice: {
+    method: "PUT", path: "/v1/skus/{sku}/line/notice", admin: true, bounded: false,
+    fields: ["sku", "order", "state", "joined", "waiting", "served", "front", "aside", "available", "held", "final", "ended", "max_quantity", "max_places", "index", "as_of_ms"],
+  },
+  clearNotice: {
+    method: "DELETE", path: "/v1/skus/{sku}/line/notice", admin: true, bounded: false,
+    fields: ["sku", "order", "state", "joined", "waiting", "served", "front", "aside", "available", "held", "final", "ended", "max_quantity", "max_places", "index", "as_of_ms"],
   },
   lookUpImports: {
     method: "POST", path: "/v1/imports/lookup", admin: true, bounded: false,

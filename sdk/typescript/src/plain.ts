@@ -2,7 +2,7 @@
 
 import type { Caller } from "./caller.js";
 import type { CallOptions } from "./options.js";
-import { walk } from "./pages.js";
+import { finished, walk } from "./pages.js";
 import type * as types from "./types.js";
 
 export class Skus {
@@ -90,6 +90,21 @@ export class Lines {
   async removeBuyers(sku: string, body: types.RemoveBuyers, options?: CallOptions): Promise<types.Removals> {
     return this.#caller.call("removeBuyers", { id: sku, body }, options);
   }
+
+  /** Lists the largest groups of places in a line that share a tag. It needs the admin listener. */
+  async tags(sku: string, options?: CallOptions): Promise<types.TagGroups> {
+    return this.#caller.call("readTags", { id: sku }, options);
+  }
+
+  /** Posts a notice on the public board of a line, in place of any earlier one. It needs the admin listener. */
+  async setNotice(sku: string, body: types.SetNotice, options?: CallOptions): Promise<types.LineBoard> {
+    return this.#caller.call("setNotice", { id: sku, body }, options);
+  }
+
+  /** Takes the notice off the board of a line. It needs the admin listener. */
+  async clearNotice(sku: string, options?: CallOptions): Promise<types.LineBoard> {
+    return this.#caller.call("clearNotice", { id: sku }, options);
+  }
 }
 
 export class Orders {
@@ -155,7 +170,7 @@ export class Exports {
   /** Exports the refunds of a SKU or a sale as CSV, a page at a time. It needs the admin listener. */
   refunds(query: types.ExportRefundsQuery, options?: CallOptions): AsyncGenerator<types.ExportPage, void> {
     const read = (cursor: string | undefined) => this.refundsPage({ ...query, cursor }, options);
-    return walk(query.cursor ?? undefined, read, (page) => [page]);
+    return walk(query.cursor ?? undefined, read, (page) => finished([page], page.units_left));
   }
 
   /** One page of `refunds`. */

@@ -96,6 +96,11 @@ export interface Availability {
   index: number;
   /** The answer includes every change acknowledged up to this cluster time, in milliseconds. */
   as_of_ms: number;
+  /**
+   * Of goods: a log index that changes when a call-off of them begins or ends. It shows a call-off that came and went between two
+   * reads.
+   */
+  call_off_index?: number | null;
   /** When the sale ends or ended. */
   closes_at?: Time | null;
   /** Of a train: the stop where the journey begins that the numbers are about. */
@@ -234,6 +239,8 @@ export interface ClusterHealth {
   monitors?: Monitor[];
   /** Cluster time at the answer. Absent from an older build. */
   now?: Time | null;
+  /** What may lose orders or stop sales, as sentences: an overdue backup, an unsafe level, lasting overload. Absent if there is none. */
+  warnings?: string[];
 }
 
 /** Answer to `GET /v1/cluster/settings`, and to changes of it. */
@@ -377,7 +384,7 @@ export interface CreateOrder {
   reference?: string | null;
   /**
    * The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
-   * order needs `confirm`, and a held one must not have it. Not for a buyer's token.
+   * order needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line.
    */
   replaces?: string;
   /** With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. Default: `true`. */
@@ -1036,6 +1043,8 @@ export interface ExportPage {
   history_begin?: HistoryBegin | null;
   /** Cursor of the next page. Absent on the last page. */
   next?: string | null;
+  /** Of refunds, while a call-off is unfinished: the units that orders still have. The file lacks their refunds. */
+  units_left?: number | null;
 }
 
 /** Query of `GET /v1/exports/places`. */
@@ -1319,6 +1328,11 @@ export interface JoinLine {
   confirm?: boolean;
   /** Number of units, which are served together: at most the line's `max_quantity`. Default: 1. */
   quantity?: number;
+  /**
+   * Groups places so that you can find bots, such as a keyed hash of the buyer's network: 1–64 visible ASCII characters. A ticket
+   * keeps the tag of its first join. Not for a buyer's token, which has the claim `line_tag` instead.
+   */
+  tag?: string | null;
 }
 
 /** One confirm of a batch. */
@@ -1447,10 +1461,18 @@ export interface LineBoard {
   per_second?: number | null;
   /** The only spelling in which the draw takes its number; absent if it takes any. */
   beacon_format?: string | null;
+  /**
+   * What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
+   * `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0, and
+   * may gain others. Absent before the draw closes, and below level 14.
+   */
+  changes?: Record<string, unknown> | null;
   /** In the line of a sale: all its goods, in order of creation. */
   choices?: ChoiceBoard[];
   /** Set while the sale is paused or called off. */
   halt?: Halt | null;
+  /** The merchant's notice to the buyers; absent if there is none. */
+  notice?: LineNotice | null;
   /** Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order. */
   passed?: number | null;
   /** Places that a shop or an operator has removed; absent if there is none. The roll says which. */
@@ -1481,6 +1503,14 @@ export interface LineCounts {
   drawn?: number | null;
   /** When that was. */
   drawn_at?: Time | null;
+}
+
+/** What the merchant tells the buyers in a line. */
+export interface LineNotice {
+  /** Plain text. Never show it as markup. */
+  text: string;
+  /** When this text was posted. */
+  posted_at: Time;
 }
 
 /** How a line decides whose turn it is. */
@@ -1522,8 +1552,12 @@ export interface LinePlace {
   final?: boolean;
   /** In the line of a sale: the choice that a served place got. */
   goods?: string | null;
+  /** In a list: when it got its ticket, in whole seconds. Absent if that was below level 14. */
+  joined_at?: Time | null;
   /** In a list: the id of `order`. A list has `order` itself only if that is held or confirmed, and has seats. */
   order_id?: string | null;
+  /** In a list: the tag of its join. A buyer never gets it. */
+  tag?: string | null;
 }
 
 /** Query of `GET /v1/audits`. */
@@ -1569,6 +1603,8 @@ export interface ListPlacesQuery {
   buyer?: string;
   /** Only places that now have this status. */
   status?: PlaceStatus;
+  /** Only places with this tag. Not for a buyer's token. */
+  tag?: string;
   /** The first ticket to look at: `next` of the previous page. Default: 0. */
   from?: number;
   /** Maximum number of places on the page: 1–1,000. Default: 100. */
@@ -1743,6 +1779,8 @@ export interface NodeFacts {
   accepts_other_secret?: boolean;
   /** The mode that it enforces. */
   access?: AccessMode;
+  /** The room that the further bases of a continuous backup will take; `null` if none shares its file system. */
+  backup_growth_bytes?: number | null;
   /** From when that end is an alarm: 14 days before, or later for a short-lived certificate. `null` before release 0.7.0. */
   certificate_alarm_at?: Time | null;
   /** When the certificate of its HTTP listeners ends, or an authority above it; `null` without TLS. */
@@ -1765,12 +1803,16 @@ export interface NodeFacts {
   lags?: MemberLag[];
   /** Cluster time at which the cluster last recorded a whole backup. Recorded from level 9 on. */
   last_backup_at?: Time | null;
+  /** The kinds of requests that it has kept refusing for half a minute or more, as sentences. */
+  lasting_refusals?: string[];
   /** Whether its Raft log or its snapshots may still have texts of an erased buyer. The running node cleans them. */
   log_unscrubbed?: boolean;
   /** The cluster's setting `max_orders`. */
   max_orders?: number;
   /** Memory that it may still take, if known. */
   memory_free_bytes?: number | null;
+  /** About how many more confirmed orders fit into its memory, if known. `null` before release 0.7.0. */
+  memory_room_orders?: number | null;
   /** The newest level that its build knows. */
   newest_level?: number;
   /** Whether its order log may still have such texts. Below level 12 only `holdfast scrub` cleans it. */
@@ -1801,7 +1843,7 @@ export interface Order {
   lines: Line[];
   /** Cluster time at which the order was accepted. */
   created_at: Time;
-  /** Id of the node that accepted the order; 0 if a line served it. */
+  /** Id of the node that accepted the order; 0 if a line served it, or if it replaces an offer. */
   node: number;
   /**
    * Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order was
@@ -1838,6 +1880,8 @@ export interface OrderFacts {
   id: string;
   /** When it was cancelled or released, or expired. */
   ended_at?: Time | null;
+  /** Whether it was cancelled during a call-off of any of its goods, so that a refund is due. */
+  in_call_off?: boolean;
   /** When it was confirmed. */
   paid_at?: Time | null;
   /** The presale that admitted it. In a cluster below level 12: those in whose hours it was placed, joined by ` or `. */
@@ -1909,6 +1953,8 @@ export interface PartialReturn {
   status: OrderStatus;
   /** The units, with their seats. */
   lines: Line[];
+  /** Whether they were cancelled during a call-off of any of them, so that a refund is due. */
+  in_call_off?: boolean;
 }
 
 /** Who made a request. */
@@ -2306,6 +2352,8 @@ export interface Removals {
   applied: boolean;
   /** One result for each buyer of the request, in the same order. */
   results: RemovalResult[];
+  /** Whether a buyer with the result `served` cannot join again either. That needs level 14. */
+  keeps_served_out?: boolean;
 }
 
 /** Body of `POST /v1/skus/{sku}/line/removals`. It may be repeated. */
@@ -2568,7 +2616,8 @@ export interface SetLine {
   any_name?: boolean;
   /**
    * Names a public number that is due at least ten minutes after `draw_at`, and shows how it is spelled. The draw waits for that
-   * number. Default: the line draws itself.
+   * number. `drand` without a `beacon_format` chooses a round of drand's quicknet, whose signature is the number. Default: the line
+   * draws itself.
    */
   beacon?: string | null;
   /**
@@ -2589,6 +2638,12 @@ export interface SetLine {
   offer_ttl_ms?: number | null;
   /** Most places that are served in a second. Default: no limit. */
   per_second?: number | null;
+}
+
+/** Body of `PUT /v1/skus/{sku}/line/notice`. It may be repeated. */
+export interface SetNotice {
+  /** One paragraph of plain text, with up to 500 characters. Anybody can read it. */
+  text: string;
 }
 
 /** A SKU, as it was at log index `index`. Numbers, limit and hours are its own, whatever a sale above it allows. */
@@ -2878,6 +2933,31 @@ export interface StockChange {
   reason: string;
   /** The reference that was given. */
   reference?: string | null;
+}
+
+/** The places that share a tag. */
+export interface TagGroup {
+  /** The tag. */
+  tag: string;
+  /** All its places. A buyer who has joined again has several. */
+  places: number;
+  /** Those that wait. */
+  waiting: number;
+  /** Those that got an order. */
+  served: number;
+}
+
+/** Answer to `GET /v1/skus/{sku}/line/tags`. It leaves out the buyers who were removed for good. */
+export interface TagGroups {
+  /**
+   * The 20 tags with the most places, largest first. Among more than 65,536 tags, one with at most a 65,536th of the places may be
+   * missing.
+   */
+  groups: TagGroup[];
+  /** Places that have any tag. */
+  tagged: number;
+  /** False below level 14, where a join succeeds but loses its tag. */
+  keeps_tags: boolean;
 }
 
 /** Body of `POST /v1/orders/{id}/take-back`. */

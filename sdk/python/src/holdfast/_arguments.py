@@ -39,7 +39,7 @@ class CreateOrder(TypedDict):
     """The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters."""
     replaces: NotRequired[str]
     """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
-    order needs `confirm`, and a held one must not have it. Not for a buyer's token."""
+    order needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line."""
     restock: NotRequired[bool | None]
     """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. Default: `true`."""
 

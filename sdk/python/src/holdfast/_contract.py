@@ -208,6 +208,18 @@ REMOVE_BUYERS = Operation(
     "removeBuyers", "POST", "/v1/skus/{sku}/line/removals", models.Removals,
     is_admin=True, is_bounded=False,
 )
+READ_TAGS = Operation(
+    "readTags", "GET", "/v1/skus/{sku}/line/tags", models.TagGroups,
+    is_admin=True, is_bounded=False,
+)
+SET_NOTICE = Operation(
+    "setNotice", "PUT", "/v1/skus/{sku}/line/notice", models.LineBoard,
+    is_admin=True, is_bounded=False,
+)
+CLEAR_NOTICE = Operation(
+    "clearNotice", "DELETE", "/v1/skus/{sku}/line/notice", models.LineBoard,
+    is_admin=True, is_bounded=False,
+)
 LOOK_UP_IMPORTS = Operation(
     "lookUpImports", "POST", "/v1/imports/lookup", models.KnownImports,
     is_admin=True, is_bounded=False,

@@ -218,6 +218,9 @@ class Availability(Model):
     """Log index at which these numbers were read."""
     as_of_ms: int
     """The answer includes every change acknowledged up to this cluster time, in milliseconds."""
+    call_off_index: int | None = None
+    """Of goods: a log index that changes when a call-off of them begins or ends. It shows a call-off that came and went between two
+    reads."""
     closes_at: datetime | None = None
     """When the sale ends or ended."""
     from_: str | None = None
@@ -295,7 +298,7 @@ class Order(Model):
     created_at: datetime
     """Cluster time at which the order was accepted."""
     node: int
-    """Id of the node that accepted the order; 0 if a line served it."""
+    """Id of the node that accepted the order; 0 if a line served it, or if it replaces an offer."""
     index: int
     """Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order
     was accepted."""
@@ -539,6 +542,8 @@ class ExportPage(Model):
     """Where history begins, if an operator has dropped its oldest part."""
     next: str | None = None
     """Cursor of the next page. Absent on the last page."""
+    units_left: int | None = None
+    """Of refunds, while a call-off is unfinished: the units that orders still have. The file lacks their refunds."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -932,8 +937,12 @@ class LinePlace(Model):
     """Whether it waits, and would get nothing even if all holds came back: only cancellations or new stock can help."""
     goods: str | None = None
     """In the line of a sale: the choice that a served place got."""
+    joined_at: datetime | None = None
+    """In a list: when it got its ticket, in whole seconds. Absent if that was below level 14."""
     order_id: str | None = None
     """In a list: the id of `order`. A list has `order` itself only if that is held or confirmed, and has seats."""
+    tag: str | None = None
+    """In a list: the tag of its join. A buyer never gets it."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1084,6 +1093,16 @@ class Draw(Model):
     """After the draw: the seed of the shuffle."""
 
 
+@dataclass(frozen=True, kw_only=True)
+class LineNotice(Model):
+    """What the merchant tells the buyers in a line."""
+
+    text: str
+    """Plain text. Never show it as markup."""
+    posted_at: datetime
+    """When this text was posted."""
+
+
 LineOrder: TypeAlias = Literal["arrival", "draw"]
 """How a line decides whose turn it is."""
 
@@ -1135,10 +1154,16 @@ class LineBoard(Model):
     """Most places that are served in a second."""
     beacon_format: str | None = None
     """The only spelling in which the draw takes its number; absent if it takes any."""
+    changes: dict[str, Any] | None = None
+    """What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
+    `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0,
+    and may gain others. Absent before the draw closes, and below level 14."""
     choices: list[ChoiceBoard] = field(default_factory=list)
     """In the line of a sale: all its goods, in order of creation."""
     halt: Halt | None = None
     """Set while the sale is paused or called off."""
+    notice: LineNotice | None = None
+    """The merchant's notice to the buyers; absent if there is none."""
     passed: int | None = None
     """Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order."""
     removed: int | None = None
@@ -1200,6 +1225,8 @@ class PartialReturn(Model):
     """`cancelled` if they were paid, otherwise `released`."""
     lines: list[Line]
     """The units, with their seats."""
+    in_call_off: bool | None = None
+    """Whether they were cancelled during a call-off of any of them, so that a refund is due."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1210,6 +1237,8 @@ class OrderFacts(Model):
     """The order's id."""
     ended_at: datetime | None = None
     """When it was cancelled or released, or expired."""
+    in_call_off: bool | None = None
+    """Whether it was cancelled during a call-off of any of its goods, so that a refund is due."""
     paid_at: datetime | None = None
     """When it was confirmed."""
     presale: str | None = None
@@ -1304,6 +1333,8 @@ class NodeFacts(Model):
     """Whether it accepts a second cluster secret, as it does during a rotation."""
     access: AccessMode | None = None
     """The mode that it enforces."""
+    backup_growth_bytes: int | None = None
+    """The room that the further bases of a continuous backup will take; `null` if none shares its file system."""
     certificate_alarm_at: datetime | None = None
     """From when that end is an alarm: 14 days before, or later for a short-lived certificate. `null` before release 0.7.0."""
     certificate_ends_at: datetime | None = None
@@ -1326,12 +1357,16 @@ class NodeFacts(Model):
     """How far the other members are behind. Only the leader knows that."""
     last_backup_at: datetime | None = None
     """Cluster time at which the cluster last recorded a whole backup. Recorded from level 9 on."""
+    lasting_refusals: list[str] = field(default_factory=list)
+    """The kinds of requests that it has kept refusing for half a minute or more, as sentences."""
     log_unscrubbed: bool | None = None
     """Whether its Raft log or its snapshots may still have texts of an erased buyer. The running node cleans them."""
     max_orders: int | None = None
     """The cluster's setting `max_orders`."""
     memory_free_bytes: int | None = None
     """Memory that it may still take, if known."""
+    memory_room_orders: int | None = None
+    """About how many more confirmed orders fit into its memory, if known. `null` before release 0.7.0."""
     newest_level: int | None = None
     """The newest level that its build knows."""
     orders_unscrubbed: bool | None = None
@@ -1413,6 +1448,8 @@ class ClusterHealth(Model):
     """What backups and webhook senders have reported, by kind and name. Empty below level 13."""
     now: datetime | None = None
     """Cluster time at the answer. Absent from an older build."""
+    warnings: list[str] = field(default_factory=list)
+    """What may lose orders or stop sales, as sentences: an overdue backup, an unsafe level, lasting overload. Absent if there is none."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1913,6 +1950,8 @@ class Removals(Model):
     """False for a dry run."""
     results: list[RemovalResult]
     """One result for each buyer of the request, in the same order."""
+    keeps_served_out: bool | None = None
+    """Whether a buyer with the result `served` cannot join again either. That needs level 14."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -2431,6 +2470,33 @@ class SkuTable(Model):
     """The sums of all matching rows."""
     skus: list[SkuRow]
     """The rows of this page."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class TagGroup(Model):
+    """The places that share a tag."""
+
+    tag: str
+    """The tag."""
+    places: int
+    """All its places. A buyer who has joined again has several."""
+    waiting: int
+    """Those that wait."""
+    served: int
+    """Those that got an order."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class TagGroups(Model):
+    """Answer to `GET /v1/skus/{sku}/line/tags`. It leaves out the buyers who were removed for good."""
+
+    groups: list[TagGroup]
+    """The 20 tags with the most places, largest first. Among more than 65,536 tags, one with at most a 65,536th of the places may be
+    missing."""
+    tagged: int
+    """Places that have any tag."""
+    keeps_tags: bool
+    """False below level 14, where a join succeeds but loses its tag."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -168,7 +168,7 @@ class CreateOrder(TypedDict):
     """The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters."""
     replaces: NotRequired[str]
     """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
-    order needs `confirm`, and a held one must not have it. Not for a buyer's token."""
+    order needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line."""
     restock: NotRequired[bool | None]
     """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. Default: `true`."""
 
@@ -390,6 +390,9 @@ class JoinLine(TypedDict):
     """Confirm the order when the turn comes, instead of holding the units. Not for a buyer's token."""
     quantity: NotRequired[int]
     """Number of units, which are served together: at most the line's `max_quantity`. Default: 1."""
+    tag: NotRequired[str | None]
+    """Groups places so that you can find bots, such as a keyed hash of the buyer's network: 1–64 visible ASCII characters. A ticket
+    keeps the tag of its first join. Not for a buyer's token, which has the claim `line_tag` instead."""
 
 
 class ListAuditsQuery(TypedDict):
@@ -438,6 +441,8 @@ class ListPlacesQuery(TypedDict):
     """Only this buyer's latest place."""
     status: NotRequired[PlaceStatus]
     """Only places that now have this status."""
+    tag: NotRequired[str]
+    """Only places with this tag. Not for a buyer's token."""
     from_: NotRequired[int]
     """The first ticket to look at: `next` of the previous page. Default: 0."""
     limit: NotRequired[int]
@@ -675,7 +680,8 @@ class SetLine(TypedDict):
     """Allows a new draw outside mode `keys`, where one person can join under many names."""
     beacon: NotRequired[str | None]
     """Names a public number that is due at least ten minutes after `draw_at`, and shows how it is spelled. The draw waits for that
-    number. Default: the line draws itself."""
+    number. `drand` without a `beacon_format` chooses a round of drand's quicknet, whose signature is the number. Default: the line
+    draws itself."""
     beacon_format: NotRequired[str | None]
     """The only spelling in which the draw takes the beacon's number: `ascending:N` (N whole numbers, such as `3 11 19`), `decimal:N`
     (a number with N digits behind its point), `digits:N` or `hex:N` (N digits). Default: the line's format, if its `beacon` stays."""
@@ -690,6 +696,13 @@ class SetLine(TypedDict):
     this time cannot fall."""
     per_second: NotRequired[int | None]
     """Most places that are served in a second. Default: no limit."""
+
+
+class SetNotice(TypedDict):
+    """Body of `PUT /v1/skus/{sku}/line/notice`. It may be repeated."""
+
+    text: str
+    """One paragraph of plain text, with up to 500 characters. Anybody can read it."""
 
 
 class TakeBack(TypedDict):

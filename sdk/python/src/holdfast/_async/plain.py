@@ -5,7 +5,7 @@ from typing import Unpack
 
 from .. import _contract, models, params
 from .caller import AsyncCaller
-from .pages import walk
+from .pages import check_finished, walk
 
 
 class AsyncSkus:
@@ -76,6 +76,18 @@ class AsyncLines:
         It needs the admin listener."""
         return await self._caller.call(_contract.REMOVE_BUYERS.request(sku, body=body))
 
+    async def tags(self, sku: str) -> models.TagGroups:
+        """Lists the largest groups of places in a line that share a tag. It needs the admin listener."""
+        return await self._caller.call(_contract.READ_TAGS.request(sku))
+
+    async def set_notice(self, sku: str, **body: Unpack[params.SetNotice]) -> models.LineBoard:
+        """Posts a notice on the public board of a line, in place of any earlier one. It needs the admin listener."""
+        return await self._caller.call(_contract.SET_NOTICE.request(sku, body=body))
+
+    async def clear_notice(self, sku: str) -> models.LineBoard:
+        """Takes the notice off the board of a line. It needs the admin listener."""
+        return await self._caller.call(_contract.CLEAR_NOTICE.request(sku))
+
 
 class AsyncOrders:
     def __init__(self, caller: AsyncCaller) -> None:
@@ -126,6 +138,7 @@ class AsyncExports:
     async def refunds(self, **query: Unpack[params.ExportRefundsQuery]) -> AsyncIterator[models.ExportPage]:
         """Exports the refunds of a SKU or a sale as CSV, a page at a time. It needs the admin listener."""
         async for page in walk(self._caller, lambda query: _contract.EXPORT_REFUNDS.request(query=query), query, "cursor"):
+            check_finished(page.units_left)
             yield page
 
     async def refunds_page(self, **query: Unpack[params.ExportRefundsQuery]) -> models.ExportPage:

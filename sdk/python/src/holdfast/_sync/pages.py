@@ -5,7 +5,7 @@
 from collections.abc import Iterator, Callable, Mapping
 from typing import TypeVar
 
-from .._errors import ProtocolError
+from .._errors import ProtocolError, UsageError
 from .._model import Model
 from .._request import Request
 from .caller import Caller
@@ -26,3 +26,10 @@ def walk(
         if following == query.get(cursor) and not polls:
             raise ProtocolError("a page names itself as the next one")
         query = {**query, cursor: following}
+
+
+def check_finished(units_left: int | None) -> None:
+    """Raises if a call-off has units left, whose refunds its list lacks."""
+    if units_left:
+        advice = "cancel them, as `holdfast sku call-off --apply` does. refunds_page reads the list as it is."
+        raise UsageError(f"The list of refunds is incomplete. Orders still have {units_left} units: {advice}")

@@ -7,7 +7,7 @@ from typing import Unpack
 
 from .. import _contract, models, params
 from .caller import Caller
-from .pages import walk
+from .pages import check_finished, walk
 
 
 class Skus:
@@ -78,6 +78,18 @@ class Lines:
         It needs the admin listener."""
         return self._caller.call(_contract.REMOVE_BUYERS.request(sku, body=body))
 
+    def tags(self, sku: str) -> models.TagGroups:
+        """Lists the largest groups of places in a line that share a tag. It needs the admin listener."""
+        return self._caller.call(_contract.READ_TAGS.request(sku))
+
+    def set_notice(self, sku: str, **body: Unpack[params.SetNotice]) -> models.LineBoard:
+        """Posts a notice on the public board of a line, in place of any earlier one. It needs the admin listener."""
+        return self._caller.call(_contract.SET_NOTICE.request(sku, body=body))
+
+    def clear_notice(self, sku: str) -> models.LineBoard:
+        """Takes the notice off the board of a line. It needs the admin listener."""
+        return self._caller.call(_contract.CLEAR_NOTICE.request(sku))
+
 
 class Orders:
     def __init__(self, caller: Caller) -> None:
@@ -128,6 +140,7 @@ class Exports:
     def refunds(self, **query: Unpack[params.ExportRefundsQuery]) -> Iterator[models.ExportPage]:
         """Exports the refunds of a SKU or a sale as CSV, a page at a time. It needs the admin listener."""
         for page in walk(self._caller, lambda query: _contract.EXPORT_REFUNDS.request(query=query), query, "cursor"):
+            check_finished(page.units_left)
             yield page
 
     def refunds_page(self, **query: Unpack[params.ExportRefundsQuery]) -> models.ExportPage:

@@ -10,7 +10,7 @@ from .._checks import whole
 from .._errors import UsageError
 from .._request import key_or_random
 from . import plain
-from .pages import walk
+from .pages import check_finished, walk
 
 
 class Skus(plain.Skus):
@@ -76,9 +76,9 @@ class Skus(plain.Skus):
     def refunds(self, sku: str, **query: Unpack[params.ListRefundsQuery]) -> Iterator[models.Refund]:
         """All cancels of paid units. Only those with `in_call_off` belong to a call-off. Raises if that is unfinished, or if history is lost."""
         for page in walk(self._caller, lambda query: _contract.LIST_REFUNDS.request(sku, query=query), query, "cursor"):
-            unfinished = f"Orders still have {page.units_left} units: cancel them, as `holdfast sku call-off --apply` does."
-            if lack := unfinished if page.call_off and page.units_left else page.gaps and "A part of history is lost.":
-                raise UsageError(f"The list of refunds is incomplete. {lack} refunds_page reads it as it is.")
+            check_finished(page.units_left if page.call_off else None)
+            if page.gaps:
+                raise UsageError("The list of refunds is incomplete. A part of history is lost. refunds_page reads it as it is.")
             for refund in page.refunds:
                 yield refund
 
