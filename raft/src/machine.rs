@@ -206,6 +206,7 @@ impl Machine {
         // openraft has truncated a log that contradicts the snapshot. The truncation must be durable before the snapshot is listed: a start
         // that finds the snapshot beside the old log would take the two for corruption.
         self.replica.log.barrier().await?;
+        let file = if self.last.is_some() { snapshot::ensure_memory(&self.replica, file).await? } else { file };
         let (snapshots, orders) = (self.replica.snapshots.clone(), self.replica.orders.clone());
         let index = meta.last_log_id.as_ref().map(log_index);
         let is_received = matches!(file, SnapshotFile::Received(_));

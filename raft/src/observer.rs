@@ -11,6 +11,11 @@ pub trait Observer: Send + Sync + 'static {
 
     /// A snapshot replaced the state. [`applied`](Self::applied) is never called for the entries in it.
     fn installed(&self);
+
+    /// The memory that this node can still take, if that is known.
+    fn free_memory_bytes(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// For an observer that owns the node.
@@ -25,6 +30,10 @@ impl<T: Observer> Observer for std::sync::Weak<T> {
         if let Some(observer) = self.upgrade() {
             observer.installed();
         }
+    }
+
+    fn free_memory_bytes(&self) -> Option<u64> {
+        self.upgrade()?.free_memory_bytes()
     }
 }
 

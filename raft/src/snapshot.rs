@@ -8,7 +8,7 @@
 
 use std::io;
 
-use holdfast_inventory::{Inventory, LogIndex, SnapshotChunks, SnapshotError, SnapshotJob, SnapshotReader};
+use holdfast_inventory::{Inventory, LogIndex, SnapshotCheck, SnapshotChunks, SnapshotError, SnapshotJob, SnapshotReader};
 use holdfast_storage::{Loaded, SnapshotInfo, SnapshotReader as StoredReader, SnapshotReceiver, Snapshots};
 use openraft::alias::SnapshotOf;
 use openraft::storage::RaftSnapshotBuilder;
@@ -19,7 +19,7 @@ use crate::mirror::{SnapshotMetaV1, from_disk, to_disk};
 use crate::planted::{self, Planted};
 use crate::replica::Replica;
 use crate::types::{SnapshotMeta, TypeConfig, log_index};
-use crate::{limits, threads};
+use crate::{Fatal, limits, threads};
 
 /// A snapshot as openraft carries it: a file, never its bytes.
 #[derive(Debug)]
@@ -115,6 +115,28 @@ pub(crate) fn newest(snapshots: &Snapshots) -> io::Result<Option<SnapshotOf<Type
     let Some(info) = snapshots.newest() else { return Ok(None) };
     let meta: SnapshotMetaV1 = from_disk(&info.meta).map_err(io::Error::other)?;
     Ok(Some(SnapshotOf::<TypeConfig, SnapshotFile> { meta: meta.into(), snapshot: SnapshotFile::Stored(info) }))
+}
+
+/// Returns `file` if its state fits beside the current one. Otherwise the kernel would kill the node after each start. So this only checks
+/// and lists the file, and stops the node: the next start loads nothing else.
+pub(crate) async fn ensure_memory(replica: &Replica, file: SnapshotFile) -> io::Result<SnapshotFile> {
+    const REASON: &str = "this node has stored the leader's snapshot, but lacks the memory to load it beside its old state. Start it again";
+    let free_bytes = replica.observer.free_memory_bytes().unwrap_or(u64::MAX);
+    let receiver = match file {
+        SnapshotFile::Received(receiver) if receiver.bytes() * limits::SNAPSHOT_MEMORY_FACTOR > free_bytes => receiver,
+        file => return Ok(file),
+    };
+    blocking(move || receiver.finish(check_state)).await??;
+    replica.alarm.raise(Fatal::Stuck(REASON.into()));
+    Err(io::Error::other(REASON))
+}
+
+fn check_state(chunks: &mut StoredReader) -> io::Result<()> {
+    let mut check = SnapshotCheck::default();
+    for chunk in chunks {
+        check.push(&chunk?).map_err(no_state)?;
+    }
+    check.finish().map(drop).map_err(no_state)
 }
 
 /// Makes `file` a durable, listed snapshot of this directory and returns the state in it. `loaded` may hold that state already.

@@ -14,7 +14,7 @@ from itertools import count
 from pathlib import Path
 from threading import Event
 
-from harness import HOST, SKU, Checks, Cluster, arguments, call, http, order_of, until
+from harness import HOST, PATIENCE_SECONDS, SKU, Checks, Cluster, arguments, call, http, order_of, until
 from sellers import Sellers
 
 MIB = 1 << 20
@@ -122,6 +122,24 @@ def fill(site: Small, checks: Checks) -> int:
     return sold
 
 
+def fall_behind(site: Small, checks: Checks) -> None:
+    """Node 3 gets a snapshot, and has room for only one state."""
+
+    def has_newer_snapshots() -> bool:
+        return all(len(set(site.dir.glob(f"node-{node}/snapshots/*.snap")) - before) > 1 for node in (1, 2))
+
+    site.kill(3)
+    site.groups[2].limit(site.mib)
+    before = set(site.dir.glob("node-*/snapshots/*.snap"))
+    # An erasure makes the others purge their logs. Further orders would too, but would not fit into node 3.
+    site.run("buyer", "erase", "payer-1", "--apply")
+    until("newer snapshots", has_newer_snapshots)
+    site.launch(3, "--bootstrap")
+    checks.that(site.processes[3].wait(PATIENCE_SECONDS) == 1, "a node without room for two states asks for a restart")
+    site.serve(3)
+    checks.that(site.buy(3).status == 201, "and then sells")
+
+
 def check(site: Small, checks: Checks) -> None:
     site.serve(*site.nodes)
     site.run("sku", "create", SKU, "--stock", "1000000000", "--hold-ttl-ms", "1h")
@@ -155,6 +173,8 @@ def check(site: Small, checks: Checks) -> None:
         group.limit(2 * site.mib)
     until("the end of the alarms", lambda: "memory" not in json.dumps(site.ask("status")["alarms"]))
     checks.that(all(site.buy(node).status == 201 for node in site.nodes), "with a higher limit every node sells, without a restart")
+    if len(site.groups) > 1:
+        fall_behind(site, checks)
     checks.that(follower.poll() is None and not any(group.kills() for group in site.groups), "the kernel killed nothing")
 
 

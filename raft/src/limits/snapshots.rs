@@ -42,6 +42,9 @@ pub const SNAPSHOT_PARTS_AHEAD: usize = 4;
 /// Chunks of a snapshot file that are read and checked while earlier ones are decoded.
 pub const SNAPSHOT_CHUNKS_AHEAD: usize = 32;
 
+/// Loading a snapshot takes up to this many times its size in memory.
+pub const SNAPSHOT_MEMORY_FACTOR: u64 = 3;
+
 /// A snapshot transfer is cancelled after this long without progress.
 pub const SNAPSHOT_STALL_MS: u64 = 10_000;
 

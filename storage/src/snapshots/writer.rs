@@ -174,6 +174,11 @@ pub struct SnapshotReceiver {
 }
 
 impl SnapshotReceiver {
+    /// About how many bytes were received.
+    pub fn bytes(&self) -> u64 {
+        self.part.file.written()
+    }
+
     /// Adds bytes of the file, in order. Fails with [`io::ErrorKind::StorageFull`] before the disk is full, because the logs need room too.
     pub fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
         self.part.snapshots.leave_room().map_err(|error| self.part.fault(&error))?;

@@ -232,6 +232,10 @@ impl Observer for Runtime {
     fn installed(&self) {
         self.desk_reloaded();
     }
+
+    fn free_memory_bytes(&self) -> Option<u64> {
+        locked(&self.memory).room.filter(|_| self.config.reserve_memory).map(|room| room.free_bytes)
+    }
 }
 
 #[cfg(test)]
