@@ -13,6 +13,17 @@ use crate::tally::{Seen, Tally};
 use crate::violation::{Checked, hold};
 
 impl Turns {
+    /// Whether the request may return units to a line. An exchanged order can also have goods of other sales.
+    pub(super) fn is_return_to_line(&self, request: &Request<'_>, shop: Shop<'_>) -> bool {
+        match request.bare() {
+            Request::ReleasePart(part) | Request::CancelPart(part) => {
+                let mut queues = part.lines.iter().filter_map(|line| self.lines.get(&shop.top(line.sku)));
+                queues.any(|queue| queue.places.iter().any(|spot| spot.offer == Some(part.step.order)))
+            }
+            other => matches!(other, Request::Release(_) | Request::Cancel(_)),
+        }
+    }
+
     /// Notes that `request` has replaced the order `old` by `new`.
     pub(super) fn note_replaced(&mut self, old: OrderRef, (request, new): (&Request<'_>, OrderRef), shop: Shop<'_>, tally: &mut Tally) {
         let (author, has_chains) = (request.options().author(), self.has_chains);

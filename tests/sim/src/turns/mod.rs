@@ -13,8 +13,8 @@ use std::collections::BTreeMap;
 use holdfast_client::draw::Shuffle;
 use holdfast_inventory::{
     Applied, BatchApplied, BatchResult, BuyerErasure, Command, CommandOutcome, EMPTY_ROLL, EventKind, Fate, Hashes, Inventory, Level,
-    LineCommand, LineTerms, LogIndex, Mark, OperatorCommand, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Refusal, Request, SkuId,
-    Stamp, Ticket, draw_seed, next_roll,
+    LineCommand, LineTerms, LogIndex, Mark, OperatorCommand, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Refusal, SkuId, Stamp,
+    Ticket, draw_seed, next_roll,
 };
 
 use self::claims::Claim;
@@ -147,8 +147,7 @@ impl Turns {
                     if let (Some(old), Outcome::Accepted { order, .. }) = (request.options().replaces(), outcome) {
                         self.note_replaced(old, (request, *order), shop, tally);
                     }
-                    if matches!(request.bare(), Request::Release(_) | Request::Cancel(_) | Request::ReleasePart(_) | Request::CancelPart(_))
-                    {
+                    if self.is_return_to_line(request, shop) {
                         self.note_return(*outcome, request.options().author());
                     }
                     let Some(attempt) = history.attempt_of(request) else { continue };
