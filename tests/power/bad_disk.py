@@ -35,6 +35,7 @@ TARGETS = [
     Target("table of a volume", "orders/*.volume", where=90),
     Target("journal", "orders/*.journal", where=b"newer-20-0"),
     Target("journal after a kill", "orders/*.journal", "killed", b"newer-20-0"),
+    Target("end of a journal, which the backup lacks", "orders/*.journal", "killed", LAST_BUYER.encode()),
     Target("database", "orders/*/db"),
     Target("catalog", "orders/catalog"),
     Target("snapshot", "snapshots/*.snap"),
@@ -86,8 +87,6 @@ class Shop(Cluster):
         until("the log files", lambda: any(int(log.name.split("-")[-1]) >= index for log in self.dir.glob("backups/**/log-*")))
         backup.terminate()
         backup.wait()
-        # The last orders get their own record in the journal. No step gets back damaged history that the backup lacks too.
-        self.serve(1)
         self.sell_many(LAST_BUYER, 1, 3)
         self.processes[1].communicate(timeout=PATIENCE_SECONDS)
         shutil.copytree(self.node, self.dir / "stopped")
@@ -160,6 +159,22 @@ class Shop(Cluster):
             self.steps.append("order import")
         self.run("sku", "open", SKU)
 
+    def fill(self) -> None:
+        def attempt(folder: Path) -> subprocess.CompletedProcess[str]:
+            command = [str(self.program), "history", "fill", str(folder)]
+            return subprocess.run(command, env=self.environment(), capture_output=True, text=True, check=False)
+
+        self.steps.append("history fill")
+        if (first := attempt(self.dir / "backups")).returncode:
+            assert "backup --follow" in first.stderr, first.stderr
+            # Later cases need the folder as it was.
+            folder = shutil.copytree(self.dir / "backups", self.dir / f"backups-{next(self.keys)}")
+            backup = self.start("backup", self.program, "backup", "--follow", folder, "--every", "1s", *self.endpoints())
+            until("the newest entries", lambda: not attempt(folder).returncode, lambda _: time.sleep(0.5))
+            backup.terminate()
+            backup.wait()
+            self.steps += ["backup --follow", "history fill"]
+
     def follow_advice(self, may_use_backup: bool) -> bool:
         """Takes the step that the program names. Returns whether it names none, and lists its history."""
         if self.processes[1].poll() is not None:
@@ -174,8 +189,7 @@ class Shop(Cluster):
             self.steps.append("delete")
         elif "history fill" in status and may_use_backup:
             self.sell([f"meanwhile-{next(self.keys)}"])
-            self.run("history", "fill", "backups")
-            self.steps.append("history fill")
+            self.fill()
         return bool(self.listed()) and "damage" not in status and "history of orders" not in status
 
     def lost(self, target: Target, fault: str) -> int:

@@ -49,7 +49,9 @@ pub(crate) async fn run(args: FillArgs) -> Result<(), Failure> {
     }
     if !lacks.is_empty() {
         let (had, left) = (in_words(&before), in_words(&lacks));
-        notes.insert(0, format!("the node lacked {had}, and still lacks {left}. Try a newer or another backup."));
+        let advice = "Try a newer or another backup. The Raft log may still have recent entries: let `holdfast backup --follow` continue \
+                      its folder, and fill again.";
+        notes.insert(0, format!("the node lacked {had}, and still lacks {left}. {advice}"));
         return Err(Failure::Failed(notes.join(" ")));
     }
     let done = if before.is_empty() { "Nothing was filled".to_owned() } else { format!("Filled {}", in_words(&before)) };
