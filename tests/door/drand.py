@@ -89,6 +89,7 @@ def true_round_only(cluster: Cluster, checks: Checks, relay: str) -> None:
     refused = http("PUT", f"{cluster.url(1, 'admin')}/v1/skus/brief/line", terms)
     checks.that("when the sale has closed" in refused.text, "a round after the closing time is refused")
     freeze(cluster, "cap", "mug")
+    checks.that("overdue" not in json.dumps(cluster.ask("status")["alarms"]), "no draw is overdue before its round is published")
 
     for name, text in RESPONSES.items():
         (cluster.dir / name).write_text(text)

@@ -3,6 +3,7 @@
 
 use holdfast_api::Time;
 use holdfast_inventory::{Inventory, Sku, Stamp};
+use holdfast_node_access::drand::Round;
 
 use crate::app::App;
 use crate::limits::MAX_DRAW_ALARMS;
@@ -25,9 +26,10 @@ fn closes_first(sku: &Sku, draw_at: Stamp) -> Option<Stamp> {
     sku.settings.closes_at.filter(|closes_at| *closes_at <= draw_at)
 }
 
-/// Whether the sale has opened while its draw still waits for the public number.
+/// Whether the sale has opened while its draw still waits for the public number. A round of drand must be published first.
 fn is_overdue(inventory: &Inventory, sku: &Sku, now: Stamp) -> bool {
-    sku.settings.opens_at.is_none_or(|opens_at| opens_at <= now) && super::board::awaits_number(inventory, sku)
+    let published = inventory.board(sku.id).and_then(|board| Round::named(board.terms.order.beacon()?)).map(|round| Stamp(round.time().0));
+    sku.settings.opens_at.max(published) <= Some(now) && super::board::awaits_number(inventory, sku)
 }
 
 fn sentence(sku: &Sku, draw_at: Stamp) -> String {
