@@ -78,7 +78,7 @@ async fn lost_history_is_logged_set_aside_and_an_alarm_until_it_is_accepted() ->
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_a_backup_of_the_running_cluster_fills_its_gap() -> Result<()> {
+async fn only_a_backup_of_the_running_cluster_or_its_predecessor_fills_its_gap() -> Result<()> {
     let turn = Turn::share().await?;
     let mut cluster = sold(&turn, 250).await?;
     says(&cluster, "backup --data node-1 --may-lack-orders --out stopped", 0, &[]).await?;
@@ -90,8 +90,16 @@ async fn only_a_backup_of_the_running_cluster_fills_its_gap() -> Result<()> {
     cluster.start_all().await?;
     says(&cluster, "history fill foreign", 1, &["still lacks index", "not of this one"]).await?;
     says(&cluster, "history fill stopped", 1, &["still lacks index", "made with --data"]).await?;
+    says(&cluster, "backup --may-lack-orders --out lacking", 0, &["INCOMPLETE"]).await?;
     says(&cluster, "history fill saved", 0, &["Filled index"]).await?;
     says(&cluster, "history fill saved", 0, &["Nothing was filled"]).await?;
+    cluster.stop(1).await?;
+    says(&cluster, "verify --data node-1", 0, &["by 250 orders"]).await?;
+
+    fs::remove_dir_all(cluster.data(1))?;
+    says(&cluster, "restore lacking --out .", 0, &["INCOMPLETE"]).await?;
+    cluster.start_all().await?;
+    says(&cluster, "history fill saved", 0, &["Filled index"]).await?;
     cluster.stop(1).await?;
     says(&cluster, "verify --data node-1", 0, &["by 250 orders"]).await?;
     cluster.end().await

@@ -1,9 +1,11 @@
 //! `holdfast history fill`: sends a running node the history that it lacks, from a backup.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use holdfast_api::alarms::in_words;
-use holdfast_api::{FillHistory, HistoryGap};
+use holdfast_api::{Act, ActQuery, FillHistory, HistoryGap};
+use holdfast_client::Client;
 use holdfast_inventory::{Gap, LogIndex, codec};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::history::FillArgs;
@@ -14,6 +16,9 @@ use holdfast_storage::{ClusterId, PageBlock};
 use serde::Serialize;
 use tokio::runtime::Handle;
 use tokio::task::block_in_place;
+use tokio::time::timeout;
+
+const AUDIT_PAGE_TIME: Duration = Duration::from_secs(2);
 
 #[derive(Serialize)]
 struct Report {
@@ -34,12 +39,13 @@ pub(crate) async fn run(args: FillArgs) -> Result<(), Failure> {
     if !before.is_empty() && args.backup.is_dir() && !args.endpoints.json {
         output::warning("note: this may need as much memory as a node. If it is killed, run it on another machine");
     }
+    let clusters = [vec![cluster], predecessors(&client, &before).await].concat();
     let (progress, mut lacks) = (Progress::of_time("searching the backup"), Ok(before.clone()));
     let mut send = |block: &PageBlock| {
         lacks = Handle::current().block_on(client.fill_history(&request(block))).map(|answer| answer.lacks);
         entries(lacks.as_deref().unwrap_or_default())
     };
-    let refused = block_in_place(|| HistoryFill { cluster, gaps: entries(&before), send: &mut send }.search(&args.backup));
+    let refused = block_in_place(|| HistoryFill { clusters, gaps: entries(&before), send: &mut send }.search(&args.backup));
     drop(progress);
     let refused = refused.map_err(|error| Failure::Failed(format!("cannot read {}: {error}", args.backup.display())))?;
     let (lacks, unused) = (lacks?, refused.iter().map(ToString::to_string).collect::<BTreeSet<_>>());
@@ -57,6 +63,25 @@ pub(crate) async fn run(args: FillArgs) -> Result<(), Failure> {
     let done = if before.is_empty() { "Nothing was filled".to_owned() } else { format!("Filled {}", in_words(&before)) };
     notes.insert(0, format!("{done}. The node lacks no history."));
     if args.endpoints.json { output::json(&Report { filled: before, unused }) } else { output::lines(&notes) }
+}
+
+/// The clusters that this one was restored from at a point after all `gaps`. Up to that point they have the same history.
+async fn predecessors(client: &Client, gaps: &[HistoryGap]) -> Vec<ClusterId> {
+    let end = gaps.iter().map(|gap| gap.through).max().unwrap_or(u64::MAX);
+    let restored_from = |act: &Act| {
+        let (cluster, index) = act.act.strip_prefix("restore ")?.split_once(": index=")?;
+        cluster.parse::<ClusterId>().ok().filter(|_| index.parse().is_ok_and(|index: u64| index >= end))
+    };
+    let (mut found, mut before) = (Vec::new(), None);
+    // The audit log fails where it reaches a gap. Do not wait for the retries of that.
+    while let Ok(Ok(page)) = timeout(AUDIT_PAGE_TIME, client.act_page(ActQuery { before, limit: None })).await {
+        found.extend(page.acts.iter().filter_map(restored_from));
+        before = page.next;
+        if before <= Some(end) {
+            break;
+        }
+    }
+    found
 }
 
 fn entries(gaps: &[HistoryGap]) -> Vec<Gap> {

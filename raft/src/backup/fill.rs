@@ -19,8 +19,8 @@ use crate::types::{log_index, to_state_entry};
 
 /// A search for missing history.
 pub struct HistoryFill<'a> {
-    /// The cluster of the node.
-    pub cluster: ClusterId,
+    /// The clusters that have the node's history in the gaps.
+    pub clusters: Vec<ClusterId>,
     /// What the node lacks. The search ends when this is empty.
     pub gaps: Vec<Gap>,
     /// Gives the node a block, and returns what it still lacks.
@@ -65,7 +65,7 @@ impl HistoryFill<'_> {
     }
 
     fn accept(&self, manifest: &Manifest) -> Result<(), BackupError> {
-        if manifest.cluster != self.cluster {
+        if !self.clusters.contains(&manifest.cluster) {
             return Err(BackupError::OtherCluster(manifest.cluster));
         }
         manifest.log_end.map_or(Ok(()), |_| Err(BackupError::OfStoppedNode))

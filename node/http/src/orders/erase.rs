@@ -23,7 +23,7 @@ use crate::reply::{Reply, json_answer};
 use crate::request::{body, json};
 
 const NEEDS_GAP: &str = "An erasure needs history that this node lacks. Repeat the request, or ask another node. If no node has \
-                         that history, an operator must accept the gap.";
+                         that history, an operator must fill the gap from a backup, or else accept it.";
 
 /// The orders and places that were found for a buyer.
 struct Traces {

@@ -323,7 +323,7 @@ pub(crate) async fn blocking<T: Send + 'static>(read: impl FnOnce() -> std::io::
         Ok(Ok(read)) => Ok(read),
         Ok(Err(error)) if holdfast_storage::is_damage(&error) => Err(Reply::new(
             ProblemType::Stale,
-            "This node's copy of that history is damaged. Ask another node, or repeat the request later.",
+            "This node's copy of that history is damaged. Repeat the request later, or at another node if there is one.",
         )),
         Ok(Err(error)) => {
             tracing::error!(%error, "the order log cannot be read");

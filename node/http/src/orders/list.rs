@@ -36,7 +36,7 @@ use crate::request::params::QueryOf;
 use crate::skus::known_sku;
 
 const NEEDS_GAP: &str = "This list needs history that this node lacks. Repeat the request, or ask another node. If no node has that history, \
-                         an operator must accept the gap.";
+                         an operator must fill the gap from a backup, or else accept it.";
 
 /// Lists the orders of all buyers: for operators.
 pub(crate) async fn list_all<P: Port>(caller: Caller<P>, query: QueryOf<OrderSearch>, request: Request) -> Response {

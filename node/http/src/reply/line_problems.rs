@@ -47,7 +47,10 @@ pub(crate) fn other_place() -> Reply {
 }
 
 pub(crate) fn served() -> Reply {
-    Reply::new(ProblemType::PlaceState, "The place has an order already. Read the place, and release its order.")
+    Reply::new(
+        ProblemType::PlaceState,
+        "The place has an order already. Read the place, and release its order. `line remove --file` keeps its buyer from joining again.",
+    )
 }
 
 pub(crate) fn over() -> Reply {

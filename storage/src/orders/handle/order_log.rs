@@ -275,7 +275,7 @@ impl OrderLog {
     pub fn alarms(&self) -> Vec<String> {
         let (core, layers) = (&self.handle.core, self.handle.core.layers());
         let remedy = if core.form.may_seal() {
-            "reads of it fail until this node has that history again, or restarts after `holdfast history accept`"
+            "reads of it fail until this node has that history again; `holdfast status` says what to do"
         } else {
             "reads of it fail; run `holdfast level raise`, and this node repairs it"
         };
