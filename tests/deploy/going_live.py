@@ -118,8 +118,13 @@ class Operator:
         return http("GET", f"https://{address(node)}:{ADMIN}/readyz", tls=tls).status == 200
 
 
+def on_any_machine(text: str) -> str:
+    """Without the one figure that depends on the free memory."""
+    return re.sub(r"(?<=can keep about )\d+\.\d(?= million)", "N", text)
+
+
 def is_printed(output: str) -> bool:
-    return f"```text\n{output}\n```" in (TOP / PAGE).read_text()
+    return on_any_machine(f"```text\n{output}\n```") in on_any_machine((TOP / PAGE).read_text())
 
 
 @contextmanager

@@ -14,7 +14,7 @@ from collections import Counter
 from http.client import HTTPException
 from pathlib import Path
 
-from going_live import ADMIN, API, PAGE, Stranger, is_printed, process_of
+from going_live import ADMIN, API, PAGE, Stranger, is_printed, on_any_machine, process_of
 from harness import SKU, TOP, Checks, Site, arguments, blocks, http, isolate, order_of, until
 from machines import Machine, Network, address
 
@@ -79,7 +79,7 @@ def start(checks: Checks, network: Network, first: Machine) -> None:
     stranger.join()
     checks.that(all(status in (0, 400, 401, 503) for _, status in stranger.seen), f"no call succeeds without a key: {dict(stranger.seen)}")
     process = process_of(first, 1)
-    is_same = first.types(commands[1]) == setup.rpartition("\n\nNext")[0]
+    is_same = on_any_machine(first.types(commands[1])) == on_any_machine(setup).rpartition("\n\nNext")[0]
     checks.that(is_same and process_of(first, 1) == process, "a repetition leaves the node running")
     checks.that(not first.types("git init -q . && git add -A cluster 2>/dev/null; git ls-files"), "git takes nothing of the folder")
 
