@@ -55,7 +55,7 @@ def main() -> None:
         cluster.serve(*NODES)
         cluster.run("sku", "open", SKU)
         checks.that(cluster.buy(1).status == 201, f"it sells again after {(time.monotonic() - began) / 60:.2f} minutes")
-        exported = map(json.loads, cluster.run("order", "export", seconds=600).splitlines())
+        exported = map(json.loads, cluster.run("order", "export", "--json", seconds=600).splitlines())
         lost = set(sellers.sold()) - {(order["id"], order["buyer"]) for order in exported if order["status"] == "confirmed"}
         checks.that(not lost, f"{len(lost)} of {len(sellers.sold())} acknowledged orders are lost")
     checks.end()
