@@ -184,7 +184,8 @@ pub enum Refusal {
     },
     /// Another order has replaced this one and taken over its goods.
     Replaced,
-    /// The order to replace is the offer of a waiting line, and the new order goes beyond it. Below level 14, no offer can be replaced.
+    /// The order to replace is the offer of a waiting line, and the new order goes beyond it, or its buyer was removed.
+    /// Below level 14, no offer can be replaced.
     Offered,
     /// The request asks to keep returned units off sale (a write-off). That is not possible for the seats of a train, or for a SKU in a
     /// sale that has no stock limit of its own.

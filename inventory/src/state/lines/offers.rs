@@ -17,6 +17,7 @@ use crate::{
 
 impl Inventory {
     /// Checks that the request keeps the buyer, the sale and the deadline of the offer `old`, and has no more units than were offered.
+    /// The offer of a removed buyer stays as it is.
     pub(in crate::state) fn validate_within_offer(
         &self,
         old: &Order,
@@ -33,7 +34,8 @@ impl Inventory {
         };
         let is_within = total(&request.lines) <= most && request.lines.iter().all(|line| self.top(line.sku) == sale);
         let keeps_terms = *request.buyer == *old.buyer && !request.confirm && options.hold_ttl().is_none();
-        if is_within && keeps_terms { Ok(()) } else { Err(Refusal::Offered) }
+        let is_removed = self.place_of(sale, &request.buyer).and_then(|at| self.claim(at)).is_some_and(|(_, claim)| claim.bars_buyer());
+        if is_within && keeps_terms && !is_removed { Ok(()) } else { Err(Refusal::Offered) }
     }
 
     /// Refuses to change the offer `old` into these units and seats if an earlier rank waits for them. `all` includes the implied lines.

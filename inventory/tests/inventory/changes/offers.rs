@@ -66,6 +66,22 @@ fn an_offer_changes_from_level_14_on_and_after_its_line_has_ended() {
 }
 
 #[test]
+fn the_offer_of_a_removed_winner_stays_as_it_is() {
+    let (mut venue, [shoe, small, large]) = shoes(5);
+    let (place, offer) = win(&mut venue, shoe, "ann", (small, 2));
+    let offer = venue.replace(offer, own("ann", &[(small, 1)])).unwrap();
+    let status = venue.status(offer);
+    venue.bar(&[place], false);
+    venue.restart();
+    for draft in [own("ann", &[(small, 2)]), own("ann", &[(large, 1)]), cart("ann", &[(large, 1)])] {
+        assert_eq!(venue.replace(offer, draft), Err(Refusal::Offered));
+    }
+    assert_eq!(venue.status(offer), status);
+    venue.bar(&[place], true);
+    venue.replace(offer, own("ann", &[(large, 2)])).unwrap();
+}
+
+#[test]
 fn the_record_blames_an_operator_and_a_shop_that_takes_units_away() {
     let operator = Author::Operator(Who::anyone());
     for (by, units, blamed) in [(Author::Buyer, 1, false), (Author::Shop, 2, false), (Author::Shop, 1, true), (operator, 2, true)] {
