@@ -33,7 +33,7 @@ pub struct LineSettings {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub draw_at: Option<Time>,
     /// Names a public number that is due at least ten minutes after `draw_at`, and shows how it is spelled. The draw waits for that number.
-    /// `drand` without a `beacon_format` chooses a round of drand's quicknet, whose signature is the number. Default: the line draws itself.
+    /// Default: the line draws itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 500, pattern = r"^[^\x00-\x1f\x7f-\x9f]*$")]
     pub beacon: Option<String>,

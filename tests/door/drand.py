@@ -82,9 +82,11 @@ def true_round_only(cluster: Cluster, checks: Checks, relay: str) -> None:
         expect(cluster, checks, f"set cap --beacon drand:quicknet:{early}", "before joining ends")
     set_up(cluster, "mug", "lottery")
     expect(cluster, checks, f"draw mug --relay {relay}/true", "give its number with --beacon")
-    terms = {"order": "draw", "draw_at": moment(FREEZE), "beacon": "drand", "any_name": True}
-    board = call(f"{cluster.url(1, 'admin')}/v1/skus/mug/line", terms, "PUT")
-    checks.that((board["draw"]["beacon"], board["beacon_format"]) == (f"drand:quicknet:{ROUND}", "hex:96"), "a node chooses the same round")
+    named = f"drand:quicknet:{ROUND}"
+    for beacon, spelling in (("drand", None), (named, None), (named, "hex:96")):
+        terms = {"order": "draw", "draw_at": moment(FREEZE), "beacon": beacon, "beacon_format": spelling, "any_name": True}
+        board = call(f"{cluster.url(1, 'admin')}/v1/skus/mug/line", terms, "PUT")
+        checks.that((board["draw"]["beacon"], board.get("beacon_format")) == (beacon, spelling), f"a node keeps {beacon}, {spelling}")
     cluster.run("sku", "create", "brief", "--stock", 1, "--closes-at", moment(DUE))
     refused = http("PUT", f"{cluster.url(1, 'admin')}/v1/skus/brief/line", terms)
     checks.that("when the sale has closed" in refused.text, "a round after the closing time is refused")

@@ -2616,8 +2616,7 @@ export interface SetLine {
   any_name?: boolean;
   /**
    * Names a public number that is due at least ten minutes after `draw_at`, and shows how it is spelled. The draw waits for that
-   * number. `drand` without a `beacon_format` chooses a round of drand's quicknet, whose signature is the number. Default: the line
-   * draws itself.
+   * number. Default: the line draws itself.
    */
   beacon?: string | null;
   /**

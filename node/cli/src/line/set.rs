@@ -66,7 +66,7 @@ impl SetArgs {
         line.draw_at = self.draw_at.or(line.draw_at.filter(|_| is_draw));
         line.beacon = self.beacon.or(line.beacon.take().filter(|_| is_draw));
         line.beacon_format = self.beacon_format.or(line.beacon_format.filter(|_| is_draw));
-        // A node of an earlier release would take the word for a description.
+        // A node would take the word for a description.
         if let Some(draw_at) = line.draw_at.filter(|_| wants_round) {
             (line.beacon, line.beacon_format) = (Some(Round::for_draw(draw_at).to_string()), Some(drand::FORMAT));
         }

@@ -30,12 +30,12 @@ const _: () = assert!(MAX_BUYER_BYTES == core::MAX_BUYER_BYTES && MAX_FORMAT_NUM
 pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
     let outcome = async {
         let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
-        let mut asked: LineSettings = json::parse(&bytes)?;
+        let asked: LineSettings = json::parse(&bytes)?;
         let sku = known_sku(&caller, name.text()?, "path").await?;
         if asked.draw_at.is_some() {
             caller.wait_for_read_index().await?;
         }
-        drand::fix_round(&mut asked, &caller.port.inventory(), sku)?;
+        drand::check_round(&asked, &caller.port.inventory(), sku)?;
         let terms = terms(&asked, &caller.port.inventory(), sku)?;
         if let Some(at) = asked.draw_at {
             check_new_draw(&caller, sku, Stamp(at.0), asked.any_name)?;

@@ -680,8 +680,7 @@ class SetLine(TypedDict):
     """Allows a new draw outside mode `keys`, where one person can join under many names."""
     beacon: NotRequired[str | None]
     """Names a public number that is due at least ten minutes after `draw_at`, and shows how it is spelled. The draw waits for that
-    number. `drand` without a `beacon_format` chooses a round of drand's quicknet, whose signature is the number. Default: the line
-    draws itself."""
+    number. Default: the line draws itself."""
     beacon_format: NotRequired[str | None]
     """The only spelling in which the draw takes the beacon's number: `ascending:N` (N whole numbers, such as `3 11 19`), `decimal:N`
     (a number with N digits behind its point), `digits:N` or `hex:N` (N digits). Default: the line's format, if its `beacon` stays."""

@@ -13,7 +13,7 @@ import { fullMoment } from "../ui/zones.js";
 
 const QUICKNET = "https://api.drand.sh/52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971";
 const [FIRST_ROUND_MS, PERIOD_MS] = [1_692_803_367_000, 3_000];
-/** A node chooses the first round of drand that is so long after joining ends. */
+/** The first round of drand that is so long after joining ends decides a draw. */
 export const ROUND_MARGIN_MS = 600_000;
 
 const WHOLE = "(0|[1-9]\\d*)";
@@ -58,6 +58,11 @@ export function spellingOf({ beacon_format }) {
     rule: format?.rule(Number(n)) ?? "plain letters and digits, exactly as it was published",
     fits: (/** @type {string} */ text) => pattern.test(text) && (kind !== "ascending" || ascends(text)),
   };
+}
+
+/** The beacon that `--beacon drand` chooses too. @param {string} drawAt */
+export function beaconFor(drawAt) {
+  return `drand:quicknet:${Math.ceil((Date.parse(drawAt) + ROUND_MARGIN_MS - FIRST_ROUND_MS) / PERIOD_MS) + 1}`;
 }
 
 /** The round of drand that decides the draw, if any. @param {Board} [board] */

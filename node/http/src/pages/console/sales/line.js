@@ -12,7 +12,7 @@ import { timeField, zoneField } from "../ui/times.js";
 import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
 import { CHANGED_MEANWHILE, ownChanges } from "./changes.js";
-import { FORMATS, ROUND_MARGIN_MS, changesText, numberCard, roundOf, spellingOf } from "./draw.js";
+import { FORMATS, ROUND_MARGIN_MS, beaconFor, changesText, numberCard, roundOf, spellingOf } from "./draw.js";
 import { noticeCard } from "./notice.js";
 import { BESIDE_LINE, anyNameOption } from "./presales.js";
 import { isDraft, isIncomplete, isTrain, nameOf } from "./state.js";
@@ -150,7 +150,7 @@ function drawFields(sku, board) {
     if (source.value() === "secret") return { draw_at, beacon: null, beacon_format: null };
     if (source.value() === "drand") {
       const kept = roundOf(board) && draw_at === board?.draw?.draw_at ? board.draw.beacon : null;
-      return { draw_at, beacon: kept ?? "drand", beacon_format: kept ? "hex:96" : null };
+      return { draw_at, beacon: kept ?? beaconFor(draw_at), beacon_format: "hex:96" };
     }
     if (!beacon.text()) throw beacon.wrong("Name the number, so that buyers can look it up.");
     if (count.text() === "0" && format.text() !== "decimal") throw count.wrong("Enter a whole number of at least 1.");
@@ -237,7 +237,7 @@ function settingsForm(row, sku, board) {
       go();
       return `The ${body.order === "draw" ? "draw" : "line"} is saved.`;
     };
-    const wait = terms.beacon === "drand" ? ROUND_MARGIN_MS : 0;
+    const wait = terms.draw_at && terms.beacon === beaconFor(terms.draw_at) ? ROUND_MARGIN_MS : 0;
     const isLate = terms.draw_at && sku.opens_at && !isDraft(sku) && Date.parse(terms.draw_at) + wait > Date.parse(sku.opens_at);
     const late = isLate ? " The draw is after the opening, and nobody gets a unit before the draw." : "";
     if (board) return announce((await save()) + (isFixed ? "" : late));
