@@ -45,6 +45,11 @@ pub(crate) fn note(dir: &Path, cluster: &str) -> Result<(), Failure> {
     replace(&dir.join(FILE), all.join("\n") + "\n", PUBLIC)
 }
 
+/// Whether a restore has made a newer cluster.
+pub(crate) fn is_replaced(dir: &Path, cluster: &str) -> Result<bool, Failure> {
+    Ok(clusters(dir)?.iter().rev().skip(1).any(|earlier| earlier == cluster))
+}
+
 pub(crate) fn clusters(dir: &Path) -> Result<Vec<String>, Failure> {
     let text = if dir.join(FILE).exists() { read(&dir.join(FILE))? } else { Vec::new() };
     Ok(String::from_utf8_lossy(&text).split_whitespace().map(str::to_owned).collect())

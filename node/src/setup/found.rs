@@ -56,7 +56,12 @@ async fn may_found(args: &SetupArgs, top: &Top<'_>, founders: &[Member]) -> Resu
     let sign = founded::sign(top, SystemTime::now())?.filter(|_| !args.new_cluster);
     let mut started = 0;
     for founder in founders {
-        started += usize::from(Machine::new(founder, &args.user).inspect()?.is_some());
+        let Some(installed) = Machine::new(founder, &args.user).inspect()? else { continue };
+        // An operator has stopped it for good, perhaps for a restore that this folder does not know.
+        if installed.is_disabled && installed.cluster.is_some() {
+            return Ok(false);
+        }
+        started += 1;
     }
     if survey.0.iter().any(|answer| answer.status.is_some() || !founders.iter().any(|founder| is_same(founder, &answer.at))) {
         return if started == 0 { Err(survey.refusal()) } else { Ok(false) };

@@ -16,7 +16,7 @@ use crate::init::authority::{self, Authority, Life, Pair};
 use crate::init::folder::{CERTIFICATE, KEY, PUBLIC, SECRET, replace};
 use crate::init::install::step::{Installed, Step};
 use crate::init::top::Top;
-use crate::init::{edit, host, sync};
+use crate::init::{edit, founded, host, sync};
 use crate::limits::SETUP_RENEW_BELOW;
 
 pub(super) struct Node<'a> {
@@ -35,6 +35,15 @@ impl<'a> Node<'a> {
     pub(super) fn find(top: &Top<'_>, at: &Member, user: &'a str) -> Result<Option<Self>, Failure> {
         let machine = Machine::new(at, user);
         let Some(installed) = machine.inspect()? else { return Ok(None) };
+        if let Some(cluster) = &installed.cluster
+            && founded::is_replaced(top.dir, cluster)?
+        {
+            return Err(Failure::Failed(format!(
+                "{}: its node is of cluster {cluster}, which a restore has replaced, and would sell the same units again: run `systemctl \
+                 disable --now holdfast@{}` there, and move its data out of /var/lib/holdfast",
+                machine.host, installed.member.id
+            )));
+        }
         let all = |pem: &[u8]| -> Vec<CertificateDer<'static>> { CertificateDer::pem_slice_iter(pem).map_while(Result::ok).collect() };
         let (trusted, is_renewable) = (all(&top.authorities()?), Authority::open(top.dir)?.has_issued(&installed.certificate));
         let is_ours = is_renewable || all(&installed.authorities).iter().any(|one| trusted.contains(one));

@@ -102,8 +102,7 @@ impl Survey {
     pub(super) async fn contact(&self, top: &Top<'_>) -> Result<Option<Contact>, Failure> {
         let known = || self.0.iter().filter_map(|answer| Some((&answer.at, answer.status.as_ref()?)));
         let Some((_, status)) = known().next() else { return Ok(None) };
-        let is_replaced = founded::clusters(top.dir)?.iter().rev().skip(1).any(|earlier| *earlier == status.cluster_id);
-        if is_replaced || known().any(|(_, other)| other.cluster_id != status.cluster_id) {
+        if founded::is_replaced(top.dir, &status.cluster_id)? || known().any(|(_, other)| other.cluster_id != status.cluster_id) {
             let places: Vec<String> = known().map(|(at, status)| format!("{} is of cluster {}", at.admin, status.cluster_id)).collect();
             return Err(Failure::Failed(format!(
                 "a cluster that was replaced still runs ({}): stop its nodes for good. See docs/operating/failures.md#two-clusters-have-met",

@@ -111,6 +111,11 @@ impl DataDir {
         Ok(self.read_identity()?.map(|identity| identity.into_identity(chance::random(), OwnStarts::default())))
     }
 
+    /// The cluster that the directory at `path` belongs to. Takes no lock and writes nothing, so its node may be running.
+    pub fn cluster_of(path: &Path) -> Result<Option<crate::ClusterId>, OpenError> {
+        Ok(Self::identity_in(path)?.and_then(|stored| stored.identity.cluster).map(|roster| roster.cluster))
+    }
+
     /// Records the cluster that this disk belongs to, synced before this returns. A directory never changes its cluster id.
     pub fn set_roster(&self, identity: &mut Identity, roster: Roster) -> Result<(), OpenError> {
         let path = self.identity_file().path().to_owned();
@@ -210,7 +215,11 @@ impl DataDir {
     }
 
     pub(super) fn read_identity(&self) -> Result<Option<IdentityV2>, OpenError> {
-        let file = self.identity_file();
+        Self::identity_in(&self.path)
+    }
+
+    fn identity_in(path: &Path) -> Result<Option<IdentityV2>, OpenError> {
+        let file = DurableFile::new(path.join("identity"), IDENTITY_KIND);
         let Some((version, body)) = file.read_versioned()? else { return Ok(None) };
         let read = if version == VERSION {
             codec::decode(&body).map(|identity| IdentityV2 { identity, level: Level::L0_FIRST_RELEASE })
@@ -218,7 +227,7 @@ impl DataDir {
             codec::decode(&body)
         };
         let stored = read.map_err(|e| OpenError::Damaged { path: file.path().to_owned(), reason: e.to_string() })?;
-        if stored.level.is_known() { Ok(Some(stored)) } else { Err(OpenError::Level { path: self.path.clone(), level: stored.level }) }
+        if stored.level.is_known() { Ok(Some(stored)) } else { Err(OpenError::Level { path: path.to_owned(), level: stored.level }) }
     }
 
     pub(super) fn write_identity(&self, stored: &IdentityV2) -> io::Result<()> {

@@ -10,6 +10,7 @@ use std::path::Path;
 use holdfast_inventory::NodeId;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_server::config::{Config, Member};
+use holdfast_storage::DataDir;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, timeout_at};
 
@@ -43,6 +44,8 @@ pub(crate) enum Step {
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Installed {
     pub(crate) member: Member,
+    /// The id of the cluster that its disk belongs to, once that has been founded.
+    pub(crate) cluster: Option<String>,
     pub(crate) config: String,
     pub(crate) certificate: Vec<u8>,
     pub(crate) key: Vec<u8>,
@@ -103,7 +106,9 @@ fn inspect() -> Result<Option<Installed>, Failure> {
     let (is_disabled, keeps_backup) = (!service::is_enabled(&unit)? && !service::is_active(&unit), service::is_enabled(backup::UNIT)?);
     // Each start writes the identity.
     let awaits_restart = etc.join(CONFIG).metadata()?.modified()? > data::directory(member.id).join(IDENTITY).metadata()?.modified()?;
-    Ok(Some(Installed { member, config, certificate, key, authorities, is_disabled, keeps_backup, awaits_restart }))
+    // A node cannot start with an unreadable identity, and reports that itself.
+    let cluster = DataDir::cluster_of(&data::directory(member.id)).ok().flatten().map(|id| id.to_string());
+    Ok(Some(Installed { member, cluster, config, certificate, key, authorities, is_disabled, keeps_backup, awaits_restart }))
 }
 
 async fn callers(address: &str) -> BTreeSet<IpAddr> {
