@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""A wrong change of stock is undone by the manual: a restore to the moment before it, then its two lists.
+"""A wrong change of stock is undone by the manual: a restore to the moment before it, then its lists.
 
-Every order that was paid at the end must be there once, with its buyer, seats and payment.
+Every order that was paid at the end must be there once, with its buyer, seats and payment. Every refund of a later call-off must be due once.
 """
 
 import csv
@@ -72,12 +72,34 @@ def left(cluster: Cluster) -> list[int]:
     return [cluster.ask("sku", "show", sku)["available"] for sku in ("hall", "cap")]
 
 
+def read_list(cluster: Cluster, name: str) -> list[dict[str, str]]:
+    with (cluster.dir / name).open(encoding="utf-8-sig") as file:
+        return list(csv.DictReader(file))
+
+
+def due(cluster: Cluster, *names: str) -> list[tuple[str, ...]]:
+    rows = (row for name in names for row in read_list(cluster, name) if row["in_call_off"] == "yes")
+    return sorted((row["buyer"], row["payments"], row["sku"], row["units"]) for row in rows)
+
+
+def call_off(cluster: Cluster, shop: Shop, held: str, bought: str) -> None:
+    """`held` and `bought` are from before the mistake."""
+    shop.step(held, "confirm", {"payment": "pay-slow-fan"})
+    shop.hold("early-fan", "gig", confirm=True, replaces=bought)
+    shop.buy("late-fan", "gig")
+    mixed = shop.hold("mixed-fan", "gig", lines=[{"sku": sku, "quantity": 1} for sku in ("gig", "tee")])
+    shop.step(mixed, "confirm", {"payment": "pay-mixed-fan"})
+    cluster.run("sku", "call-off", "gig", "--apply", "--out=refunds.csv")
+
+
 def sell_after_mistake(cluster: Cluster, shop: Shop, purchases: int) -> None:
     kept = [shop.buy(f"early-{number}", "hall") for number in range(purchases // 20 + 2)]
     to_pay, to_release = shop.hold("slow", "hall"), shop.hold("gone", "hall")
     (cluster.dir / "old.csv").write_text("Order,Status,Buyer,SKU,Units\n1,paid,moved-in,cap,90\n")
     cluster.run("order", "import", "old.csv", "--source=old", "--stock=left", "--apply")
+    fans = shop.hold("slow-fan", "gig"), shop.buy("early-fan", "gig")
     cluster.run("sku", "adjust", "tee", "--delta=-999000000", "--reason=count")
+    call_off(cluster, shop, *fans)
     cluster.run("order", "take-back", "--sale=cap", "--while-open", "--apply")
     shop.step(kept.pop(), "cancel", {})
     shop.return_one(kept.pop())
@@ -105,6 +127,7 @@ def main() -> None:
         plan = call(f"{old.url(1, 'admin')}/v1/plans", {"rows": rows}, credential=old.operator_key)["id"]
         old.run("sku", "create", "hall", "--plan", plan)
         old.run("sku", "create", "cap", "--stock=5")
+        old.run("sku", "create", "gig", "--stock=20")
         settings = [f"{name}={value}" for name, value in old.environment().items()]
         old.start("backup", "env", *settings, args.holdfast, "backup", "--follow", folder, "--every=1s")
         until("the first base", lambda: list(folder.glob("base-*")))
@@ -121,14 +144,17 @@ def main() -> None:
         new.operator_key = old.operator_key
         new.serve(*NODES)
         new.kill(3)
-        with (new.dir / "restored/later-changes.csv").open(encoding="utf-8-sig") as file:
-            changes = list(csv.DictReader(file))
+        changes = read_list(new, "restored/later-changes.csv")
         kinds = Counter(row["change"] for row in changes)
         once = Counter(["units-added", "paid", "reduced", "released", "cancelled", "taken-back"])
-        checks.that(kinds == once + Counter({"written-off": 2}), f"{dict(kinds)}")
-        repeat_changes(new, Shop(new, key), changes)
+        checks.that(kinds == once + Counter({"written-off": 2, "paid": 1, "cancelled": 2}), f"{dict(kinds)}")
+        called_off = {row["replaces"] or row["order"] for row in read_list(old, "refunds.csv")}
+        repeat_changes(new, Shop(new, key), [row for row in changes if row["change"] != "cancelled" or row["order"] not in called_off])
         for run in ("first", "second"):
             print(new.run(*shlex.split(blocks("docs/operating/backup.md", "Bring back what was paid since")[0])[1:]))
+            new.run("sku", "call-off", "gig", "--apply", f"--out={run}.csv")
+            refunds = due(new, f"{run}.csv", "restored/left-out-refunds.csv")
+            checks.that(len(refunds) == 4 and refunds == due(old, "refunds.csv"), f"each refund of the call-off is due once: {refunds}")
             checks.that(paid(new) == expected, f"after the {run} import, each of {expected.total()} paid orders is there once, as it was")
         write_off(new, changes)
         checks.that(new.sku()["stock"] == 1_000_000_000 and left(new) == stock, f"the mistake is undone, and other SKUs have {left(new)} left")

@@ -1,20 +1,21 @@
-//! The two lists that a restore to an earlier point writes: the paid orders that it leaves out, as a file for `holdfast order import`, and
-//! the later changes of the orders that it keeps. Neither has a text of an order that was erased by the end of the backup.
+//! The lists that a restore to an earlier point writes: the paid orders that it leaves out, as a file for `holdfast order import`, their
+//! refunds, and the later changes of the orders that it keeps. None has a text of an order that was erased by the end of the backup.
 
 use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
-use holdfast_api::{Channel, LineInfo, OrderFacts, OrderInfo, OrderPage, OrderStatus, Time, parse_metadata};
+use holdfast_api::{Channel, LineInfo, OrderFacts, OrderInfo, OrderPage, OrderStatus, Refund, Time, parse_metadata};
 use holdfast_inventory::{Inventory, Line, OrderRef, Seated, SkuId, Stamp, seal};
 use holdfast_node_cli::output::{counted, word};
 use holdfast_node_cli::whole_file::WholeFile;
 use holdfast_node_export::orders::Export;
-use holdfast_node_export::{Cell, csv, name_list};
-use holdfast_raft::backup::{LaterChange, LaterOrders, LeftOut, LostOrder, StockSum};
+use holdfast_node_export::{Cell, csv, name_list, refunds};
+use holdfast_raft::backup::{LaterChange, LaterOrders, LeftOut, LostCancel, LostOrder, StockSum};
 use serde::Serialize;
 
 const ORDERS_FILE: &str = "left-out-orders.csv";
 const CHANGES_FILE: &str = "later-changes.csv";
+const REFUNDS_FILE: &str = "left-out-refunds.csv";
 const CHANGE_HEADINGS: [&str; 7] = ["order", "change", "at", "payment", "sku", "units", "seats"];
 
 /// What was written.
@@ -24,12 +25,14 @@ pub(super) struct Lists {
     orders: u64,
     changes_file: PathBuf,
     changes: u64,
+    refunds_file: PathBuf,
+    refunds: u64,
 }
 
 type Row = Vec<Cell<'static>>;
 
 impl Lists {
-    /// Writes both files into `out`. None if the folder has nothing after the point.
+    /// Writes the files into `out`. None if the folder has nothing after the point.
     pub(super) fn write(left_out: LeftOut, out: &Path) -> io::Result<Option<Self>> {
         let (later, Some(state)) = (left_out.orders, left_out.state) else { return Ok(None) };
         let (orders_file, changes_file, export) = (out.join(ORDERS_FILE), out.join(CHANGES_FILE), Export::default());
@@ -37,14 +40,21 @@ impl Lists {
             export.records(&page(&state, &lost)).flat_map(|(_, rows)| rows).for_each(|row| csv::row(text, &row, b','));
         })?;
         let changes = write_csv(&changes_file, &CHANGE_HEADINGS, change_rows(&state, &later), |text, row| csv::row(text, &row, b','))?;
-        Ok(Some(Self { orders_file, orders, changes_file, changes }))
+        let refunds_file = out.join(REFUNDS_FILE);
+        let due = later.cancels().map(|(lost, cancel)| refund(&state, &later, &lost, cancel));
+        let refunds = write_csv(&refunds_file, &refunds::HEADINGS, due, |text, refund| {
+            refunds::rows(&refund).for_each(|row| csv::row(text, &row, b','));
+        })?;
+        Ok(Some(Self { orders_file, orders, changes_file, changes, refunds_file, refunds }))
     }
 
     pub(super) fn fields(&self) -> Vec<(&'static str, String)> {
-        let [orders, changes] = [&self.orders_file, &self.changes_file].map(|file| word(&file.to_string_lossy()).into_owned());
+        let [orders, changes, refunds] =
+            [&self.orders_file, &self.changes_file, &self.refunds_file].map(|file| word(&file.to_string_lossy()).into_owned());
         vec![
             ("later changes", format!("{} in {changes}: repeat these first", counted(self.changes, "row"))),
             ("left out", format!("{} in {orders}: enter them with `holdfast order import`", counted(self.orders, "paid order"))),
+            ("refunds", format!("{} in {refunds}: make those that your shop has not made", counted(self.refunds, "refund"))),
         ]
     }
 }
@@ -96,6 +106,26 @@ fn page(state: &Inventory, lost: &LostOrder<'_>) -> OrderPage {
     facts.paid_at = paid_at.map(|at| Time(at.0));
     (page.orders, page.facts) = (vec![shown], vec![facts]);
     page
+}
+
+fn refund(state: &Inventory, later: &LaterOrders, lost: &LostOrder<'_>, cancel: &LostCancel) -> Refund {
+    let (order, mut refund) = (lost.order.at, Refund::default());
+    (refund.order, refund.replaces) = (id(state, order), lost.replaces.map(|kept| id(state, kept)));
+    if !state.erased().contains(order) {
+        (refund.buyer, refund.reference) = (lost.order.buyer.to_string(), lost.options.reference().map(str::to_owned));
+    }
+    refund.payments = payments(state, lost).map(|(_, id)| id.to_owned()).collect();
+    refund.lines = named(state, &cancel.lines, &cancel.seats);
+    (refund.cancelled_at, refund.index) = (Some(Time(cancel.at.stamp.0)), Some(cancel.at.index.0));
+    // The restored cluster has the order with which this chain began, and so its goods or its refund.
+    let is_undone = lost.replaces.is_some() && !later.ends_confirmed(order);
+    refund.in_call_off = cancel.in_call_off && !is_undone;
+    if is_undone {
+        refund.note = "The restore has kept the order that it replaced: refund here only what the change cost on top.".into();
+    } else if cancel.is_partial {
+        refund.note = "A part of the order: refund only these units.".into();
+    }
+    refund
 }
 
 fn payments<'a>(state: &Inventory, lost: &LostOrder<'a>) -> impl Iterator<Item = (OrderRef, &'a str)> {

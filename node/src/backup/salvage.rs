@@ -65,7 +65,7 @@ impl Rest {
             (EndCause::Poisoned, true, None) => "if every node stops at that entry, no order in them was acknowledged",
             (_, true, _) => "THEY MAY HAVE ACKNOWLEDGED ORDERS that this disk cannot list: try the other nodes and the continuous backup",
             (_, false, None) => "they have no order",
-            (_, false, Some(_)) => "AFTER A RESTORE, WORK THROUGH THE TWO LISTS of what they have changed",
+            (_, false, Some(_)) => "AFTER A RESTORE, WORK THROUGH THE LISTS of what they have changed",
         };
         let folder = out.with_added_extension("left-out");
         if left_out.through.is_some() {

@@ -7,21 +7,21 @@ use std::collections::BTreeMap;
 use std::iter::successors;
 use std::sync::Arc;
 
-use holdfast_inventory::{Applied, EventKind, Lines, Order, OrderOptions, OrderRef, Seated, Stamp, Status};
+use holdfast_inventory::{Applied, EntryAt, EventKind, Inventory, Lines, Order, OrderOptions, OrderRef, Seated, Stamp, Status};
 
 use super::LaterStock;
 
 /// Collects both from the entries after the point.
 #[derive(Debug, Default)]
 pub struct LaterOrders {
-    /// Those accepted after the point that are live, have expired or were replaced.
+    /// Those accepted after the point, but for holds that were released without a successor.
     lost: BTreeMap<OrderRef, Lost>,
     kept: BTreeMap<OrderRef, Kept>,
     /// What these orders have done to the stock.
     pub stock: LaterStock,
 }
 
-/// An order that was accepted after the point, and is confirmed at the end of the backup.
+/// An order that was accepted and confirmed after the point.
 pub struct LostOrder<'a> {
     /// With the lines that it has left. It may have been erased since.
     pub order: &'a Order,
@@ -35,15 +35,30 @@ pub struct LostOrder<'a> {
     pub replaces: Option<OrderRef>,
 }
 
+/// A cancel of paid units of a lost order. The restored cluster will never list its refund.
+#[derive(Debug)]
+pub struct LostCancel {
+    /// Its entry.
+    pub at: EntryAt,
+    /// The cancelled units.
+    pub lines: Lines,
+    /// Their seats.
+    pub seats: Vec<Seated>,
+    /// Whether the order went on with other units.
+    pub is_partial: bool,
+    /// Whether some of these goods were called off at that time.
+    pub in_call_off: bool,
+}
+
 /// What happened after the point to an order from before it.
 pub enum LaterChange<'a> {
     /// It was paid, with this payment if the shop named one.
     Paid(Option<&'a str>),
     /// These units and seats of it were returned.
     Reduced(&'a Lines, &'a [Seated]),
-    /// It was held at the point, and its buyer has none of its units at the end.
+    /// It was held at the point, and was released unpaid.
     Released,
-    /// It was confirmed at the point, and no lost order takes its place.
+    /// It was cancelled, and no lost order takes its place.
     Cancelled,
     /// Its import was taken back.
     TakenBack,
@@ -55,6 +70,7 @@ struct Lost {
     options: OrderOptions,
     status: Status,
     paid_at: Option<Stamp>,
+    cancels: Vec<LostCancel>,
 }
 
 #[derive(Debug, Default)]
@@ -70,14 +86,26 @@ struct Kept {
 impl LaterOrders {
     /// The orders that were accepted after the point and are still confirmed, oldest first.
     pub fn lost(&self) -> impl Iterator<Item = LostOrder<'_>> {
-        self.lost.values().filter(|lost| lost.status == Status::Confirmed).map(|last| {
-            let chain = successors(Some(last), |lost| self.lost.get(&lost.options.replaces()?));
-            let first = chain.clone().last().and_then(|first| first.options.replaces());
-            let was_confirmed =
-                |order: &OrderRef| self.kept.get(order).is_some_and(|kept| matches!(kept.ended, Some((_, Status::Cancelled))));
-            let payments = chain.filter_map(|lost| Some((lost.order.at, lost.options.payment()?))).collect();
-            LostOrder { order: &last.order, options: &last.options, paid_at: last.paid_at, payments, replaces: first.filter(was_confirmed) }
-        })
+        self.lost.values().filter(|lost| lost.status == Status::Confirmed).map(|last| self.with_chain(last))
+    }
+
+    /// The cancels of paid units of the orders that were accepted after the point. A replacement or a take-back is none.
+    pub fn cancels(&self) -> impl Iterator<Item = (LostOrder<'_>, &LostCancel)> {
+        self.lost.values().flat_map(move |lost| lost.cancels.iter().map(move |cancel| (self.with_chain(lost), cancel)))
+    }
+
+    /// Whether this lost order, or the last one that has replaced it, is still confirmed.
+    pub fn ends_confirmed(&self, order: OrderRef) -> bool {
+        let chain = successors(self.lost.get(&order), |lost| self.lost.get(&lost.options.replaced_by()?));
+        chain.last().is_some_and(|last| last.status == Status::Confirmed)
+    }
+
+    fn with_chain<'a>(&'a self, last: &'a Lost) -> LostOrder<'a> {
+        let chain = successors(Some(last), |lost| self.lost.get(&lost.options.replaces()?));
+        let first = chain.clone().last().and_then(|first| first.options.replaces());
+        let was_confirmed = |order: &OrderRef| self.kept.get(order).is_some_and(|kept| matches!(kept.ended, Some((_, Status::Cancelled))));
+        let payments = chain.filter_map(|lost| Some((lost.order.at, lost.options.payment()?))).collect();
+        LostOrder { order: &last.order, options: &last.options, paid_at: last.paid_at, payments, replaces: first.filter(was_confirmed) }
     }
 
     /// The changes to repeat in the restored cluster before the lost orders are entered, by order, each with its time.
@@ -89,34 +117,50 @@ impl LaterOrders {
         if let Some(at) = kept.taken_back_at {
             return vec![(at, LaterChange::TakenBack)];
         }
-        let last = successors(kept.replaced_by.and_then(|next| self.lost.get(&next)), |lost| self.lost.get(&lost.options.replaced_by()?));
-        match kept.ended {
-            Some((_, Status::Cancelled)) if last.last().is_some_and(|last| last.status == Status::Confirmed) => {}
-            Some((at, Status::Cancelled)) if kept.confirmed_at.is_none() => return vec![(at, LaterChange::Cancelled)],
+        let is_replaced = kept.replaced_by.is_some_and(|next| self.ends_confirmed(next));
+        // The payment of a cancelled order is repeated too, so that the restored cluster has its refund.
+        let cancelled = match kept.ended {
+            Some((at, Status::Cancelled)) => (!is_replaced).then_some((at, LaterChange::Cancelled)),
             Some((at, _)) => return vec![(at, LaterChange::Released)],
-            None => {}
-        }
+            None => None,
+        };
         let paid_at = kept.confirmed_at.or(kept.payment.as_ref().map(|(at, _)| *at));
         let paid = paid_at.map(|at| (at, LaterChange::Paid(kept.payment.as_ref().map(|(_, id)| &**id))));
-        paid.into_iter().chain(kept.returns.iter().map(|(at, lines, seats)| (*at, LaterChange::Reduced(lines, seats)))).collect()
+        paid.into_iter()
+            .chain(kept.returns.iter().map(|(at, lines, seats)| (*at, LaterChange::Reduced(lines, seats))))
+            .chain(cancelled)
+            .collect()
     }
 
     /// Takes the events of the next entry after the point.
-    pub(super) fn take(&mut self, applied @ Applied { stamp, events, .. }: &Applied) {
+    pub(super) fn take(&mut self, applied @ Applied { index, stamp, events, .. }: &Applied, state: &Inventory) {
         self.stock.take(applied);
         let mut ended = Vec::new();
+        let cancel = |lines: &Lines, seats: &[Seated], is_partial| LostCancel {
+            at: EntryAt { index: *index, stamp: *stamp },
+            lines: lines.clone(),
+            seats: seats.to_vec(),
+            is_partial,
+            in_call_off: lines.iter().any(|line| state.is_called_off(line.sku)),
+        };
         for event in events {
             match &event.kind {
                 EventKind::Accepted { order, status } => {
                     let paid_at = (*status == Status::Confirmed).then_some(*stamp);
-                    self.lost.insert(order.at, Lost { order: order.clone(), options: OrderOptions::NONE, status: *status, paid_at });
+                    self.lost.insert(
+                        order.at,
+                        Lost { order: order.clone(), options: OrderOptions::NONE, status: *status, paid_at, cancels: Vec::new() },
+                    );
                 }
                 EventKind::Changed { order, status, .. } => {
                     self.take_status(*order, *status, *stamp);
                     ended.extend(matches!(status, Status::Released | Status::Cancelled).then_some(*order));
                 }
                 EventKind::Reduced { order, returned, left, .. } => match self.lost.get_mut(order) {
-                    Some(lost) => lost.order.lines.clone_from(left),
+                    Some(lost) => {
+                        lost.order.lines.clone_from(left);
+                        lost.cancels.extend((lost.status == Status::Confirmed).then(|| cancel(returned, &[], true)));
+                    }
                     None => self.kept.entry(*order).or_default().returns.push((*stamp, returned.clone(), Vec::new())),
                 },
                 kind => kind.options().into_iter().for_each(|(order, options)| self.take_options(order, &options, *stamp)),
@@ -124,7 +168,10 @@ impl LaterOrders {
         }
         // Only now, because the link to a successor follows the end of an order.
         for order in ended {
-            if self.lost.get(&order).is_some_and(|lost| lost.options.replaced_by().is_none()) {
+            let Some(lost) = self.lost.get_mut(&order).filter(|lost| lost.options.replaced_by().is_none()) else { continue };
+            if lost.status == Status::Cancelled {
+                lost.cancels.extend((!lost.options.is_taken_back()).then(|| cancel(&lost.order.lines, lost.options.seats(), false)));
+            } else {
                 self.lost.remove(&order);
             }
         }
@@ -142,10 +189,12 @@ impl LaterOrders {
 
     fn take_options(&mut self, order: OrderRef, options: &OrderOptions, at: Stamp) {
         if let Some(lost) = self.lost.get_mut(&order) {
+            if let Some(cancel) = lost.cancels.last_mut() {
+                cancel.seats.extend_from_slice(options.seats_back());
+            }
             return lost.options.extend(options.iter().cloned());
         }
-        // A lost order that was cancelled before its take-back is in neither table.
-        if options.is_taken_back() && self.stock.is_kept(order) {
+        if options.is_taken_back() {
             self.kept.entry(order).or_default().taken_back_at = Some(at);
         }
         if options.payment().is_none() && options.replaced_by().is_none() && options.seats_back().is_empty() {

@@ -28,7 +28,7 @@ pub struct StockSum {
 
 impl LaterStock {
     /// Whether the order was accepted up to the point.
-    pub(super) fn is_kept(&self, order: OrderRef) -> bool {
+    fn is_kept(&self, order: OrderRef) -> bool {
         Some(order.index) < self.first
     }
 

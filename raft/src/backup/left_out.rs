@@ -56,7 +56,7 @@ impl LeftOut {
         if self.first_act.is_none() {
             self.first_act = act_of(applied);
         }
-        self.orders.take(applied);
+        self.orders.take(applied, state);
         for event in &applied.events {
             let (order, status) = match &event.kind {
                 EventKind::Accepted { order, status } => (order.at, *status),

@@ -45,7 +45,7 @@ mod write;
 pub use file::BackupError;
 pub use fill::HistoryFill;
 pub use folder::{FileEnd, Folder, Span};
-pub use later_orders::{LaterChange, LaterOrders, LostOrder};
+pub use later_orders::{LaterChange, LaterOrders, LostCancel, LostOrder};
 pub use later_stock::{LaterStock, StockSum};
 pub use left_out::LeftOut;
 pub use log_file::{LogChunks, LogHead};
