@@ -89,7 +89,12 @@ async fn a_repeated_call_off_lists_all_refunds_spares_retired_goods_and_its_end_
     let preview = shop.run("sku call-off tour").await?;
     ensure!(preview["call_off"].is_null() && preview["to_cancel"] == 2 && preview["others"] == 1, "{preview}");
 
+    http::call(cluster.admin(1), &Call::post("/v1/skus/tour/call-off", &json!({}))).await?.expect(200)?;
+    let save = |name: &str| format!("sku call-off tour --out {}", cluster.dir().join(name).display());
+    let said = shop.enter(&save("part.csv")).await?;
+    ensure!(said.code == Some(1) && said.stderr.contains("the file is incomplete: orders still have 3 units"), "{said:?}");
     shop.run("sku call-off tour --apply").await?;
+    assert_eq!(shop.enter(&save("whole.csv")).await?.code, Some(0));
     let done = shop.run("sku call-off tour --apply").await?;
     let listed: Vec<_> = (0..4).map(|row| json!([done["refunds"][row]["buyer"], done["refunds"][row]["in_call_off"]])).collect();
     assert_eq!(json!(listed), json!([["cy", true], ["bob", true], ["ann", false], [null, null]]));

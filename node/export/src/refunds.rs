@@ -1,6 +1,6 @@
 //! The export of refunds: a row for each line of a cancel.
 
-use holdfast_api::Refund;
+use holdfast_api::{Halt, Refund};
 
 use crate::orders::UNKNOWN;
 use crate::{Cell, name_list};
@@ -19,6 +19,11 @@ pub fn in_call_off(refund: &Refund) -> &'static str {
         Some(_) if refund.in_call_off => "yes",
         Some(_) => "no",
     }
+}
+
+/// Whether the refund was due by a call-off before the `present` one.
+pub fn is_of_earlier_call_off(refund: &Refund, present: Option<&Halt>) -> bool {
+    refund.in_call_off && present.is_some_and(|call_off| refund.index < Some(call_off.index))
 }
 
 /// The rows of a refund.

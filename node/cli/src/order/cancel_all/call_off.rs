@@ -8,7 +8,7 @@ use std::cell::Cell;
 use clap::Args;
 use holdfast_client::api::{Halt, HistoryBegin, HistoryGap, ProblemType, Refund, RefundQuery};
 use holdfast_client::{Client, ClientError};
-use holdfast_node_export::refunds::{HEADINGS, in_call_off, rows};
+use holdfast_node_export::refunds::{HEADINGS, in_call_off, is_of_earlier_call_off, rows};
 use serde::Serialize;
 
 use super::report::{Action, Entry, Report};
@@ -114,12 +114,19 @@ impl CallOffArgs {
             refused: refused.map(|Entry { order, note, .. }| Refused { order, note }).collect(),
             ..Summary::default()
         };
+        let mut outcome = Ok(());
         if self.target.is_given() {
             let mut export = self.target.begin(&HEADINGS, self.endpoints.json)?;
             summary.read(client, |refund| export.record(&refund, rows(&refund))).await?;
             export.finish("refund")?;
             if summary.call_off.is_some() && summary.units_left > 0 {
-                output::warning(&format!("warning: the file is incomplete: orders still have {}", counted(summary.units_left, "unit")));
+                let incomplete = format!("the file is incomplete: orders still have {}", counted(summary.units_left, "unit"));
+                // With `--apply`, the cancels decide the exit code. No run can list the units of dropped orders.
+                if self.apply || report.orders.is_empty() && report.gaps.is_empty() && report.history_begin.is_some() {
+                    output::warning(&format!("warning: {incomplete}"));
+                } else {
+                    outcome = Err(Failure::Failed(format!("{incomplete}. Repeat with --apply")));
+                }
             }
         } else {
             let (progress, mut all) = (Progress::of_items("listing refunds", None), Vec::new());
@@ -132,7 +139,7 @@ impl CallOffArgs {
             summary.refunds = Some(all);
         }
         if self.endpoints.json {
-            return output::json(&summary);
+            return output::json(&summary).and(outcome);
         }
         let mut listed: Vec<&Refund> = summary.refunds.iter().flatten().collect();
         listed.sort_by_key(|refund| refund.in_call_off);
@@ -143,7 +150,7 @@ impl CallOffArgs {
                 &rows,
             ))?;
         }
-        output::lines(&summary.sentences(work))
+        output::lines(&summary.sentences(work)).and(outcome)
     }
 }
 
@@ -158,8 +165,7 @@ impl Summary<'_> {
             }
             for refund in page.refunds {
                 *(if refund.in_call_off { &mut self.in_call_off } else { &mut self.others }) += 1;
-                self.earlier +=
-                    u64::from(refund.in_call_off && self.call_off.as_ref().is_some_and(|call_off| refund.index < Some(call_off.index)));
+                self.earlier += u64::from(is_of_earlier_call_off(&refund, self.call_off.as_ref()));
                 take(refund)?;
             }
             history::gather(&mut self.gaps, page.gaps);

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use axum::response::Response;
 use holdfast_api::{Halt, HaltKind, OrderSearch, ProblemType, Refund, RefundPage, RefundQuery, Time};
 use holdfast_inventory::{Inventory, Line, MAX_PATH, Seated, SkuId, Status};
+use holdfast_node_export::refunds::is_of_earlier_call_off;
 use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
 
@@ -190,9 +191,8 @@ fn complete(cancel: Refund, order: &Refund, call_off: Option<&Halt>) -> Refund {
         unread => Some(format!("Erased or no longer kept: look for the payment of {} in your shop.", unread.join(" and "))),
     };
     let lost = refund.index.is_none().then_some("History is lost: check in your shop whether it was paid, cancelled and refunded.");
-    let is_earlier = refund.in_call_off && call_off.is_some_and(|call_off| refund.index < Some(call_off.index));
     let notes = [
-        is_earlier.then_some("Due since an earlier call-off: refund it only if you have not yet."),
+        is_of_earlier_call_off(&refund, call_off).then_some("Due since an earlier call-off: refund it only if you have not yet."),
         Some(&*cancel.note).filter(|note| !note.is_empty()),
         lost,
         payments.as_deref(),
