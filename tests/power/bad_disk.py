@@ -145,7 +145,13 @@ class Shop(Cluster):
     def start_anew(self) -> None:
         """The manual's section "No node can start"."""
         out = f"saved-{next(self.keys)}"
-        saved = self.ask("backup", "--data", self.node, "--may-lack-orders", "--out", out)
+        backup = ("backup", "--data", self.node, "--may-lack-orders", "--out", out)
+        try:
+            saved = self.ask(*backup)
+        except RuntimeError as refusal:
+            if not (advice := re.search(r"Add --before (\d+)", str(refusal))):
+                raise
+            saved = self.ask(*backup, "--before", advice[1])
         folder = self.ask("restore", "--check", "backups")
         best = out if saved["index"] >= folder["index"] else "backups"
         self.node.rename(self.dir / f"{out}.node")

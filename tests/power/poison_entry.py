@@ -4,6 +4,7 @@ The program needs the feature `holdfast-storage/abort-points`. The defect stays 
 """
 
 import json
+import re
 import shlex
 import time
 from contextlib import suppress
@@ -46,9 +47,16 @@ def main() -> None:
         node, began = stopped()[0], time.monotonic()
         checks.that("#every-node-stops-at-the-same-entry" in cluster.log(f"node-{node}"), f"nodes {stopped()} stop, and name the procedure")
         cluster.kill_all()
-        for command in blocks("docs/operating/failures.md", "Every node stops at the same entry")[0].splitlines():
-            if command.startswith("holdfast "):
-                print(cluster.run(*shlex.split(command.replace("node-1", f"node-{node}"))[1:], seconds=600))
+        manual = blocks("docs/operating/failures.md", "Every node stops at the same entry")[0].replace("node-1", f"node-{node}")
+        first, *others = (line for line in manual.splitlines() if line.startswith("holdfast "))
+        entry = ""
+        try:
+            cluster.run(*shlex.split(first)[1:], seconds=600)
+        except RuntimeError as refusal:
+            entry = "".join(re.findall(r"Add --before (\d+)", str(refusal)))
+        checks.that(bool(entry) and not (cluster.dir / "saved.backup").exists(), f"without --before, the backup fails at entry {entry}")
+        for command in others:
+            print(cluster.run(*shlex.split(command.replace("81260", entry))[1:], seconds=600))
         for name in (f"node-{node}" for node in NODES):
             (cluster.dir / name).rename(cluster.dir / f"old-{name}")
             (cluster.dir / "restored" / name).rename(cluster.dir / name)

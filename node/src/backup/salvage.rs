@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use holdfast_inventory::LogIndex;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
+use holdfast_node_server::ServeError;
 use holdfast_raft::backup::{BackupChunks, LeftOut, Manifest};
 use holdfast_raft::{EarlyEnd, EndCause};
 use holdfast_storage::{DataDir, create_dir_durably};
@@ -13,6 +14,7 @@ use serde::Serialize;
 use super::draft::Draft;
 use super::lists::Lists;
 use super::summary::Summary;
+use crate::failure::of_node;
 use crate::verify;
 
 #[derive(Serialize)]
@@ -44,6 +46,13 @@ pub(super) fn run(data: &Path, before: Option<LogIndex>, out: &Path, json: bool)
     let (unreadable, rest) = verify::on_copy(data, |place| {
         let (copy, unreadable) = DataDir::copy_remains(data, place)?;
         let (chunks, rest) = BackupChunks::of_stopped(&copy, before)?;
+        // `--may-lack-orders` accepts a log that is behind. Giving up entries of the log needs a consent of its own.
+        if let Some((end, left_out)) = rest.as_ref().filter(|(end, _)| end.cause != EndCause::Unwritten && before != Some(end.before)) {
+            let (from, through, cause, orders) = (end.before.0, end.through.0, end.cause, meaning(*end, left_out));
+            let way = format!("Add --before {from} to leave out entries {from} to {through}; {orders}");
+            let retry = if unreadable.is_empty() { "" } else { " There were read errors, so a later attempt may get more." };
+            return Ok(Err(of_node(ServeError::Disk(format!("no backup was written, because of entry {from}: {cause}.{retry} {way}")))));
+        }
         for chunk in chunks {
             if let Err(failure) = draft.write(&chunk?) {
                 return Ok(Err(failure));
@@ -58,15 +67,20 @@ pub(super) fn run(data: &Path, before: Option<LogIndex>, out: &Path, json: bool)
     if json { output::json(&report) } else { output::fields(&report.fields()) }
 }
 
+/// What an early end means for acknowledged orders.
+fn meaning(end: EarlyEnd, left_out: &LeftOut) -> &'static str {
+    match (end.cause, left_out.is_partial, left_out.through) {
+        (EndCause::Poisoned, true, None) => "if every node stops at that entry, no order in them was acknowledged",
+        (_, true, _) => "THEY MAY HAVE ACKNOWLEDGED ORDERS that this disk cannot list: try the other nodes and the continuous backup",
+        (_, false, None) => "they have no order",
+        (_, false, Some(_)) => "AFTER A RESTORE, WORK THROUGH THE LISTS of what they have changed",
+    }
+}
+
 impl Rest {
     /// Writes the lists into a folder beside the backup `out`, if the node's history has later events.
     fn write(end: EarlyEnd, left_out: LeftOut, out: &Path) -> Result<Self, Failure> {
-        let orders = match (end.cause, left_out.is_partial, left_out.through) {
-            (EndCause::Poisoned, true, None) => "if every node stops at that entry, no order in them was acknowledged",
-            (_, true, _) => "THEY MAY HAVE ACKNOWLEDGED ORDERS that this disk cannot list: try the other nodes and the continuous backup",
-            (_, false, None) => "they have no order",
-            (_, false, Some(_)) => "AFTER A RESTORE, WORK THROUGH THE LISTS of what they have changed",
-        };
+        let orders = meaning(end, &left_out);
         let folder = out.with_added_extension("left-out");
         if left_out.through.is_some() {
             create_dir_durably(&folder, 0o700)?;

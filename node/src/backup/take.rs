@@ -31,11 +31,11 @@ pub(crate) struct BackupArgs {
     follow: Option<PathBuf>,
     #[command(flatten)]
     options: Options,
-    /// Read the data directory of a stopped node instead, if no majority can start. Changes nothing in it. The backup stops
-    /// before an entry that is damaged or cannot be applied, and says what it leaves out.
+    /// Read the data directory of a stopped node instead, if no majority can start. Changes nothing in it. Fails at an entry
+    /// that is damaged or cannot be applied, and names it for --before.
     #[arg(long, value_name = "DIR")]
     data: Option<PathBuf>,
-    /// With --data: stop before this log entry, if applying it hangs or kills the command.
+    /// With --data: stop before this log entry, and say what that leaves out.
     #[arg(long, value_name = "INDEX", requires = "data", conflicts_with = "follow")]
     before: Option<u64>,
     /// Accept a node that may lack orders: a stopped one, or one with gaps in its history.

@@ -240,7 +240,7 @@ fn a_stopped_node_gives_also_the_entries_that_it_did_not_know_to_be_committed() 
 
 #[test]
 fn a_stopped_node_gives_all_before_an_entry_that_is_unusable_or_named_and_counts_the_rest() {
-    for cause in [EndCause::Asked, EndCause::Lost, EndCause::Poisoned] {
+    for cause in [EndCause::Asked, EndCause::Lost, EndCause::Unwritten, EndCause::Poisoned] {
         let (root, (_, entries, events)) = (tempdir().unwrap(), history());
         let data = directory(&root, "survivor");
         let mut identity = data.start(NodeId(1)).unwrap();
@@ -250,7 +250,9 @@ fn a_stopped_node_gives_all_before_an_entry_that_is_unusable_or_named_and_counts
             if applied.index == LogIndex(6) && cause != EndCause::Asked {
                 record.payload = "rubbish".into();
             }
-            data.log().unwrap().append(vec![record], Box::new(Result::unwrap));
+            if applied.index < LogIndex(6) || cause != EndCause::Unwritten {
+                data.log().unwrap().append(vec![record], Box::new(Result::unwrap));
+            }
             orders.append(applied.index, applied.stamp, &applied.events).unwrap();
         }
         drop(orders);

@@ -36,6 +36,9 @@ pub enum EndCause {
     /// The log lacks it.
     #[error("it is damaged or missing on this disk")]
     Lost,
+    /// The log is sound, but ends before the order log, as it may after a crash.
+    #[error("the node stopped before its log had it")]
+    Unwritten,
     /// It cannot be decoded, or an assertion of the state fails on it.
     #[error("it cannot be applied")]
     Poisoned,
@@ -93,6 +96,9 @@ impl Salvaged {
         for index in first..=through.0 {
             if before == Some(LogIndex(index)) {
                 return Ok(Some(EndCause::Asked));
+            }
+            if index > log.end && !log.is_cut {
+                return Ok(Some(EndCause::Unwritten));
             }
             // The log counts from 0. A lost group may have held a truncation, so the entries around it may be of two histories.
             let Some(record) = log.entry(index - 1)? else { return Ok(Some(EndCause::Lost)) };
