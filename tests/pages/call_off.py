@@ -16,7 +16,7 @@ from http.client import HTTPConnection
 from typing import Any
 
 from harness import PATIENCE_SECONDS, call, until
-from office import act, console, downloaded, says
+from office import act, confirm_call_off, console, downloaded, says
 from playwright.sync_api import Page, expect
 from stage import PATIENCE_MS, Stage, serving, staged
 from trade import key_of
@@ -145,7 +145,7 @@ def a_call_off_that_breaks_off_three_times_has_one_list(stage: Stage) -> None:
     stage.look(first, "call-off-before")
     act(first, "Call it off")
     stage.look(first, "call-off-question")
-    act(first, "Cancel all its orders")
+    confirm_call_off(first, "gala")
     await_sold(stage, units * 19 // 20, serving(first))
     first.close()
 
@@ -158,7 +158,8 @@ def a_call_off_that_breaks_off_three_times_has_one_list(stage: Stage) -> None:
     second = tab(stage, 2)
     says(second, "The call-off is not finished")
     before = sold(stage)
-    act(second, "Continue the call-off", "Cancel all its orders")
+    act(second, "Continue the call-off")
+    confirm_call_off(second, "gala")
     await_sold(stage, before - units // 20, serving(second))
     second.route("**/cancel", lambda route: route.abort())
     says(second, "It broke off")
@@ -166,7 +167,8 @@ def a_call_off_that_breaks_off_three_times_has_one_list(stage: Stage) -> None:
     stage.look(second, "call-off-broken")
 
     third = tab(stage, 1)
-    act(third, "Continue the call-off", "Cancel all its orders")
+    act(third, "Continue the call-off")
+    confirm_call_off(third, "gala")
     says(third, "Keep this page open")
     stage.look(third, "call-off-running")
     await_sold(stage, 0, serving(third))

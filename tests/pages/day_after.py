@@ -7,7 +7,7 @@ import re
 from typing import Any
 
 from harness import call, until
-from office import act, downloaded, enter, exported, field, follow, heads, lose_the_answer, says, tick, visit
+from office import act, confirm_call_off, downloaded, enter, exported, field, follow, heads, lose_the_answer, says, tick, visit
 from playwright.sync_api import Page, Route, expect
 from stage import Stage, press, staged
 from trade import key_of, merchant, sell
@@ -312,13 +312,13 @@ def the_show_is_called_off_and_that_goes_on_after_an_interruption(stage: Stage) 
     stage.look(page, "after-call-off")
     page.route("**/cancel", lambda route: route.fulfill(status=403, json={"type": "forbidden", "detail": "The key is gone."}))
     page.route(f"**/{ORDERS['cy']}/cancel", lose_the_answer, times=1)
-    act(page, "Cancel all its orders")
+    confirm_call_off(page, "hamlet")
     says(page, "It broke off, and the sale stays closed")
     assert stage.call("GET", "/v1/skus/hamlet")["stopped"]
     page.unroute("**/cancel")
     page.reload()
     press(page.get_by_role("button", name="Continue the call-off"))
-    act(page, "Cancel all its orders")
+    confirm_call_off(page, "hamlet")
     says(page, "The sale is called off")
     says(page, "4 refunds for your shop to make")
     stage.look(page, "after-refunds")

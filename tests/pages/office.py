@@ -61,6 +61,11 @@ def enter(page: Page, values: dict[str, str]) -> None:
             control.fill(value)
 
 
+def confirm_call_off(page: Page, name: str) -> None:
+    enter(page, {"Name of the sale": name})
+    act(page, "Cancel all its orders")
+
+
 def tick(page: Page, label: str) -> None:
     field(page, label).check()
 

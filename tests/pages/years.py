@@ -4,7 +4,7 @@
 import re
 
 from harness import NODES, run, until
-from office import act, enter, exported, follow, heads, lose_the_answer, says, tick, visit
+from office import act, confirm_call_off, enter, exported, follow, heads, lose_the_answer, says, tick, visit
 from playwright.sync_api import expect
 from stage import Stage, staged
 from trade import key_of, merchant, sell
@@ -63,7 +63,8 @@ def an_old_order_is_passed_on_and_its_item_is_called_off(stage: Stage) -> None:
     act(page, "Review the change", "Change the order")
     heads(page, "Order of flo")
     visit(page, "sales", "cap", "call-off")
-    act(page, "Call it off", "Cancel all its orders")
+    act(page, "Call it off")
+    confirm_call_off(page, "cap")
     says(page, "The sale is called off")
     assert sorted(page.locator("#refunds td:nth-child(2)").all_inner_texts()) == ["flo", "gus"]
     assert sold(stage, "cap") == 0

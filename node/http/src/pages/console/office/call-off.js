@@ -8,7 +8,7 @@ import { catalog } from "../sales/catalog.js";
 import { nameOf } from "../sales/state.js";
 import { offer } from "../ui/acts.js";
 import { fill, h, patch } from "../ui/dom.js";
-import { Wrong, explained } from "../ui/forms.js";
+import { Wrong, explained, textField } from "../ui/forms.js";
 import { card, notice } from "../ui/parts.js";
 import { counted, number, quoted } from "../ui/words.js";
 import { readRefunds, refundParts } from "./refunds.js";
@@ -29,6 +29,9 @@ const MEANWHILE = " Until then you can close the sale, and an operator can run â
 
 /** The list of refunds is out of date when this changes. @param {Row} row */
 const stageOf = ({ stopped, halt, held, confirmed }) => JSON.stringify([stopped, halt?.index, held + confirmed]);
+
+/** A phone has no key for some signs of a title. @param {string} name */
+const spelling = (name) => name.normalize("NFKD").toLowerCase().replace(/[^\p{L}\p{N}]/gu, "") || name;
 
 /** @param {Row} first @returns {Promise<Tab>} */
 export async function callOffTab(first) {
@@ -103,19 +106,25 @@ export async function callOffTab(first) {
   }
 
   /** @returns {Act} */
-  const act = () => ({
-    question: `Call off ${quoted(nameOf(row))}?`,
-    effect:
-      `The sale will end, and its units will be taken back: ${number(row.confirmed)} sold and ${number(row.held)} held. ` +
-      `This cannot be undone. Your shop must refund the buyers.${raisesLevel()}`,
-    confirm: "Cancel all its orders",
-    isGrave: true,
-    run: async () => {
-      await insist(() => call(skuPath(sku, "/call-off"), { method: "POST" })).catch(needsLevel(MEANWHILE));
-      cancelAll();
-      return "";
-    },
-  });
+  function act() {
+    const hint = `To confirm, type ${quoted(nameOf(row))}${row.title ? ` or ${quoted(sku)}` : ""}.`;
+    const name = textField("Name of the sale", { hint });
+    return {
+      question: `Call off ${quoted(nameOf(row))}?`,
+      effect:
+        `The sale will end, and its units will be taken back: ${number(row.confirmed)} sold and ${number(row.held)} held. ` +
+        `This cannot be undone. Your shop must refund the buyers.${raisesLevel()}`,
+      fields: [name.element],
+      confirm: "Cancel all its orders",
+      isGrave: true,
+      run: async () => {
+        if (![sku, nameOf(row)].map(spelling).includes(spelling(name.text()))) throw name.wrong("This is not its name. Nothing was done.");
+        await insist(() => call(skuPath(sku, "/call-off"), { method: "POST" })).catch(needsLevel(MEANWHILE));
+        cancelAll();
+        return "";
+      },
+    };
+  }
 
   function draw() {
     const isCalledOff = row.halt?.kind === "called_off";
