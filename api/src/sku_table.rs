@@ -19,11 +19,15 @@ pub struct SkuTableQuery {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(min_length = 1, max_length = 128)]
     pub sku: Option<String>,
-    /// Only rows with this text in the name or title of their SKU or of one under it, in upper or lower case: at most 200 characters.
+    /// Only rows with each of these words in the name or title of their SKU or of one SKU under it: at most 200 characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(max_length = 200)]
     pub q: Option<String>,
-    /// What the rows ascend by. Default: newest first, and closed ones last.
+    /// Only rows in this phase.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub phase: Option<SkuPhase>,
+    /// What the rows ascend by. Default: paused, running (next closing first), ended in the last 12 hours, upcoming (next opening first),
+    /// and ended earlier.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sort: Option<SkuSort>,
     /// Reverses the order.
@@ -36,6 +40,21 @@ pub struct SkuTableQuery {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::parameter")]
     #[param(minimum = 1, maximum = 1000)]
     pub limit: Option<u32>,
+}
+
+/// What a SKU is doing now. A sale is in the first of these phases that any of its goods is in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum SkuPhase {
+    /// Paused.
+    Paused,
+    /// Open or in a presale, even if sold out.
+    Running,
+    /// Not open yet.
+    Upcoming,
+    /// Closed, past its closing time, or called off.
+    Ended,
 }
 
 /// What the rows of a table ascend by. Equal ones are in the order of their creation.
@@ -87,7 +106,7 @@ pub struct SkuTotals {
     pub held: u64,
     /// Units in confirmed orders.
     pub confirmed: u64,
-    /// Units that buyers can still get; `null` if nothing limits them.
+    /// Units that buyers can still get, which leaves out ended rows; `null` if nothing limits them.
     pub left: Option<u64>,
 }
 

@@ -1,8 +1,7 @@
 //! The read-only calls that the console and the shop page use.
 
 use holdfast_api::{
-    CallerInfo, Holdings, ImportLookup, KnownImports, OrderHistory, RefundPage, RefundQuery, ReportProgress, SkuSort, SkuTable,
-    SkuTableQuery, paths,
+    CallerInfo, Holdings, ImportLookup, KnownImports, OrderHistory, RefundPage, RefundQuery, ReportProgress, SkuTable, SkuTableQuery, paths,
 };
 
 use crate::call::Call;
@@ -46,11 +45,11 @@ impl Client {
 
     /// A sorted page of SKUs and sales, with the totals of all that match.
     pub async fn sku_table(&self, query: &SkuTableQuery) -> Result<SkuTable, ClientError> {
-        let word = |sort: SkuSort| serde_json::to_value(sort).ok()?.as_str().map(str::to_owned);
         let values = [
             ("sale", query.sale.clone()),
             ("sku", query.sku.clone()),
             ("q", query.q.clone()),
+            ("phase", query.phase.and_then(word)),
             ("sort", query.sort.and_then(word)),
             ("desc", query.desc.map(|desc| desc.to_string())),
             ("offset", query.offset.map(|offset| offset.to_string())),
@@ -58,4 +57,8 @@ impl Client {
         ];
         self.answer(&Call::read(Listener::Admin, with_query(paths::SKU_TABLE, &values))).await
     }
+}
+
+fn word(variant: impl serde::Serialize) -> Option<String> {
+    serde_json::to_value(variant).ok()?.as_str().map(str::to_owned)
 }

@@ -159,6 +159,8 @@ pub const READINESS_CHECK_EVERY: Duration = Duration::from_millis(100);
 pub const READ_INDEX_CHECK_EVERY: Duration = Duration::from_secs(1);
 /// SKUs that a scrape or an overview reads under one lock of the state.
 pub const SKUS_PER_LOCK: u32 = 1_000;
+/// How long the table of sales lists an ended sale before the upcoming ones.
+pub const JUST_ENDED: Millis = Millis(12 * 3_600_000);
 /// How long a browser may cache a CORS preflight response. A long time is safe: an origin that is no longer allowed cannot read responses,
 /// even with a cached preflight.
 pub const PREFLIGHT_KEPT: Duration = Duration::from_hours(2);
@@ -210,6 +212,10 @@ pub const REFUSAL_PROBES: usize = 8;
 pub const SEARCHED_LISTS: usize = 20;
 /// Longest text of a search, in characters.
 pub const MAX_SEARCH_CHARS: usize = 255;
+/// Most orders that one search with a door key may find.
+pub const MAX_FOUND_AT_DOOR: usize = 50;
+/// Fewest entries of the audit log that are read for a merchant's page, which leaves some out.
+pub const MIN_SCANNED_ACTS: usize = 100;
 /// Shortest suffix of an order id that a search matches. A shorter one would match orders by chance.
 pub const MIN_SEARCHED_ID_CHARS: usize = 4;
 /// Most replaced orders that one search request reads. They are read because the payment searched for may be on an earlier

@@ -11,6 +11,7 @@ mod level;
 mod members;
 mod monitors;
 mod overview;
+mod phase;
 mod probes;
 mod retention;
 mod scrape;

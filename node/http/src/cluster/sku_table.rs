@@ -5,10 +5,11 @@
 use std::sync::Arc;
 
 use axum::response::Response;
-use holdfast_api::{LineOrder, SkuRow, SkuSort, SkuTable, SkuTableQuery, SkuTotals, Time};
+use holdfast_api::{LineOrder, SkuPhase, SkuRow, SkuSort, SkuTable, SkuTableQuery, SkuTotals, Time};
 use holdfast_inventory::{Inventory, Sku, SkuId, SkuView, Stamp};
 use http::StatusCode;
 
+use super::phase::{self, Timing};
 use super::survey;
 use crate::app::App;
 use crate::gate::Caller;
@@ -17,7 +18,7 @@ use crate::port::Port;
 use crate::reply::{Reply, json_answer};
 use crate::request::paging::page_limit;
 use crate::request::params::QueryOf;
-use crate::skus::{is_unlimited, known_sku, sale_state, seating};
+use crate::skus::{is_unlimited, known_sku, seating};
 
 /// Which SKUs the table lists.
 #[derive(Clone, Copy)]
@@ -29,7 +30,7 @@ enum Scope {
 }
 
 /// The sort key of a row. The SKU's id breaks ties.
-type Key = (u64, String, SkuId);
+type Key = ([u64; 3], String, SkuId);
 
 /// Reads a page of the table.
 pub(crate) async fn table<P: Port>(caller: Caller<P>, query: QueryOf<SkuTableQuery>) -> Response {
@@ -65,9 +66,10 @@ fn page<P: Port>(app: &App<P>, scope: Scope, text: &str, query: &SkuTableQuery, 
     };
     let is_row = |sku: &Sku| !matches!(scope, Scope::Top) || sku.settings.options.sale().is_none();
     visit(app, candidates, is_row, |seen| {
-        if seen.has_text(text) {
-            keys.push(seen.key(query.sort, now));
-            seen.add_to(&mut table.totals, matches!(scope, Scope::Under(_)));
+        let timing = seen.timing(now);
+        if query.phase.is_none_or(|phase| phase == timing.phase) && seen.has_text(text) {
+            keys.push(seen.key(query.sort, timing));
+            seen.add_to(&mut table.totals, timing.phase, matches!(scope, Scope::Under(_)));
         }
     });
     if let Scope::Under(sale) = scope {
@@ -117,7 +119,12 @@ impl<'a> LockedSku<'a> {
     }
 
     fn has_text(&self, text: &str) -> bool {
-        self.under.iter().chain([&self.sku]).any(|sku| survey::matches(sku, text))
+        survey::matches(&[self.sku], text) || self.under.iter().any(|inner| survey::matches(&[self.sku, *inner], text))
+    }
+
+    fn timing(&self, now: Stamp) -> Timing {
+        let goods = self.under.iter().filter(|sku| !sku.settings.options.is_sale());
+        goods.map(|sku| Timing::of(self.inventory, sku.id, now)).min().unwrap_or_else(|| Timing::of(self.inventory, self.sku.id, now))
     }
 
     fn goods(&self) -> u32 {
@@ -131,21 +138,26 @@ impl<'a> LockedSku<'a> {
 
     /// Adds this SKU to `totals`. If it is a sale whose goods are listed too (`has_goods_beside`), skips its units, or they
     /// would count twice.
-    fn add_to(&self, totals: &mut SkuTotals, has_goods_beside: bool) {
+    fn add_to(&self, totals: &mut SkuTotals, phase: SkuPhase, has_goods_beside: bool) {
         totals.sales += u64::from(self.offer.is_sale);
         if !(self.offer.is_sale && has_goods_beside) {
             totals.goods += u64::from(self.goods());
             totals.held = totals.held.saturating_add(self.sku.held);
             totals.confirmed = totals.confirmed.saturating_add(self.sku.confirmed);
-            totals.left = totals.left.zip(self.left()).map(|(sum, left)| sum.saturating_add(left));
+            if phase != SkuPhase::Ended {
+                totals.left = totals.left.zip(self.left()).map(|(sum, left)| sum.saturating_add(left));
+            }
         }
     }
 
-    fn key(&self, sort: Option<SkuSort>, now: Stamp) -> Key {
+    fn key(&self, sort: Option<SkuSort>, timing: Timing) -> Key {
         let (sku, left) = (self.sku, self.left().unwrap_or(u64::MAX));
         let number = match sort {
-            None => u64::from(sale_state(&self.offer, now) == holdfast_api::SaleState::Closed) << 32 | u64::from(!sku.id.0),
-            Some(SkuSort::Name) => return (0, sku.name.as_str().to_lowercase(), sku.id),
+            None => {
+                let [group, distance] = timing.rank();
+                return ([group, distance, u64::from(!sku.id.0)], String::new(), sku.id);
+            }
+            Some(SkuSort::Name) => return ([0; 3], sku.name.as_str().to_lowercase(), sku.id),
             Some(SkuSort::Changed) => sku.changed_at.0,
             Some(SkuSort::Opens) => self.offer.opens_at.map_or(0, |at| at.0),
             Some(SkuSort::Total) => left.saturating_add(sku.held).saturating_add(sku.confirmed),
@@ -154,7 +166,7 @@ impl<'a> LockedSku<'a> {
             Some(SkuSort::Left) => left,
             Some(_) => 0,
         };
-        (number, String::new(), sku.id)
+        ([number, 0, 0], String::new(), sku.id)
     }
 
     fn row(&self, now: Stamp) -> SkuRow {
@@ -173,7 +185,6 @@ impl<'a> LockedSku<'a> {
     /// The name of the first presale that is running now for this SKU.
     fn presale(&self, now: Stamp) -> Option<&'a str> {
         let top = self.inventory.sku(*self.inventory.path(self.sku.id).last()?).filter(|_| !self.offer.stopped)?;
-        let mut presales = top.settings.options.presales().iter();
-        presales.find(|presale| presale.opens_at <= now && now < presale.ends_at(top.settings.opens_at)).map(|presale| &*presale.name)
+        phase::presale(top, now)
     }
 }

@@ -26,7 +26,7 @@ pub(crate) struct Survey {
     pub(crate) held: u64,
 }
 
-/// Finds up to `limit` SKUs with `text` in name or title. Reads them in groups, so that no apply waits long for the lock.
+/// Finds up to `limit` SKUs with the words of `text` in name or title. Reads them in groups, so that no apply waits long for the lock.
 pub(crate) fn survey<P: Port>(app: &App<P>, text: &str, limit: usize) -> Survey {
     let now = app.port.time().now;
     let (mut survey, mut best) = (Survey::default(), BinaryHeap::new());
@@ -35,7 +35,7 @@ pub(crate) fn survey<P: Port>(app: &App<P>, text: &str, limit: usize) -> Survey 
         let inventory = app.port.inventory();
         for sku in (first..first.saturating_add(SKUS_PER_LOCK)).filter_map(|id| inventory.sku(SkuId(id))) {
             survey.held = survey.held.saturating_add(if sku.settings.options.is_sale() { 0 } else { sku.held });
-            if matches(sku, text) {
+            if matches(&[sku], text) {
                 survey.matching += 1;
                 best.push(Reverse((sale_state(&sku.view(None), now) != SaleState::Closed, sku.changed_at, sku.id)));
                 if best.len() > limit {
@@ -60,9 +60,14 @@ pub(super) fn searched(text: Option<&str>) -> Result<String, Reply> {
     Ok(folded(text.trim()))
 }
 
-pub(super) fn matches(sku: &Sku, text: &str) -> bool {
-    let has_text = |name: &str| folded(name).contains(text);
-    text.is_empty() || has_text(sku.name.as_str()) || sku.settings.title.as_deref().is_some_and(has_text)
+/// Whether each word of `text` is part of the name or title of one of `skus`.
+pub(super) fn matches(skus: &[&Sku], text: &str) -> bool {
+    if text.is_empty() {
+        return true;
+    }
+    let names: Vec<_> =
+        skus.iter().flat_map(|sku| [Some(sku.name.as_str()), sku.settings.title.as_deref()]).flatten().map(folded).collect();
+    text.split(|c: char| c.is_whitespace() || c == ',').all(|word| names.iter().any(|name| name.contains(word)))
 }
 
 /// Converts a SKU to its row in the overview. The counts of units describe this SKU alone. `state` and `opens_at` also

@@ -31,7 +31,8 @@ const IN_PATHS: [(&str, &str, &str, &str); 6] = [
 
 const PROBLEM: Schema = Schema::of::<holdfast_api::Problem>();
 /// Schemas that no body refers to: those of parameters, and superseded ones that stay for compatibility.
-const FURTHER_SCHEMAS: [Schema; 4] = [
+const FURTHER_SCHEMAS: [Schema; 5] = [
+    Schema::of::<holdfast_api::SkuPhase>(),
     Schema::of::<holdfast_api::SkuSort>(),
     Schema::of::<holdfast_api::Consistency>(),
     Schema::of::<holdfast_api::ChangeEvent>(),
@@ -40,7 +41,7 @@ const FURTHER_SCHEMAS: [Schema; 4] = [
 
 /// Name of the security scheme.
 const KEY: &str = "key";
-const ABOUT_KEYS: &str = "A key of a shop, a viewer, a merchant or an operator, or the token of a buyer. Needed in mode `keys` only.";
+const ABOUT_KEYS: &str = "An API key, or the token of a buyer. Needed in mode `keys` only.";
 
 /// The document for these calls, as JSON.
 pub(crate) fn document(calls: &[&Call]) -> String {

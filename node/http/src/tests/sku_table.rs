@@ -54,6 +54,40 @@ async fn a_sale_is_one_row_and_totals_count_each_unit_once() {
 }
 
 #[tokio::test]
+async fn a_season_is_listed_by_phase_and_ended_sales_have_nothing_left() {
+    let shop = tour().await;
+    let day = |days: u64| holdfast_api::Time(START + days * 86_400_000);
+    for sku in [
+        value!({ "sku": "tonight", "stock": 100, "closes_at": day(3) }),
+        value!({ "sku": "fans", "stock": 100, "opens_at": day(9), "presales": [{ "name": "club", "opens_at": day(1) }] }),
+        value!({ "sku": "soon", "stock": 100, "opens_at": day(4) }),
+        value!({ "sku": "later", "stock": 100, "opens_at": day(5), "title": "Carmen, night 151" }),
+        value!({ "sku": "off", "stock": 1000 }),
+        value!({ "sku": "past", "kind": "sale" }),
+        value!({ "sku": "matinee", "sale": "past", "stock": 1000, "closes_at": day(1) }),
+    ] {
+        create(&shop, sku).await;
+    }
+    shop.node.pass(2 * 86_400_000);
+    for step in ["box/pause", "off/call-off"] {
+        assert_eq!(shop.admin(json("POST", &format!("/v1/skus/{step}"), &[], "")).await.status, 200);
+    }
+    assert_eq!(names(&table(&shop, "").await), ["Tour", "tonight", "fans", "tee", "off", "soon", "later", "past"]);
+    for (query, expected, left) in [
+        ("phase=running", "tonight fans tee", 205),
+        ("phase=upcoming", "soon later", 200),
+        ("phase=ended", "off past", 0),
+        ("q=151%20carmen", "later", 100),
+        ("q=past,%20matinee", "past", 0),
+        ("q=carmen%20152", "", 0),
+        ("q=carmen&phase=paused", "", 0),
+    ] {
+        let page = table(&shop, query).await;
+        assert_eq!((names(&page).join(" "), &page["totals"]["left"]), (expected.to_owned(), &value!(left)), "{query}");
+    }
+}
+
+#[tokio::test]
 async fn rows_show_no_limit_presales_and_the_hours_of_their_sale() {
     let shop = Shop::selling(5);
     let at = |ms: u64| holdfast_api::Time(START + ms);
@@ -101,7 +135,8 @@ async fn pages_of_many_skus_follow_each_other_in_every_order() {
 async fn a_parameter_that_it_cannot_follow_is_refused() {
     let shop = tour().await;
     let long = format!("q={}", "x".repeat(201));
-    for query in ["sort=price", "desc=1", "offset=-1", "limit=1001", "sale=tee", "sku=tee&sale=Tour", "sku=", "page=2", &long] {
+    for query in ["sort=price", "phase=open", "desc=1", "offset=-1", "limit=1001", "sale=tee", "sku=tee&sale=Tour", "sku=", "page=2", &long]
+    {
         assert_eq!(table(&shop, query).await["pointer"], format!("query/{}", query.split('=').next().unwrap()), "{query}");
     }
     assert_eq!(shop.get("/v1/overview/skus?sale=gone").await.problem(), "unknown-sku");

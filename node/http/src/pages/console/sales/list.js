@@ -26,15 +26,17 @@ export function listView() {
 
   async function refresh() {
     const { totals, skus, matching } = await sales.refresh();
+    const current = skus.filter(({ halt, stopped, state }) => (halt ? halt.kind === "paused" : !stopped && state !== "closed"));
     // A train, or an item without a limit, has no number to add.
-    const least = skus.reduce((sum, { left }) => sum + (left ?? 0), 0);
-    const closed = skus.reduce((sum, { closedUnits = 0 }) => sum + closedUnits, 0);
-    const [word, other] = new Set(skus.flatMap(({ closedUnits, closedAs }) => (closedUnits ? closedAs : [])));
+    const least = current.reduce((sum, { left }) => sum + (left ?? 0), 0);
+    const closed = current.reduce((sum, { closedUnits = 0 }) => sum + closedUnits, 0);
+    const [word, other] = new Set(current.flatMap(({ closedUnits, closedAs }) => (closedUnits ? closedAs : [])));
     const where = stoppedItems(other ? "stopped" : word);
     const all = closed > 0 ? `left, and ${matching > skus.length ? "at least " : ""}${number(closed)} in ${where}` : "left";
     const left = totals.left === null ? [least > 0 ? `${number(least)}+` : "–", "left, not all counted"] : [number(totals.left), all];
-    const { q } = parameters();
-    const scope = `${counted(totals.goods, "item")}${q ? ` found by ${quoted(q)}` : " in all"}. Times are in ${zoneName()}.`;
+    const { q, phase } = parameters();
+    const which = q ? `found by ${quoted(q)}` : phase ? "in the listed sales" : "in all";
+    const scope = `${counted(totals.goods, "item")} ${which}. Times are in ${zoneName()}.`;
     await Promise.all(unfinishedJobs().map(({ id }) => settleJob(id)));
     const unfinished = may("createSku") ? unfinishedJobs() : [];
     patch(

@@ -1,4 +1,4 @@
-// The table of sales, or of the items of one. The node sorts, searches and pages it, and the address keeps these choices.
+// The table of sales, or of the items of one. The node sorts, filters, searches and pages it, and the address keeps these choices.
 
 import { adjust, changed, parameters, saleAddress } from "../address.js";
 import { call, may, withQuery } from "../api.js";
@@ -29,6 +29,13 @@ const SORTS = new Map([
   ["left", "Fewest left"],
 ]);
 
+const PHASES = new Map([
+  ["paused", "Paused"],
+  ["running", "Running"],
+  ["upcoming", "Upcoming"],
+  ["ended", "Ended"],
+]);
+
 /** @param {Record<string, string | number | undefined>} query @returns {Promise<Table>} */
 export const readTable = (query) => call(withQuery("/v1/overview/skus", query));
 
@@ -42,27 +49,38 @@ export function searchBox(label) {
   return { element, follow };
 }
 
+/**
+ * A list for one parameter. `follow` shows the choice of the address, and returns it.
+ * @param {string} label @param {string} parameter @param {string} usual @param {Map<string, string>} others
+ */
+function chooser(label, parameter, usual, others) {
+  const options = [["", usual], ...others].map(([value, text]) => h("option", { value }, text));
+  const element = h("select", { "aria-label": label }, options);
+  element.onchange = () => adjust({ [parameter]: element.value, from: "" });
+  const follow = () => {
+    const asked = parameters()[parameter] ?? "";
+    const chosen = others.has(asked) ? asked : "";
+    if (element.value !== chosen) element.value = chosen;
+    return chosen;
+  };
+  return { element, follow };
+}
+
 /** @param {string} title @param {string | undefined} sale whose items it shows @param {() => import("../ui/dom.js").Child} whenEmpty */
 export function skuTable(title, sale, whenEmpty) {
   const search = searchBox(sale ? "Find an item" : "Find a sale or item");
-  const sorts = [["", sale ? "As created" : "Current first"], ...SORTS];
-  const sorter = h(
-    "select",
-    { "aria-label": "Sort by" },
-    sorts.map(([value, text]) => h("option", { value }, text)),
-  );
-  sorter.onchange = () => adjust({ sort: sorter.value, from: "" });
+  const filter = chooser("Filter by state", "phase", "Any state", PHASES);
+  const sorter = chooser("Sort by", "sort", sale ? "As created" : "Current first", SORTS);
   const body = h("div", { id: "sales", class: "live" });
 
   /** @returns {Promise<Table>} */
   async function refresh() {
-    const { q, sort: asked = "", from } = parameters();
-    const sort = SORTS.has(asked) ? asked : "";
+    const { q, from } = parameters();
+    const [phase, sort] = [filter.follow(), sorter.follow()];
     const offset = /^\d{1,9}$/.test(from ?? "") ? Number(from) : 0;
     search.follow();
-    if (sorter.value !== sort) sorter.value = sort;
     const order = { sort: sort.replace("-", "") || (sale && "created"), desc: sort.startsWith("-") ? "true" : "" };
-    const read = await readTable({ sale, q: q?.slice(0, 200), ...order, offset, limit: ROWS_ON_A_PAGE });
+    const read = await readTable({ sale, q: q?.slice(0, 200), phase, ...order, offset, limit: ROWS_ON_A_PAGE });
     read.skus = await Promise.all(read.skus.map(withClosedItems));
     if (offset > 0 && offset >= read.matching) adjust({ from: "" });
     const mayAct = may("adjustStock") || may("closeSku");
@@ -77,6 +95,7 @@ export function skuTable(title, sale, whenEmpty) {
     const turn = (/** @type {number} */ to) => {
       location.hash = changed({ from: to || "" });
     };
+    const none = q ? `Nothing ${phase && `that is ${phase} `}has ${quoted(q)} in its SKU or title.` : phase && `Nothing is ${phase}.`;
     patch(
       body,
       table(
@@ -84,14 +103,14 @@ export function skuTable(title, sale, whenEmpty) {
         head,
         read.skus.map((row, at) => tableRow(row, sale, mayAct, followsItsSale(read.skus, at))),
       ),
-      read.matching === 0 &&
-        h("div", "empty", q ? h("p", { role: "status" }, `Nothing has ${quoted(q)} in its SKU or title.`) : whenEmpty()),
+      read.matching === 0 && h("div", "empty", none ? h("p", { role: "status" }, none) : whenEmpty()),
       pager(offset, ROWS_ON_A_PAGE, read.matching, turn),
     );
     return read;
   }
 
-  const element = h("section", "card stack", h("div", "top", h("h2", {}, title), h("div", "tools", search.element, sorter)), body);
+  const tools = h("div", "tools filters", search.element, filter.element, sorter.element);
+  const element = h("section", "card stack", h("div", "top", h("h2", {}, title), tools), body);
   return { element, refresh };
 }
 
