@@ -67,11 +67,15 @@ pub struct KeyInfo {
     pub name: String,
     /// Tells apart the keys that the holder had. Never used again.
     pub number: u64,
-    /// What it allows at most: `operator` for `merchant` and `backup`, because the clients of release 0.2.0 know no other word.
+    /// What it allows at most: `operator` for `merchant`, `door` and `backup`, because the clients of release 0.2.0 know no other word.
     pub role: KeyRole,
     /// What it allows. Absent from older nodes.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
     pub exact_role: Option<AccessRole>,
+    /// Its role, if `exact_role` is absent because older clients do not know it: `door`. Later releases may add words.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
+    #[schema(value_type = Option<String>)]
+    pub newer_role: Option<AccessRole>,
     /// When it was made.
     pub created_at: Time,
     /// When its secret was last given out.
@@ -141,11 +145,15 @@ pub struct GivenKeyInfo {
     pub name: String,
     /// Its number.
     pub number: u64,
-    /// What it allows at most: `operator` for `merchant` and `backup`, because the clients of release 0.2.0 know no other word.
+    /// What it allows at most: `operator` for `merchant`, `door` and `backup`, because the clients of release 0.2.0 know no other word.
     pub role: KeyRole,
     /// What it allows. Absent from older nodes.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
     pub exact_role: Option<AccessRole>,
+    /// Its role, if `exact_role` is absent because older clients do not know it: `door`. Later releases may add words.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
+    #[schema(value_type = Option<String>)]
+    pub newer_role: Option<AccessRole>,
     /// When the holder's earlier key ends, if it is still valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub earlier_ends_at: Option<Time>,
@@ -154,12 +162,13 @@ pub struct GivenKeyInfo {
 impl KeyInfo {
     /// A valid key that was made and given out at `created_at`.
     pub fn new(name: String, number: u64, role: AccessRole, created_at: Time) -> Self {
-        Self { name, number, role: role.at_most(), exact_role: Some(role), created_at, given_at: created_at, ends_at: None, revoked: false }
+        let (exact_role, newer_role) = role.exact_and_newer();
+        Self { name, number, role: role.at_most(), exact_role, newer_role, created_at, given_at: created_at, ends_at: None, revoked: false }
     }
 
     /// Its role, as exactly as both the node and this build know it.
     pub fn known_role(&self) -> AccessRole {
-        self.exact_role.unwrap_or(self.role.into())
+        self.exact_role.or(self.newer_role).unwrap_or(self.role.into())
     }
 }
 
@@ -173,7 +182,8 @@ impl NewKey {
 impl GivenKeyInfo {
     /// A key that replaces none.
     pub fn new(key: Credential, name: String, number: u64, role: AccessRole) -> Self {
-        Self { key, name, number, role: role.at_most(), exact_role: Some(role), earlier_ends_at: None }
+        let (exact_role, newer_role) = role.exact_and_newer();
+        Self { key, name, number, role: role.at_most(), exact_role, newer_role, earlier_ends_at: None }
     }
 }
 

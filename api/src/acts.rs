@@ -24,7 +24,7 @@ pub struct ActQuery {
 #[schema(as = ActList)]
 #[non_exhaustive]
 pub struct ActPage {
-    /// The acts of this page.
+    /// The acts of this page. A page may be empty although a next one exists.
     pub acts: Vec<Act>,
     /// `before` of the next page. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use crate::order::is_false;
 use crate::{LineInfo, OrderInfo, Time};
 
-/// The field `entered` of a confirmed order, for merchants and operators. Such an order never passes stock, capacity, a taken seat, a
+/// The field `entered` of a confirmed order, for staff. Such an order never passes stock, capacity, a taken seat, a
 /// pause or a call-off. It counts towards its buyer's limit, and the audit log has it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]

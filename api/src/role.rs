@@ -20,6 +20,8 @@ pub enum AccessRole {
     Operator,
     /// Takes backups, and nothing else. A backup has every order.
     Backup,
+    /// Sees what is on sale, sells at the box office, and finds an order. It cancels, changes and exports nothing.
+    Door,
 }
 
 /// What a key allows at most: the roles that every client knows.
@@ -40,7 +42,15 @@ impl AccessRole {
         match self {
             Self::Shop => KeyRole::Shop,
             Self::Viewer => KeyRole::Viewer,
-            Self::Merchant | Self::Operator | Self::Backup => KeyRole::Operator,
+            Self::Merchant | Self::Operator | Self::Backup | Self::Door => KeyRole::Operator,
+        }
+    }
+
+    /// A key's `exact_role` and `newer_role`. Clients generated from an earlier `openapi.json` fail on a further word in the first.
+    pub(crate) fn exact_and_newer(self) -> (Option<Self>, Option<Self>) {
+        match self {
+            Self::Shop | Self::Viewer | Self::Merchant | Self::Operator | Self::Backup => (Some(self), None),
+            Self::Door => (None, Some(self)),
         }
     }
 }
@@ -68,6 +78,7 @@ impl fmt::Display for AccessRole {
             Self::Merchant => "merchant",
             Self::Operator => "operator",
             Self::Backup => "backup",
+            Self::Door => "door",
         })
     }
 }

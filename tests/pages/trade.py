@@ -12,7 +12,7 @@ from stage import Stage
 
 @cache
 def key_of(stage: Stage, role: str) -> str:
-    return stage.run("key", "create", {"merchant": "anna", "shop": "web"}[role], "--role", role)
+    return stage.run("key", "create", {"merchant": "anna", "door": "gate", "shop": "web"}[role], "--role", role)
 
 
 def merchant(stage: Stage, view: str = "") -> Page:

@@ -85,7 +85,7 @@ impl From<AccessInfo> for Access {
 }
 
 impl From<KeyInfo> for AccessKey {
-    fn from(KeyInfo { name, number, role, exact_role: _, created_at, given_at, ends_at, revoked }: KeyInfo) -> Self {
+    fn from(KeyInfo { name, number, role, exact_role: _, newer_role: _, created_at, given_at, ends_at, revoked }: KeyInfo) -> Self {
         Self { name, number, role, created_at, given_at, ends_at, revoked }
     }
 }
@@ -97,7 +97,7 @@ impl From<CreateKey> for NewKey {
 }
 
 impl From<GivenKeyInfo> for GivenKey {
-    fn from(GivenKeyInfo { key, name, number, role, exact_role: _, earlier_ends_at }: GivenKeyInfo) -> Self {
+    fn from(GivenKeyInfo { key, name, number, role, exact_role: _, newer_role: _, earlier_ends_at }: GivenKeyInfo) -> Self {
         Self { key, name, number, role, earlier_ends_at }
     }
 }

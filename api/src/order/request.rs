@@ -54,7 +54,7 @@ macro_rules! order_requests {
             #[serde(default, skip_serializing_if = "is_false")]
             pub house: bool,
             /// With `confirm`: staff enter this order, and it may pass rules of the sale. With `house` it takes free and blocked seats
-            /// alike. Only for merchants and operators.
+            /// alike. Only for merchants, door staff and operators.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             pub entered: Option<Entered>,
         }

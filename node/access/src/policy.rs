@@ -100,6 +100,9 @@ impl PolicyDoc {
 
     /// The level that the roles and the ids of the refused buyers need. An older build would take a key of a later role for no key.
     pub fn level(&self) -> Level {
+        if self.keys.iter().any(|key| key.role.known() == Some(Role::Door)) {
+            return Level::L14_REMEDIES;
+        }
         if self.keys.iter().any(|key| key.role.known() == Some(Role::Backup)) {
             return Level::L9_YEARS;
         }

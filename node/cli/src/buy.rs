@@ -63,11 +63,11 @@ pub(crate) struct BuyArgs {
     /// --pass or --payment, seats that are on sale are accepted too.
     #[arg(long, requires = "confirm")]
     house: bool,
-    /// With --confirm, for merchants and operators: exempt the order from these rules of the sale, separated by commas: hours, limit,
+    /// With --confirm, for staff: exempt the order from these rules of the sale, separated by commas: hours, limit,
     /// presale or line. It can never exceed the stock or get a taken seat.
     #[arg(long, value_name = "RULE", value_parser = read_word::<Rule>, value_delimiter = ',', requires = "confirm")]
     pass: Vec<Rule>,
-    /// With --confirm, for merchants and operators: the id of the order's payment.
+    /// With --confirm, for staff: the id of the order's payment.
     #[arg(long, value_name = "ID", requires = "confirm")]
     payment: Option<String>,
     #[command(flatten)]

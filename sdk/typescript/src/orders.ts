@@ -83,7 +83,7 @@ export class Orders extends plain.Orders {
     return this.#caller.call("readOrder", { id }, options);
   }
 
-  /** What happened to an order, oldest first. For viewers, merchants and operators, on the admin listener. */
+  /** What happened to an order, oldest first. For viewers and staff, on the admin listener. */
   history(id: string, options?: CallOptions): Promise<OrderHistory> {
     return this.#caller.call("readOrderHistory", { id }, options);
   }

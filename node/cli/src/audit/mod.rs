@@ -12,7 +12,7 @@ use crate::{history, output};
 
 /// Show the audit log: which operator changed what.
 ///
-/// The cluster records changes in the access modes `keys` and `observe`: see `holdfast access`.
+/// The cluster records changes in the access modes `keys` and `observe`: see `holdfast access`. A merchant's key shows those of sales.
 #[derive(Debug, Args)]
 pub(crate) struct AuditArgs {
     #[command(subcommand)]

@@ -14,7 +14,7 @@ use crate::failure::Failure;
 use crate::output;
 use crate::values::{read_duration, read_word};
 
-/// Create, list, rotate and revoke the API keys of shops, merchants, backups and operators.
+/// Create, list, rotate and revoke the API keys of shops, merchants, door staff, backups and operators.
 ///
 /// Commands send the key that the environment variable `HOLDFAST_KEY` has. A key is printed alone on its line, for `export HOLDFAST_KEY=$(…)`.
 #[derive(Debug, Args)]
@@ -42,7 +42,7 @@ struct CreateArgs {
     /// Name of the holder: small letters, digits, hyphens and underscores.
     name: String,
     /// What the key allows: shop (all calls about orders), viewer (all that only read), merchant (sales, lines, reading and
-    /// cancelling orders), backup (takes backups, nothing else) or operator (everything).
+    /// cancelling orders), door (sells at the box office, finds an order), backup (takes backups, nothing else) or operator (everything).
     #[arg(long, value_parser = read_word::<AccessRole>)]
     role: AccessRole,
     #[command(flatten)]

@@ -28,9 +28,9 @@ endpoints! {
     }
     /// Revokes a key for ever. When this returns, every node refuses it.
     REVOKE_KEY = "revokeKey" DELETE ACCESS_KEY => keys::revoke_key { guard: Guard::ChangesPolicy, answer: json::<AccessInfo>(), problems: PROBLEMS }
-    /// Lists what operators did, newest first.
+    /// Lists what staff did, newest first. A merchant sees the entries of SKUs, plans, lines and orders.
     READ_ACTS = "readActs" GET ACCESS_LOG => acts::list_acts {
-        may: Permission::Read, query: query::<ActQuery>(), answer: json::<ActPage>(), problems: &[P::Stale],
+        may: Permission::ReadSales, query: query::<ActQuery>(), answer: json::<ActPage>(), problems: &[P::Stale],
     }
     /// Shows the limits on new orders.
     READ_LIMITS = "readLimits" GET LIMITS => order_limits::read { may: Permission::Read, answer: json::<Limits>() }

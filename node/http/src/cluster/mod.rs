@@ -35,7 +35,7 @@ use holdfast_api::{
 use crate::gate::endpoints;
 use crate::spec::Guard::{AboutTheNode, Probe};
 use crate::spec::Listener::Both;
-use crate::spec::Permission::{Anyone, Backup, Read, ReadSales};
+use crate::spec::Permission::{Anyone, Backup, Browse, Read, ReadSales};
 use crate::spec::{Answer, Body, Schema, json, query, takes};
 
 const CHANGE_PROBLEMS: &[P] = &[P::UnknownMember, P::MemberState, P::VotesChanging, P::QuorumAtRisk, P::NoSpareVoter, P::OlderMember];
@@ -53,12 +53,12 @@ endpoints! {
     METRICS = "metrics" GET METRICS => scrape::metrics { may: Read, guard: AboutTheNode, answer: Answer::Text }
     /// Shows members, counters, sales and alarms as this node sees them.
     READ_OVERVIEW = "readOverview" GET OVERVIEW => overview::overview {
-        may: ReadSales, guard: AboutTheNode, query: query::<OverviewQuery>(), answer: json::<OverviewWithHealth>(),
+        may: Browse, guard: AboutTheNode, query: query::<OverviewQuery>(), answer: json::<OverviewWithHealth>(),
         problems: &[P::ForeignOrigin],
     }
     /// Lists SKUs and whole sales as this node sees them, sorted and with totals.
     READ_SKU_TABLE = "readSkuTable" GET SKU_TABLE => sku_table::table {
-        may: ReadSales, guard: AboutTheNode, query: query::<SkuTableQuery>(), answer: json::<SkuTable>(),
+        may: Browse, guard: AboutTheNode, query: query::<SkuTableQuery>(), answer: json::<SkuTable>(),
         problems: &[P::ForeignOrigin, P::UnknownSku],
     }
     /// Shows the cluster as this node sees it.

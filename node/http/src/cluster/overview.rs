@@ -8,6 +8,7 @@ use std::sync::Arc;
 use axum::response::Response;
 use holdfast_api::alarms::{cluster_alarms, health_alarms, of_certificates};
 use holdfast_api::{MemberChange, Overview, OverviewQuery, OverviewWithHealth};
+use holdfast_node_access::Role;
 use http::StatusCode;
 use serde_json::{Value, to_value};
 use tokio::time::timeout;
@@ -32,7 +33,7 @@ pub(crate) async fn overview<P: Port>(caller: Caller<P>, query: QueryOf<Overview
 async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value, Reply> {
     let (limit, text) = (page_limit(query.limit)?, searched(query.q.as_deref())?);
     // Events reveal buyers and orders, so omit them without a recent read index: the node may have missed a revocation of the caller's key.
-    let shows_events = caller.port.has_recent_read_index();
+    let shows_events = caller.port.has_recent_read_index() && !caller.is_limited_to(Role::Door);
     let (cluster, health, nodes, changes) =
         tokio::join!(cluster::read(caller), cluster_health::read(caller), caller.port.counters(), changes(caller));
     let app: Arc<App<P>> = Arc::clone(caller);

@@ -138,11 +138,11 @@ impl<P: Port> Gate<P> {
             judged if is_enforced => Who::known(call, judged?),
             Ok(identity) => Who::observed(call, identity, None),
             Err(refusal) => {
-                // Mode `observe` serves this call, but treats the caller as anonymous. A merchant is the exception: the audit log must
-                // record a merchant's orders even if they come in a batch, which mode `keys` would refuse.
+                // Mode `observe` serves this call, but treats the caller as anonymous. Staff are the exception: the audit log must
+                // record their orders even if they come in a batch, which mode `keys` would refuse.
                 let identity = keyring.identify(authorization, self.app.port.credential_time().0).ok();
-                let merchant = identity.filter(|identity| matches!(identity, Identity::Key { role: Role::Merchant, .. }));
-                Who::observed(call, merchant.unwrap_or(Identity::Nobody), Some(refusal))
+                let staff = identity.filter(|identity| matches!(identity, Identity::Key { role: Role::Merchant | Role::Door, .. }));
+                Who::observed(call, staff.unwrap_or(Identity::Nobody), Some(refusal))
             }
         };
         Ok(Caller::new(self, who))

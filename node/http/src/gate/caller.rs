@@ -91,7 +91,7 @@ impl<P: Port> Caller<P> {
         let Who::Known(known) = &self.who else { return request };
         let author = match &known.identity {
             Identity::Buyer { .. } => core::Author::Buyer,
-            Identity::Key { name, role: Role::Operator | Role::Merchant } => core::Author::Operator(core::Who::new(name)),
+            Identity::Key { name, role: Role::Operator | Role::Merchant | Role::Door } => core::Author::Operator(core::Who::new(name)),
             Identity::Key { .. } | Identity::Nobody => return request,
         };
         if self.port.inventory().level() < core::Level::L6_SAFEGUARDS {
@@ -107,6 +107,15 @@ impl<P: Port> Caller<P> {
     pub(crate) fn audit_option(&self, options: &core::OrderOptions) -> Option<core::OrderOption> {
         let is_recorded = (options.is_house() || options.writes_off()) && self.port.inventory().level() >= core::Level::L12_CHAINS;
         is_recorded.then(|| self.author().map(core::OrderOption::Audited)).flatten()
+    }
+
+    /// Whether the caller's key has `role`, and the gate enforces its restrictions.
+    pub(crate) fn is_limited_to(&self, role: Role) -> bool {
+        self.is_enforced() && self.has_role(role)
+    }
+
+    pub(super) fn has_role(&self, wanted: Role) -> bool {
+        matches!(self.identity_or_nobody(), Identity::Key { role, .. } if *role == wanted)
     }
 
     /// Returns `Ok` if this node can serve now, and otherwise the reason why it cannot.

@@ -13,7 +13,7 @@
 //! |---|---|
 //! | `endpoints` | the macro that declares endpoints and their routes |
 //! | `admission`, `known_policy` | lets requests in or refuses them, by the policy that this node has applied |
-//! | `caller`, `buyers`, `merchants` | the caller's identity; what buyers and merchants may do with orders |
+//! | `caller`, `buyers`, `merchants`, `door` | the caller's identity; what buyers, merchants and door staff may do with orders |
 //! | `introduction` | tells callers who they are |
 //! | `signed` | verifies signed requests |
 //! | `ordering`, `shedding` | rate limits and overload: whether a new order goes to the Desk |
@@ -28,6 +28,7 @@ mod admission;
 mod buyers;
 mod caller;
 mod dismissing;
+mod door;
 mod endpoints;
 mod introduction;
 mod known_policy;

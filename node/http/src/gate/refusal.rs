@@ -23,8 +23,10 @@ pub(crate) enum Refusal {
     Role(Permission, &'static str),
     /// The request needs a shop's key. The text describes what was requested.
     ShopsOnly(&'static str),
-    /// The request is for an entered order, which needs a merchant's or an operator's key.
+    /// The request is for an entered order, which needs a key of the role merchant, door or operator.
     StaffOnly,
+    /// The request goes beyond what door staff may do. The text says how.
+    NotAtDoor(&'static str),
     /// A buyer tries to list another buyer's orders, or to place an order in another buyer's name.
     OtherBuyer,
     /// A buyer accesses another buyer's order. The response is the same as for an unknown order.
@@ -42,6 +44,7 @@ impl Refusal {
             Identity::Key { role: Role::Shop, .. } => Self::Role(may, "a shop's key"),
             Identity::Key { role: Role::Viewer, .. } => Self::Role(may, "a viewer's key"),
             Identity::Key { role: Role::Merchant, .. } => Self::Role(may, "a merchant's key"),
+            Identity::Key { role: Role::Door, .. } => Self::Role(may, "a door key"),
             Identity::Key { role: Role::Backup, .. } => Self::Role(may, "a key for backups"),
             Identity::Key { .. } => Self::Role(may, "an operator's key"),
         }
@@ -52,7 +55,7 @@ impl Refusal {
         match self {
             Self::NoKey(_) => "no-key",
             Self::Credential(_) => "invalid-key",
-            Self::Role(..) | Self::ShopsOnly(_) | Self::StaffOnly => "role",
+            Self::Role(..) | Self::ShopsOnly(_) | Self::StaffOnly | Self::NotAtDoor(_) => "role",
             Self::OtherBuyer | Self::OthersOrder => "other-buyer",
             Self::Signature(_) => "signature",
             Self::Standing => "standing",
@@ -69,7 +72,8 @@ impl Refusal {
             Self::Standing => "a SKU asks for a higher standing".to_owned(),
             Self::Role(_, has) => format!("{has} does not allow it"),
             Self::ShopsOnly(what) => format!("{what} needs a shop's key"),
-            Self::StaffOnly => "an entered order needs the key of a merchant or an operator".to_owned(),
+            Self::StaffOnly => "an entered order needs the key of a merchant, door staff or an operator".to_owned(),
+            Self::NotAtDoor(_) => "a door key does not allow it".to_owned(),
             Self::OtherBuyer | Self::OthersOrder => "a buyer's token, and the order of another buyer".to_owned(),
             Self::NoReadIndex => "no proof that the policy is current".to_owned(),
         }
@@ -97,9 +101,10 @@ impl Refusal {
             }
             Self::StaffOnly => Reply::new(
                 ProblemType::Forbidden,
-                "Only a merchant or an operator may enter an order: pass a rule, name its payment or import it. In a cluster that asks for \
+                "Only staff may enter an order: pass a rule, name its payment or import it. In a cluster that asks for \
                  no keys, send the order to the admin listener.",
             ),
+            Self::NotAtDoor(detail) => Reply::new(ProblemType::Forbidden, detail),
             Self::OtherBuyer => {
                 Reply::new(ProblemType::Forbidden, "The token is that of another buyer. A buyer places and sees only orders of their own.")
             }

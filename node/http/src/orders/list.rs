@@ -71,6 +71,7 @@ pub(crate) async fn json<P: Port>(caller: &Caller<P>, asked: OrderSearch) -> Res
 }
 
 async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderSearch, listed: Listed) -> Result<Response, Reply> {
+    caller.may_search(&asked)?;
     if let Some(reference) = &mut asked.reference {
         *reference = read_reference(("query", "/reference"), reference)?.into_owned();
     }
@@ -87,6 +88,7 @@ async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderSearch, listed: Listed
     };
     let (page, stamp) =
         current_page(caller, turn.as_ref(), (query, needle), asked.buyer.as_deref(), asked.status.map(OrderStatus::word)).await?;
+    caller.may_find(page.orders.len() + page.unknown.len())?;
     respond(caller, turn.as_ref(), asked, (page, stamp), listed).await
 }
 

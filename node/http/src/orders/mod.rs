@@ -101,17 +101,17 @@ endpoints! {
     }
     /// Lists or searches orders, newest first.
     LIST_ORDERS = "listOrders" GET ORDERS => list::list_all | on api list::list_own {
-        listener: Both, may: Permission::ReadOrders, query: query::<OrderSearch>(), headers: &[Header::Metadata],
+        listener: Both, may: Permission::FindOrders, query: query::<OrderSearch>(), headers: &[Header::Metadata],
         answer: json::<OrderPage>(), sends: &[STAMP, LINK], problems: &[P::UnknownSku, P::NoLeader, P::Overloaded, P::Draining, P::Stale],
     }
     /// Reads an order.
     READ_ORDER = "readOrder" GET ORDER => read::read {
-        listener: Both, may: Permission::ReadOrders, answer: json::<OrderInfo>(), sends: &[STAMP],
+        listener: Both, may: Permission::FindOrders, answer: json::<OrderInfo>(), sends: &[STAMP],
         problems: &[P::UnknownOrder, P::NoLeader, P::Draining, P::Stale], newer_problems: &[K::OrderDropped],
     }
     /// Lists the events of an order, oldest first.
     READ_ORDER_HISTORY = "readOrderHistory" GET ORDER_HISTORY => history::history {
-        may: Permission::ReadSales, answer: json::<OrderHistory>(), problems: &[P::UnknownOrder, P::NoLeader, P::Overloaded, P::Draining],
+        may: Permission::Browse, answer: json::<OrderHistory>(), problems: &[P::UnknownOrder, P::NoLeader, P::Overloaded, P::Draining],
         newer_problems: &[K::OrderDropped],
     }
     /// Confirms a held order: its units are sold. It keeps the first payment that is named, and refuses any other.

@@ -84,6 +84,7 @@ impl Prepared {
         if terms.entitlement.is_from_body() {
             caller.may_name_presale()?;
         }
+        caller.may_sell(&terms.options, &self.content.lines)?;
         let is_entered = terms.options.entered().is_some();
         if caller.at_box_office(terms.confirm, terms.entitlement.is_from_body())? || is_entered {
             // Mark the order as entered only if the cluster's level already supports that. Raising the level fails while a member is down,

@@ -44,12 +44,12 @@ endpoints! {
     }
     /// Lists SKUs in the order of their creation.
     LIST_SKUS = "listSkus" GET SKUS => read::list {
-        may: Permission::ReadSales, query: query::<SkuQuery>(), answer: json::<SkuPage>(), sends: &[STAMP, LINK], problems: NAMES_SKU,
+        may: Permission::Browse, query: query::<SkuQuery>(), answer: json::<SkuPage>(), sends: &[STAMP, LINK], problems: NAMES_SKU,
         newer_problems: &[K::SaleRule],
     }
     /// Reads a SKU.
     READ_SKU = "readSku" GET SKU => read::read {
-        may: Permission::ReadSales, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU,
+        may: Permission::Browse, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU,
     }
     /// Changes the settings of a SKU if they still have the version in If-Match.
     PATCH_SKU = "patchSku" PATCH SKU => patch::patch {

@@ -11,11 +11,15 @@ pub(crate) enum Permission {
     Read,
     /// Viewers and merchants may call.
     ReadSales,
+    /// Viewers, merchants and door staff may call.
+    Browse,
     /// Shops, viewers and merchants may call. Buyers may call for their own orders.
     ReadOrders,
+    /// Like `ReadOrders`, and door staff may call too. `gate/door.rs` restricts their searches.
+    FindOrders,
     /// Shops may call. Buyers may call for their own orders.
     Order,
-    /// Shops may call. Buyers may call for their own orders. Merchants may only place orders that are confirmed at once, not holds.
+    /// Shops may call. Buyers may call for their own orders. Merchants and door staff may only place orders that are confirmed at once.
     Place,
     /// Shops and merchants may call. Buyers may call for their own orders.
     Release,
@@ -40,12 +44,28 @@ impl Permission {
             || match identity {
                 Identity::Buyer { .. } => self.allows_buyers(),
                 Identity::Key { role: Role::Shop, .. } => {
-                    matches!(self, Self::ReadOrders | Self::Order | Self::Place | Self::Release | Self::Sell | Self::Cancel)
+                    matches!(
+                        self,
+                        Self::ReadOrders | Self::FindOrders | Self::Order | Self::Place | Self::Release | Self::Sell | Self::Cancel
+                    )
                 }
-                Identity::Key { role: Role::Viewer, .. } => matches!(self, Self::Read | Self::ReadSales | Self::ReadOrders),
+                Identity::Key { role: Role::Viewer, .. } => {
+                    matches!(self, Self::Read | Self::ReadSales | Self::Browse | Self::ReadOrders | Self::FindOrders)
+                }
                 Identity::Key { role: Role::Merchant, .. } => {
-                    matches!(self, Self::ReadSales | Self::ReadOrders | Self::Place | Self::Release | Self::Cancel | Self::Manage)
+                    matches!(
+                        self,
+                        Self::ReadSales
+                            | Self::Browse
+                            | Self::ReadOrders
+                            | Self::FindOrders
+                            | Self::Place
+                            | Self::Release
+                            | Self::Cancel
+                            | Self::Manage
+                    )
                 }
+                Identity::Key { role: Role::Door, .. } => matches!(self, Self::Browse | Self::FindOrders | Self::Place),
                 Identity::Key { role: Role::Backup, .. } => self == Self::Backup,
                 Identity::Key { role: Role::Operator, .. } => self != Self::Buyer,
                 Identity::Nobody | Identity::Key { .. } => false,
@@ -54,7 +74,7 @@ impl Permission {
 
     /// Whether a buyer's token may make the call.
     pub(crate) fn allows_buyers(self) -> bool {
-        matches!(self, Self::ReadOrders | Self::Order | Self::Place | Self::Release | Self::Buyer)
+        matches!(self, Self::ReadOrders | Self::FindOrders | Self::Order | Self::Place | Self::Release | Self::Buyer)
     }
 
     /// Describes who may make the call, for messages and the manual.
@@ -63,9 +83,11 @@ impl Permission {
             Self::Anyone => "everybody",
             Self::Read => "viewers and operators",
             Self::ReadSales => "viewers, merchants and operators",
+            Self::Browse => "viewers, merchants, door staff and operators",
             Self::ReadOrders => "shops, viewers, merchants and operators, and buyers for their own orders",
+            Self::FindOrders => "shops, viewers, merchants, door staff and operators, and buyers for their own orders",
             Self::Order => "shops and operators, and buyers for their own orders",
-            Self::Place => "shops and operators, buyers for their own orders, and merchants with confirm",
+            Self::Place => "shops and operators, buyers for their own orders, and merchants and door staff with confirm",
             Self::Release => "shops, merchants and operators, and buyers for their own orders",
             Self::Sell => "shops and operators",
             Self::Cancel => "shops, merchants and operators",

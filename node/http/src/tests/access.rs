@@ -38,12 +38,14 @@ async fn in_mode_keys_each_call_is_for_the_roles_of_the_table() {
         guarded.shop.node.stopping.cancel();
         let (token, merchant) = (guarded.token("ann"), guarded.merchant());
         let backups = guarded.add_key("nightly", holdfast_node_access::Role::Backup);
+        let door = guarded.add_key("gate", holdfast_node_access::Role::Door);
         for (who, key) in [
             ('n', ""),
             ('b', &token),
             ('s', &guarded.seller),
             ('v', &guarded.viewer),
             ('m', &merchant),
+            ('d', &door),
             ('k', &backups),
             ('o', &guarded.operator),
         ] {

@@ -62,10 +62,28 @@ async fn a_merchants_acts_are_recorded_as_an_operators() {
 }
 
 #[tokio::test]
+async fn a_merchant_pages_through_the_audit_entries_of_sales_and_no_others() {
+    let mut guarded = Guarded::new(Mode::Keys);
+    let anna = guarded.merchant();
+    for step in ["close", "open"] {
+        guarded.admin(&guarded.operator, json("POST", &format!("/v1/skus/tee/{step}"), &[], "")).await;
+        guarded.add_key(step, holdfast_node_access::Role::Viewer);
+    }
+    let mut path = "/v1/access/log?limit=1".to_owned();
+    for expected in [&["sku open tee"][..], &["sku close tee"], &[]] {
+        let page = guarded.admin(&anna, get(&path)).await.body;
+        assert_eq!(page["acts"].as_array().unwrap().iter().map(|act| act["act"].as_str().unwrap()).collect::<Vec<_>>(), expected);
+        path = format!("/v1/access/log?limit=1&before={}", page["next"]);
+    }
+}
+
+#[tokio::test]
 async fn a_caller_is_told_the_operations_of_the_table_of_roles() {
     let mut guarded = Guarded::new(Mode::Keys);
     let (anna, token) = (guarded.merchant(), guarded.token("ann"));
-    let callers = [('n', ""), ('b', &token), ('s', &guarded.seller), ('v', &guarded.viewer), ('m', &anna), ('o', &guarded.operator)];
+    let door = guarded.add_key("gate", holdfast_node_access::Role::Door);
+    let callers =
+        [('n', ""), ('b', &token), ('s', &guarded.seller), ('v', &guarded.viewer), ('m', &anna), ('d', &door), ('o', &guarded.operator)];
     for (who, key) in callers {
         for (listener, told) in
             [(Listener::Admin, guarded.admin(key, get("/v1/me")).await), (Listener::Both, guarded.api(key, get("/v1/me")).await)]

@@ -15,6 +15,7 @@ mod commands;
 mod cors;
 mod crowds;
 mod description;
+mod door;
 mod entered;
 mod erasing;
 mod fake;

@@ -21,6 +21,9 @@ export const caller = { mode: "keys", operations: [] };
 /** @param {string[]} operations as OpenAPI names them */
 export const may = (...operations) => operations.every((operation) => caller.operations.includes(operation));
 
+/** Door staff may use only a part of their operations: they change no order, and list none. */
+export const isAtDoor = () => caller.role === "door";
+
 /** A call that did not succeed. Without a `type`, no answer of a node came. */
 export class Failure extends Error {
   /** @param {number} status @param {Problem} problem @param {boolean} isChange @param {boolean} mayHideCopy */

@@ -1,12 +1,13 @@
 // Shows the view that the address names, and asks for an overview once a second while the page is visible.
 
 import { address, parts } from "./address.js";
-import { call, caller, forgetKey, hasKey, isFailure, may } from "./api.js";
+import { call, caller, forgetKey, hasKey, isAtDoor, isFailure, may } from "./api.js";
+import { auditView } from "./audit-log.js";
 import { clusterView } from "./cluster/page.js";
 import { drawLost, drawState, drawTitle } from "./cluster/summary.js";
 import { live, record } from "./cluster/watch.js";
 import { CALLER_EVERY_MS, OVERVIEW_WITHIN_MS, POLL_MS } from "./limits.js";
-import { changeView } from "./office/views.js";
+import { changeView, doorView } from "./office/views.js";
 import { exportView } from "./orders/export.js";
 import { ordersView } from "./orders/find.js";
 import { orderView } from "./orders/order.js";
@@ -30,11 +31,19 @@ const ROUTES = [
   { part: "sales", menu: "Sales", needs: "readSkuTable", open: (sku, tab) => (sku ? saleView(sku, tab) : listView()) },
   { part: "new", menu: "Sales", needs: "createSku", open: (job) => (job ? progressView(job) : createView()) },
   { part: "orders", menu: "Orders", needs: "listOrders", open: (id, to) => (!id ? ordersView() : to ? changeView(id) : orderView(id)) },
-  { part: "export", menu: "Export", needs: "listOrders", open: exportView },
+  { part: "export", menu: "Export", needs: "exportOrders", open: exportView },
+  { part: "log", menu: "Log", needs: "readActs", open: auditView },
   { part: "cluster", menu: "Cluster", needs: "readOverview", open: clusterView },
 ];
 
-const presentRoute = () => ROUTES.find(({ part }) => part === (parts()[0] ?? "sales"));
+/** @type {typeof ROUTES} */
+const DOOR_ROUTES = [
+  { part: "sales", menu: "Box office", needs: "createOrder", open: doorView },
+  { part: "orders", menu: "Orders", needs: "listOrders", open: (id) => (id ? orderView(id) : ordersView()) },
+];
+
+const routes = () => (isAtDoor() ? DOOR_ROUTES : ROUTES);
+const presentRoute = () => routes().find(({ part }) => part === (parts()[0] ?? "sales"));
 
 /** @type {View | undefined} */
 let view;
@@ -53,7 +62,7 @@ let refreshesAgain = false;
 /** @returns {Promise<View>} */
 async function make() {
   const route = presentRoute();
-  if (!route) return messageView("No such page", "The console has no page at this address.");
+  if (!route) return messageView("No such page", "The console has no page at this address, or your key does not allow it.");
   if (!may(route.needs)) return messageView("Not with this key", "Your key does not allow what this page does.");
   try {
     const made = await route.open(...parts().slice(1));
@@ -86,7 +95,7 @@ function show(shown) {
   fill(find("#view"), shown.element);
   drawTitle(shown.title);
   const current = presentRoute()?.menu;
-  const entries = ROUTES.filter(({ part, menu, needs }) => !isLocked && part === menu.toLowerCase() && may(needs));
+  const entries = routes().filter(({ menu, needs }, at, all) => !isLocked && menu !== all[at - 1]?.menu && may(needs));
   patch(
     find("#menu"),
     entries.map(({ part, menu }) => h("a", { href: address([part]), "aria-current": menu === current && "true" }, menu)),

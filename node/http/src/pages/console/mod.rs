@@ -2,7 +2,7 @@
 //!
 //! | folder | holds |
 //! |---|---|
-//! | this one | the frame, the addresses of the views, the calls, signing in |
+//! | this one | the frame, the addresses of the views, the calls, signing in, the audit log |
 //! | `sales` | the list of sales, the page of one with its tabs, and creating or copying them |
 //! | `seats` | the map of a sale or item with a plan, blocking its seats, warnings about them, and the plan of a new sale |
 //! | `orders` | finding, showing, cancelling and exporting orders |
@@ -28,6 +28,7 @@ macro_rules! files {
 const FILES: &[(&str, &str)] = files![
     "address.js",
     "api.js",
+    "audit-log.js",
     "icon.svg",
     "level.js",
     "limits.js",

@@ -49,7 +49,7 @@ class AsyncOrders(plain.AsyncOrders):
         return await self._caller.call(_contract.READ_ORDER.request(order_id))
 
     async def history(self, order_id: str) -> models.OrderHistory:
-        """What happened to an order, oldest first. For viewers, merchants and operators, on the admin listener."""
+        """What happened to an order, oldest first. For viewers and staff, on the admin listener."""
         return await self._caller.call(_contract.READ_ORDER_HISTORY.request(order_id))
 
     async def page(self, **query: Unpack[params.ListOrdersQuery]) -> models.OrderList:

@@ -1,6 +1,7 @@
 // The plan on which the seats of an order are chosen: free ones, house seats, and those that the order has already.
 
 import { refresh as redraw } from "../address.js";
+import { isAtDoor } from "../api.js";
 import { readHallStates } from "../seats/hall.js";
 import { BLOCKED, FREE, PARTLY, STATE_WORDS, UNSOLD } from "../seats/map.js";
 import { seatRow, stateTone } from "../seats/row.js";
@@ -50,7 +51,7 @@ export function seatChooser(hall, items, cart) {
 
   /** @returns {Journey} */
   const wholeJourney = () => ({ from: hall.stops?.[0], to: hall.stops?.at(-1), ...journey?.read() });
-  const isHouse = (/** @type {number} */ seat) => states[seat] === BLOCKED && !hall.stops;
+  const isHouse = (/** @type {number} */ seat) => states[seat] === BLOCKED && !hall.stops && !isAtDoor();
   const canChoose = (/** @type {number} */ seat) => own.has(seat) || [FREE, PARTLY].includes(states[seat]) || isHouse(seat);
   const toneOf = (/** @type {number} */ seat) => stateTone(categoryAt[seat], own.has(seat) ? FREE : states[seat]);
 
@@ -109,7 +110,7 @@ export function seatChooser(hall, items, cart) {
     Array.from(covered.keys(), ({ tone, name }) => ({ tone, name })),
     [
       { tone: TONES.chosen, name: "in this order" },
-      { tone: TONES.blocked, name: hall.stops ? "blocked" : "blocked: a house seat" },
+      { tone: TONES.blocked, name: hall.stops || isAtDoor() ? "blocked" : "blocked: a house seat" },
       { tone: TONES.held, name: "held" },
       { tone: TONES.taken, name: "sold" },
     ],

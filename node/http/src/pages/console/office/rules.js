@@ -3,7 +3,7 @@
 // The page foresees a rule from what is on sale. The cluster decides, and its refusal adds what the page cannot know, such as a buyer's
 // earlier orders. A rule is passed only while it is shown and ticked.
 
-import { call, skuPath, unless } from "../api.js";
+import { call, isAtDoor, skuPath, unless } from "../api.js";
 import { now } from "../cluster/watch.js";
 import { haltWord, isOver } from "../sales/state.js";
 import { h, say } from "../ui/dom.js";
@@ -101,12 +101,20 @@ export function ruleFields(items, sale, old) {
 
   const wanted = () => (tickets.length > 0 ? tickets : [{ sku: sale }]);
 
+  /** Door staff pass only a closing and the limit. @param {Rule} rule */
+  function mayPass(rule) {
+    const isEarly = wanted().some(({ sku }) => Date.parse(items.get(sku)?.opens_at ?? "") > now());
+    return !isAtDoor() || rule === "limit" || (rule === "hours" && !isEarly);
+  }
+
   function draw() {
     const halt = items.haltOf(wanted());
     shown = new Map([...refused, ...wanted().flatMap(({ sku }) => foreseen(sku))]);
     for (const [rule, box] of boxes) {
       box.element.hidden = !shown.has(rule);
-      say(box.note, shown.get(rule) ?? "");
+      box.control.disabled = !mayPass(rule);
+      box.control.checked &&= mayPass(rule);
+      say(box.note, (shown.get(rule) ?? "") + (mayPass(rule) ? "" : " Only a merchant can pass this."));
     }
     say(halted, halt ? haltText(items, halt) : "");
     about.hidden = shown.size === 0;
@@ -144,7 +152,7 @@ export function ruleFields(items, sale, old) {
       return `${why} A warehouse has reported units missing, and the box office cannot pass that.`;
     refused.push(obstacle);
     draw();
-    return `${why} Nothing was done. To pass this rule, go back and tick ${quoted(PASSES[rule])}.`;
+    return `${why} Nothing was done. To pass this rule, ${mayPass(rule) ? `go back and tick ${quoted(PASSES[rule])}` : "ask a merchant"}.`;
   }
 
   const passed = () => RULES.filter((rule) => shown.has(rule) && boxes.get(rule)?.control.checked);

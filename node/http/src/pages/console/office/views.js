@@ -1,17 +1,22 @@
-// The page that changes an order, and the box office of a sale.
+// The page that changes an order, the box office of a sale, and the first page of door staff.
 
-import { address, go } from "../address.js";
-import { may } from "../api.js";
+import { address, go, saleAddress } from "../address.js";
+import { isAtDoor, may } from "../api.js";
+import { LAST_CLOSED_SALES } from "../limits.js";
 import { buyerText, readOrder } from "../orders/order.js";
 import { catalog } from "../sales/catalog.js";
-import { h } from "../ui/dom.js";
-import { button, heading, messageView, notice } from "../ui/parts.js";
+import { isDraft, isOver, nameOf } from "../sales/state.js";
+import { readTable, skuTable } from "../sales/table.js";
+import { h, patch } from "../ui/dom.js";
+import { button, card, heading, link, messageView, notice } from "../ui/parts.js";
+import { moment } from "../ui/zones.js";
 import { counter, unitsOf } from "./counter.js";
 
 /** @import { Order, Row, Tab, View } from "../types.js" */
 
 /** @param {Order} order */
-export const canChange = ({ status, erased, retired }) => may("createOrder") && status === "confirmed" && !erased && !retired?.length;
+export const canChange = ({ status, erased, retired }) =>
+  may("createOrder") && !isAtDoor() && status === "confirmed" && !erased && !retired?.length;
 
 /** @param {string} id @returns {Promise<View>} */
 export async function changeView(id) {
@@ -46,3 +51,31 @@ export async function boxOfficeTab({ sku }) {
   const form = await counter(items, sku);
   return { ...form, refresh: () => form.refresh() };
 }
+
+/** The box office of `sku`, or of the only sale. Otherwise the sales to choose from. @param {string} [sku] @returns {Promise<View>} */
+export async function doorView(sku) {
+  const { skus, matching } = await readTable({ sku, limit: 1 });
+  if (matching !== 1) return choiceView();
+  const [row] = skus;
+  if (isDraft(row)) return messageView("Not on sale yet", "This sale is a draft.");
+  const tab = await boxOfficeTab(row);
+  const actions = button(address(["orders"], { sku: row.sku }), "Find an order");
+  const top = heading(nameOf(row), { below: row.title && row.sku, actions });
+  return { title: nameOf(row), element: h("div", "stack", top, tab.element), refresh: async () => tab.refresh?.(row), end: tab.end };
+}
+
+/** Tonight's sale often closes before the doors open, and the table lists it behind all running ones. @returns {View} */
+function choiceView() {
+  const closed = h("div", { id: "closed-last", class: "unless-empty" });
+  const sales = skuTable("Choose a sale", undefined, () => h("p", "soft", "Nothing is on sale yet."));
+  async function refresh() {
+    const [{ skus }] = await Promise.all([readTable({ phase: "ended", limit: LAST_CLOSED_SALES }), sales.refresh()]);
+    const links = skus.flatMap((row) => (row.halt ? [] : h("li", {}, link(saleAddress(row.sku), nameOf(row)), closing(row))));
+    patch(closed, links.length > 0 && card("Closed last", h("ul", "stack", links)));
+  }
+  const element = h("div", "stack", heading("Box office"), closed, sales.element);
+  return { title: "Box office", element, refresh, followsParameters: true };
+}
+
+/** @param {Row} row */
+const closing = (row) => h("p", "soft", row.closes_at && isOver(row) ? `${row.sku}, closed ${moment(row.closes_at)}` : row.sku);

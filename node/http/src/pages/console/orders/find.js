@@ -1,7 +1,7 @@
 // Finds orders by id or seat, or by a part of the buyer, reference or payment, or lists the newest.
 
 import { address, go, parameters, saleAddress } from "../address.js";
-import { call, unless, withQuery } from "../api.js";
+import { call, isAtDoor, unless, withQuery } from "../api.js";
 import { LARGEST_PAGE, PAGES_AT_ONCE, ROWS_ON_A_PAGE, SUGGESTIONS } from "../limits.js";
 import { catalog } from "../sales/catalog.js";
 import { readTable } from "../sales/table.js";
@@ -40,6 +40,9 @@ export function skuField(value, label = "SKU of a sale or item", hint = "") {
   return made;
 }
 
+/** @param {Record<string, string | undefined>} query @param {number} limit @returns {Promise<OrderList>} */
+const readPage = (query, limit) => call(withQuery("/v1/orders", { ...query, limit: isAtDoor() ? undefined : limit }));
+
 /** Also those whose status is lost with a part of the history. @param {OrderList} page */
 const ordersOf = (page) => [...page.orders, ...(page.unknown ?? [])].sort((a, b) => b.created_at.localeCompare(a.created_at));
 
@@ -60,13 +63,14 @@ export async function ordersView() {
   const top = heading("Orders", {
     back: sku ? [saleAddress(sku), sku] : undefined,
     below: `Times are in ${zoneName()}.`,
-    actions: button(address(["export"], { sku, status }), "Export"),
+    actions: !isAtDoor() && button(address(["export"], { sku, status }), "Export"),
   });
   return { title: "Orders", element: h("div", "stack", top, finding.element, h("div", { id: "orders", class: "stack" }, result)) };
 }
 
 /** @param {string} q @param {{sku?: string, status?: string}} filters */
 async function find(q, filters) {
+  if (!q && isAtDoor()) return h("p", "soft", "Enter a part of the buyer or the reference, a seat, or the end of the order’s id.");
   if (!q) return list("Newest orders", "Orders appear here when buyers place them.", filters);
   const order = /^[0-9a-z]{26}$/i.test(q) && (await readOrder(q.toLowerCase()).catch(unless("unknown-order", "malformed")));
   if (!order) return list(`Orders with ${quoted(q)}`, `No buyer, reference, payment, seat or id has ${quoted(q)}.`, { ...filters, q });
@@ -86,8 +90,7 @@ function bySeat(seat, { sku, status }) {
 
 /** A whole buyer or reference is found further back than a search reads. @param {Record<string, string | undefined>} query */
 async function exactly({ q, ...filters }) {
-  const read = (/** @type {string} */ name) =>
-    /** @type {Promise<OrderList>} */ (call(withQuery("/v1/orders", { ...filters, [name]: q, limit: ROWS_ON_A_PAGE }))).catch(unless());
+  const read = (/** @type {string} */ name) => readPage({ ...filters, [name]: q }, ROWS_ON_A_PAGE).catch(unless());
   const pages = await Promise.all(q ? ["buyer", "reference"].map(read) : []);
   const orders = pages.flatMap((page) => (page ? ordersOf(page) : []));
   return [...new Map(orders.map((order) => [order.id, order])).values()];
@@ -118,7 +121,7 @@ async function list(title, none, query, isWanted) {
     const [wanted, isFirst] = [orders.length + ROWS_ON_A_PAGE, cursor === ""];
     for (let pages = 0; pages < PAGES_AT_ONCE && typeof cursor === "string" && orders.length < wanted; pages++) {
       /** @type {OrderList} */
-      const page = await call(withQuery("/v1/orders", { ...query, cursor, limit: isWanted ? LARGEST_PAGE : wanted - orders.length }));
+      const page = await readPage({ ...query, cursor }, isWanted ? LARGEST_PAGE : wanted - orders.length);
       add(ordersOf(page).filter(isWanted ?? Boolean));
       hasGaps ||= Boolean(page.gaps?.length);
       keptFrom = page.history_begin?.at ?? "";

@@ -1,7 +1,7 @@
 // The page of one order: what it has now, and its history.
 
 import { address, saleAddress } from "../address.js";
-import { call, may, unless } from "../api.js";
+import { call, isAtDoor, may, unless } from "../api.js";
 import { now } from "../cluster/watch.js";
 import { unansweredNotice } from "../office/counter.js";
 import { canChange } from "../office/views.js";
@@ -120,7 +120,7 @@ export async function orderView(id) {
         back: [address(["orders"]), "Orders"],
         beside: statusChip(order),
         below: `Times are in ${zoneName()}.`,
-        actions: !unanswered && [change, cancelButton(order, items)],
+        actions: !unanswered && !isAtDoor() && [change, cancelButton(order, items)],
       }),
       h("div", { "data-key": "pending", class: "unless-empty" }, unanswered, replacedNotice(order)),
       h(
