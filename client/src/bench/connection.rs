@@ -48,7 +48,7 @@ async fn reconnect(worker: &Worker, connection: usize) -> Option<(Incoming, Outg
         if let Ok(stream) = connect(&worker.connections[connection].target).await {
             return Some(stream);
         }
-        worker.count_connect_failure();
+        worker.note_unreachable(connection);
         sleep(pause).await;
     }
     None

@@ -65,6 +65,7 @@ impl Session<'_> {
         for thread in &done {
             tally.add(&thread.tally);
         }
+        self.notes.extend(tally.unreachable.iter().map(|host| format!("{}: {host} was unreachable during the measurement", load.what)));
         let servers_cpu = cpu_before.zip(cpu_after).map(|(before, after)| after.saturating_sub(before));
         let threads = done.iter().map(|thread| thread.cost).collect();
         let took = tally.last_answered.map_or(Duration::ZERO, |last| last.saturating_duration_since(start));

@@ -1,6 +1,7 @@
 //! Counts requests by outcome, and how long they took.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use holdfast_api::ProblemType;
@@ -27,7 +28,7 @@ pub struct Counts {
     pub refused: BTreeMap<&'static str, u64>,
     /// Requests that may have had an effect, by problem type. Those without a response count under `no-answer`.
     pub unknown: BTreeMap<&'static str, u64>,
-    /// Answers that break the contract, and connections that could not be opened.
+    /// Answers that break the contract.
     pub errors: u64,
     /// Requests at a fixed rate that were due but never sent, because no connection was free.
     pub unsent: u64,
@@ -101,6 +102,8 @@ pub(super) struct Latencies {
 pub(super) struct Tally {
     pub(super) window: Window,
     pub(super) counts: Counts,
+    /// The addresses to which a reconnect has failed.
+    pub(super) unreachable: BTreeSet<Arc<str>>,
     pub(super) latencies: Latencies,
     /// The highest latency, ignoring requests that were due within the first [`COLD_START`] of the measurement. The second value is when
     /// that slowest request was due, counted from the start.
@@ -153,6 +156,7 @@ impl Tally {
         Self {
             window,
             counts: Counts::default(),
+            unreachable: BTreeSet::new(),
             latencies: Latencies::default(),
             longest_warm: None,
             lag: Histogram::default(),
@@ -260,6 +264,7 @@ impl Tally {
     /// Adds another thread's counts.
     pub(super) fn add(&mut self, other: &Self) {
         self.counts.add(&other.counts);
+        self.unreachable.extend(other.unreachable.iter().cloned());
         self.latencies.acknowledged.add(&other.latencies.acknowledged);
         self.latencies.refused.add(&other.latencies.refused);
         self.latencies.steps.add(&other.latencies.steps);

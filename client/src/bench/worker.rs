@@ -126,10 +126,10 @@ impl Worker {
         *self.connections[connection].write.borrow_mut() = Some(Rc::new(write));
     }
 
-    /// Counts a connection that could not be opened.
-    pub(super) fn count_connect_failure(&self) {
+    /// Notes the node of a connection that could not be opened. No request has failed, so nothing is counted.
+    pub(super) fn note_unreachable(&self, connection: usize) {
         if let Some(running) = self.running.get() {
-            running.tally.borrow_mut().counts.errors += 1;
+            running.tally.borrow_mut().unreachable.insert(Arc::clone(&self.connections[connection].target.host));
         }
     }
 

@@ -102,7 +102,8 @@ pub fn told(report: &Value) -> Result<Told> {
     let (counts, per_second) = (&report["points"][0]["counts"], figure(report, "/points/0/acknowledged_per_second")?);
     ensure!(per_second > 0.0, "no order was accepted: {counts}");
     let others = ["refused", "unknown"].into_iter().filter_map(|kind| counts[kind].as_object()).flat_map(|problems| problems.values());
-    let unexpected = others.chain([&counts["errors"], &counts["unsent"]]).filter_map(Value::as_u64).sum();
+    let lost_a_node = report["notes"].to_string().contains("was unreachable");
+    let unexpected = others.chain([&counts["errors"], &counts["unsent"]]).filter_map(Value::as_u64).sum::<u64>() + u64::from(lost_a_node);
     let expected = counts["acknowledged"].as_u64().context("no count of orders")?;
     let [p50_ms, p99_ms] = ["p50_ms", "p99_ms"].map(|name| report["points"][0]["latency"]["acknowledged"][name].as_f64());
     Ok(Told { expected, unexpected, seconds: expected as f64 / per_second, p50_ms, p99_ms })

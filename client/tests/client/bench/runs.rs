@@ -66,6 +66,25 @@ async fn every_outcome_is_counted_as_what_the_node_answered() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_dead_node_is_named_and_its_reconnects_are_no_errors() {
+    let (node, dying) = (Fake::start(true, |_| Reply::Accept).await, Fake::start(true, |_| Reply::Lose).await);
+    let expected = format!("{} was unreachable", dying.url.trim_start_matches("http://"));
+    let (mut settings, mode) = (settings(&node, 1_000), rate(200.0, 4));
+    settings.nodes.api.push(dying.url.clone());
+    let (_stop, stopped) = watch::channel(false);
+    tokio::spawn(async move {
+        while dying.seen(|seen| seen.orders.is_empty()) {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+        drop(dying);
+    });
+    let report = bench::run(&settings, &mode, &Silent, stopped).await.unwrap();
+    let counts = &report.points[0].counts;
+    assert!(counts.errors == 0 && counts.acknowledged > 0 && counts.unknown["no-answer"] > 0, "{counts:?}");
+    assert_eq!(report.notes.iter().filter(|said| said.contains(&expected)).count(), 1, "{:?}", report.notes);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_refusal_is_no_order_that_was_achieved() {
     let node = Fake::start(true, |order| if order % 2 == 0 { Reply::Accept } else { Reply::Refuse(ProblemType::Overloaded) }).await;
     let report = run(&node, &rate(200.0, 4), 300).await.unwrap();
