@@ -66,6 +66,20 @@ pub(crate) const DEMO_DRAW_AFTER: Duration = Duration::from_secs(45);
 pub(crate) const DEMO_DRAW_JOINED_WITHIN: Duration = Duration::from_secs(20);
 /// Others who join each draw of the demo.
 pub(crate) const DEMO_RIVALS: u32 = 12;
+/// The buyers in the demo's rush. They want a tenth more seats than its hall has.
+pub(crate) const DEMO_BUYERS: usize = 6_000;
+/// So many of them arrive together.
+pub(crate) const DEMO_WAVE: usize = 20;
+/// Time between two such groups. The rate is low, because the first build is not optimized.
+pub(crate) const DEMO_WAVE_EVERY: Duration = Duration::from_millis(100);
+/// The rush makes new clients after so many buyers.
+pub(crate) const DEMO_SHOP_BUYERS: usize = 300;
+/// Time that one of its buyers takes to pay.
+pub(crate) const DEMO_PAYMENT: Duration = Duration::from_millis(600);
+/// How long a buyer keeps trying, and the check at each node.
+pub(crate) const DEMO_PATIENCE: Duration = Duration::from_mins(1);
+/// Pause after a call of theirs has failed.
+pub(crate) const DEMO_RETRY_PAUSE: Duration = Duration::from_secs(1);
 /// Pause between two checks of `dev` whether a node is ready.
 pub(crate) const DEV_READY_PAUSE: Duration = Duration::from_millis(50);
 /// Longest wait for the answer to such a check.

@@ -133,8 +133,8 @@ def from_disk(route: Route) -> None:
 
 
 @contextmanager
-def staged(about: str | None, has_dev: bool = True) -> Iterator[Stage]:
-    parser = arguments(about)
+def staged(about: str | argparse.ArgumentParser | None, has_dev: bool = True) -> Iterator[Stage]:
+    parser = about if isinstance(about, argparse.ArgumentParser) else arguments(about)
     parser.add_argument("--shots", type=Path, help="folder for screenshots")
     parser.add_argument("--from-disk", action="store_true", help="take the pages from the source tree: no Cargo after a change")
     parser.add_argument("--only", action="append", metavar="WORD", help="play only the scenes with this in their name; may be repeated")

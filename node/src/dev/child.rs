@@ -17,6 +17,7 @@ use holdfast_node_process::exit::Exit;
 use holdfast_node_server::pid_file::PidFile;
 use tokio::net::UnixStream;
 use tokio::process::{Child, Command};
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -26,6 +27,9 @@ use crate::limits::{DEV_RESTART_PAUSE, DEV_STOP_TIMEOUT};
 
 /// Environment variable with the number of the runtime's worker threads. Default: one per core.
 const WORKER_THREADS: &str = "TOKIO_WORKER_THREADS";
+
+/// Asks `dev` to start a node again that has ended.
+pub(super) type Revivals = mpsc::Sender<NodeId>;
 
 /// How a node process ended.
 #[derive(Debug)]

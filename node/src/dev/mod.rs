@@ -1,8 +1,8 @@
 //! `holdfast dev`: runs a whole cluster on this machine, one child process per node.
 //!
 //! Every node is a real `holdfast serve` with its own data directory, log and process id file, so killing one is a realistic test. A
-//! node is restarted only with `--restart`. The standard input of each node is a pipe from this process. When this process ends, even by
-//! a signal, the pipe closes and the node stops.
+//! node is restarted only with `--restart`, or by the demo. The standard input of each node is a pipe from this process. When this process
+//! ends, even by a signal, the pipe closes and the node stops.
 
 mod child;
 mod clock;
@@ -15,15 +15,18 @@ mod ports;
 mod ready;
 mod showcase;
 
+use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::PathBuf;
 
 use clap::Args;
+use holdfast_inventory::NodeId;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
 use holdfast_node_process::exit::Exit;
 use holdfast_node_process::stop;
 use holdfast_node_server::limits::MAX_VOTERS;
+use tokio::sync::mpsc;
 use tokio::task::{JoinSet, LocalSet};
 use tokio_util::sync::CancellationToken;
 
@@ -39,7 +42,7 @@ type Services = JoinSet<Result<(), Failure>>;
 /// Run a cluster on this machine to try Holdfast out.
 #[derive(Debug, Args)]
 pub(crate) struct DevArgs {
-    /// Put a drop, a draw, a theatre and a train on sale, with a start page and a stand-in payment at the base port.
+    /// Serve a page at the base port that sends a crowd, kills the leader, and leads to a drop, a draw, a theatre and a train.
     #[arg(long)]
     demo: bool,
     /// Number of nodes. Default: 3, or that of the cluster in --data. If that has fewer, new ones join it.
@@ -88,7 +91,8 @@ pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
     }
     // A port that is in use is reported before a node starts.
     let mut listen = || ports::listen(reserved.take(), host, layout.base_port());
-    let showcase = if args.demo { Some(Showcase(listen()?)) } else { None };
+    let (revivals, to_revive) = mpsc::channel(MAX_VOTERS);
+    let showcase = if args.demo { Some(Showcase { listener: listen()?, revivals }) } else { None };
     let mut kit = Kit::prepare(&args.kit, &layout)?;
     if args.kit.test_clock {
         kit.clock = Some((listen()?, Vec::new()));
@@ -97,7 +101,7 @@ pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
         print_nodes(&layout)?;
     }
     let mut children = Children::new(&layout, kit.clock.as_mut().map(|(_, nodes)| nodes))?;
-    let served = LocalSet::new().run_until(watch(&layout, &mut children, &stop, args.restart, showcase, kit)).await;
+    let served = LocalSet::new().run_until(watch(&layout, &mut children, &stop, args.restart, to_revive, showcase, kit)).await;
     let stopped = children.stop().await;
     layout.close()?;
     served?;
@@ -110,12 +114,14 @@ async fn watch(
     children: &mut Children<'_>,
     stop: &CancellationToken,
     restart: bool,
+    mut to_revive: mpsc::Receiver<NodeId>,
     showcase: Option<Showcase>,
     kit: Kit,
 ) -> Result<(), Failure> {
     let mut opening = Box::pin(open(layout, children.started(), showcase, kit));
     let mut services = Services::new();
     let mut is_open = false;
+    let mut down = BTreeSet::new();
     loop {
         tokio::select! {
             biased;
@@ -129,8 +135,14 @@ async fn watch(
                 // Once open, the cluster runs on without this node, unless it was the last one.
                 } else if !ended.by_signal && (!is_open || children.all_ended()) {
                     return Err(has_ended(&ended, is_open));
+                } else if ended.exit != Exit::DataDirectory {
+                    down.insert(ended.node);
                 }
             }
+            Some(node) = to_revive.recv() => if down.remove(&node) {
+                layout.say(&format!("the demo starts node {node} again"))?;
+                children.restart(node)?;
+            },
             Some(ended) = services.join_next() => if let Err(failure) = ended.map_err(std::io::Error::from)? {
                 output::warning(&format!("warning: the nodes go on, but {failure}"));
             },

@@ -35,6 +35,11 @@ impl AdminNames {
         Self(names.into_iter().collect())
     }
 
+    /// False if an admin listener with these names would refuse `request` as that of another site's page.
+    pub fn allows<B>(&self, request: &Request<B>) -> bool {
+        check(Listener::Admin, self, request).is_ok()
+    }
+
     /// Refuses a request whose `Host` is not an IP address, `localhost` or one of these names.
     pub(crate) fn require(&self, headers: &HeaderMap) -> Result<(), Reply> {
         let host = text(headers, &HOST).unwrap_or_default();

@@ -18,11 +18,16 @@ use super::sales::Sales;
 
 const HTML: &str = "text/html; charset=utf-8";
 const SVG: &str = "image/svg+xml";
+const SCRIPT: &str = "text/javascript; charset=utf-8";
 
-const FILES: [(&str, &str, &str); 6] = [
+/// In a frame, another site could trick the visitor into pressing the controls.
+const POLICY: &str = "default-src 'self' data:; frame-ancestors 'none'";
+
+const FILES: [(&str, &str, &str); 7] = [
     ("/", HTML, include_str!("pages/start.html")),
     ("/demo/pay", HTML, include_str!("pages/pay.html")),
-    ("/demo/pay.js", "text/javascript; charset=utf-8", include_str!("pages/pay.js")),
+    ("/demo/pay.js", SCRIPT, include_str!("pages/pay.js")),
+    ("/demo/rush.js", SCRIPT, include_str!("pages/rush.js")),
     ("/demo/style.css", "text/css; charset=utf-8", include_str!("pages/style.css")),
     ("/demo/shoe.svg", SVG, include_str!("pages/shoe.svg")),
     ("/demo/print.svg", SVG, include_str!("pages/print.svg")),
@@ -46,7 +51,7 @@ pub(super) fn router(members: &[Member], sales: Sales) -> Router {
 }
 
 fn file(kind: &'static str, content: impl IntoResponse) -> Response {
-    ([(CONTENT_TYPE, kind), (CACHE_CONTROL, "no-store"), (CONTENT_SECURITY_POLICY, "default-src 'self' data:")], content).into_response()
+    ([(CONTENT_TYPE, kind), (CACHE_CONTROL, "no-store"), (CONTENT_SECURITY_POLICY, POLICY)], content).into_response()
 }
 
 /// Leads to the console of the first node that is up.
