@@ -87,6 +87,8 @@ def true_round_only(cluster: Cluster, checks: Checks, relay: str) -> None:
         terms = {"order": "draw", "draw_at": moment(FREEZE), "beacon": beacon, "beacon_format": spelling, "any_name": True}
         board = call(f"{cluster.url(1, 'admin')}/v1/skus/mug/line", terms, "PUT")
         checks.that((board["draw"]["beacon"], board.get("beacon_format")) == (beacon, spelling), f"a node keeps {beacon}, {spelling}")
+    refused = http("PUT", f"{cluster.url(1, 'admin')}/v1/skus/mug/line", terms | {"draw_at": moment(DUE), "beacon_format": None})
+    checks.that("before joining ends" in refused.text, "a round is checked also if the request leaves its format as it is")
     cluster.run("sku", "create", "brief", "--stock", 1, "--closes-at", moment(DUE))
     refused = http("PUT", f"{cluster.url(1, 'admin')}/v1/skus/brief/line", terms)
     checks.that("when the sale has closed" in refused.text, "a round after the closing time is refused")

@@ -1,18 +1,18 @@
 //! Checks the round of a draw that drand decides. The node calls nobody: the request brings the signature.
 
-use holdfast_api::{LineBoard, LineSettings};
-use holdfast_inventory::{Inventory, SkuId, Stamp};
+use holdfast_api::{LineBoard, Time};
+use holdfast_inventory::{BeaconFormat, Inventory, LineOrder, SkuId, Stamp};
 use holdfast_node_access::drand::{FORMAT, Round};
 
 use crate::reply::Reply;
 
 /// Refuses a round that cannot decide the draw. Without the format of a signature, any beacon is free text.
-pub(super) fn check_round(asked: &LineSettings, inventory: &Inventory, sku: SkuId) -> Result<(), Reply> {
-    let Some((draw_at, beacon)) = asked.draw_at.zip(asked.beacon.as_deref()) else { return Ok(()) };
-    let round = Round::named(beacon).filter(|_| asked.beacon_format == Some(FORMAT));
+pub(super) fn check_round(order: &LineOrder, inventory: &Inventory, sku: SkuId) -> Result<(), Reply> {
+    let LineOrder::DrawWithFormat { at, beacon, format: BeaconFormat::Hex(digits) } = order else { return Ok(()) };
+    let (draw_at, round) = (Time(at.0), Round::named(beacon).filter(|_| holdfast_api::BeaconFormat::Hex(*digits) == FORMAT));
     // An earlier release took any text. The other settings of such a line must stay changeable.
     let fixed = inventory.board(sku).filter(|board| board.joined > 0).map(|board| board.terms.order);
-    let Some(round) = round.filter(|_| fixed.is_none_or(|order| order.beacon() != Some(beacon))) else { return Ok(()) };
+    let Some(round) = round.filter(|_| fixed.is_none_or(|fixed| fixed.beacon() != order.beacon())) else { return Ok(()) };
     let due = round.time();
     if due <= draw_at {
         let detail =

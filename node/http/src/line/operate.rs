@@ -35,8 +35,8 @@ pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Re
         if asked.draw_at.is_some() {
             caller.wait_for_read_index().await?;
         }
-        drand::check_round(&asked, &caller.port.inventory(), sku)?;
         let terms = terms(&asked, &caller.port.inventory(), sku)?;
+        drand::check_round(&terms.order, &caller.port.inventory(), sku)?;
         if let Some(at) = asked.draw_at {
             check_new_draw(&caller, sku, Stamp(at.0), asked.any_name)?;
         }
