@@ -71,6 +71,9 @@ pub(super) fn run(data: &Path, before: Option<LogIndex>, out: &Path, json: bool)
 fn meaning(end: EarlyEnd, left_out: &LeftOut) -> &'static str {
     match (end.cause, left_out.is_partial, left_out.through) {
         (EndCause::Poisoned, true, None) => "if every node stops at that entry, no order in them was acknowledged",
+        (EndCause::Asked, true, None) => {
+            "unless every node stops at that entry, THEY MAY HAVE ACKNOWLEDGED ORDERS: try the other nodes and the continuous backup"
+        }
         (_, true, _) => "THEY MAY HAVE ACKNOWLEDGED ORDERS that this disk cannot list: try the other nodes and the continuous backup",
         (_, false, None) => "they have no order",
         (_, false, Some(_)) => "AFTER A RESTORE, WORK THROUGH THE LISTS of what they have changed",
