@@ -21,6 +21,9 @@ use crate::progress::Progress;
 use crate::values::read_time;
 use crate::{history, sku};
 
+const CANCELLED: &str =
+    "Units of this order were cancelled, and another import would enter them again. Add --cancelled-too if that is meant.";
+
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("which").required(true).multiple(true))]
 pub(in crate::order) struct TakeBackArgs {
@@ -171,9 +174,9 @@ impl Pass<'_> {
                 Err(ClientError::Refused(problem))
                     if matches!(problem.status, 409 | 410) && problem.kind() != Some(ProblemType::OlderMember) =>
                 {
-                    let reason = problem.detail.replace("Send cancelled_too", "Add --cancelled-too");
+                    let reason = if problem.pointer.as_deref() == Some("/cancelled_too") { CANCELLED } else { &*problem.detail };
                     tally.staying += 1;
-                    tally.reasons.extend((tally.reasons.len() < SHOWN_NOTED).then(|| (id.clone(), reason)));
+                    tally.reasons.extend((tally.reasons.len() < SHOWN_NOTED).then(|| (id.clone(), reason.to_owned())));
                 }
                 Err(error) => return Err(Failure::of_newer_call(error)),
             }
