@@ -53,6 +53,8 @@ def first_example(site: Site, installed: Installed, checks: Checks) -> None:
         example = examples(guide, language, site)[0]
         checks.that(len(example.splitlines()) <= MOST_LINES, f"the guide's first example in {language} has at most {MOST_LINES} lines")
         checks.that(output(installed, language, example, {}) == examples(guide, "text", site)[0].strip(), "it prints what the guide says")
+    (purchase,) = examples((TOP / "README.md").read_text(), "python", site)
+    checks.that(output(installed, "python", purchase, {}) == "confirmed", "the README's purchase is confirmed")
     source = "".join(file.read_text() for file in (TOP / "examples/shop/src").glob("*.ts"))
     strays = [line for excerpt in examples(guide, "js", site)[1:] for line in excerpt.splitlines() if line.strip() not in source]
     checks.that(not strays, f"its other code is that of the example shop: {strays or 'every line'}")
