@@ -82,7 +82,8 @@ fn copy_dir(from: &Path, to: &Path, copy_file: &mut dyn FnMut(&Path, &Path) -> i
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         let (kind, target) = (entry.file_type()?, to.join(entry.file_name()));
-        if kind.is_dir() {
+        // A part may be a link to another disk. If that is not mounted, the copy fails, and does not take the part for lost.
+        if kind.is_dir() || kind.is_symlink() && PARTS.iter().any(|part| entry.file_name() == *part) {
             copy_dir(&entry.path(), &target, copy_file)?;
         } else if kind.is_file() {
             copy_file(&entry.path(), &target)?;
@@ -124,6 +125,20 @@ mod tests {
                 inner.into_iter().chain([(name, (meta.len(), meta.modified().unwrap()))])
             })
             .collect()
+    }
+
+    #[test]
+    fn a_linked_part_is_copied_and_never_taken_for_lost() {
+        let room = tempfile::tempdir().unwrap();
+        let [data, disk, first, second] = ["data", "disk", "first", "second"].map(|name| room.path().join(name));
+        DataDir::open(&data, OpenMode::Create).unwrap().start(NodeId(1)).unwrap();
+        fs::rename(data.join("log"), &disk).unwrap();
+        std::os::unix::fs::symlink(&disk, data.join("log")).unwrap();
+        fs::write(disk.join("segment"), "entries").unwrap();
+        DataDir::copy_remains(&data, &first).unwrap();
+        assert_eq!(fs::read(first.join("log/segment")).unwrap(), b"entries");
+        fs::remove_dir_all(&disk).unwrap();
+        assert!(DataDir::copy_remains(&data, &second).is_err());
     }
 
     #[test]
