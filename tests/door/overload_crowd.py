@@ -158,6 +158,8 @@ class Bench:
         if self.process.returncode:
             raise RuntimeError(f"the generator failed: {shop.log(self.name)}")
         report = json.loads(output)
+        if len(shop.up()) == len(shop.members) and any("unreachable" in note for note in report["notes"]):
+            raise RuntimeError(f"a running node refused a connection: {report['notes']}")
         result = Result(report["points"][0] | report["curve"][0], shop.term() - shop.first_term, shop.peak_mib())
         print(f"       {shop.program}, {shop.setup}, {self.name}: {result}", flush=True)
         if result.ms("steps", "p50") < shop.setup.sync_ms:

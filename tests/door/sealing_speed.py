@@ -44,6 +44,7 @@ def sell(program: Path, base_port: int, seconds: int) -> None:
             point = json.loads(report)["points"][0]
             counts = point["counts"]
             failed += counts["errors"] + sum(counts["refused"].values()) + sum(counts["unknown"].values())
+            failed += sum("unreachable" in note for note in json.loads(report)["notes"])
             figures = {
                 "rate": round(point["acknowledged_per_second"]),
                 "p99_ms": point["latency"]["acknowledged"]["p99_ms"],
