@@ -4,7 +4,7 @@
 export type AccessMode = "open" | "observe" | "keys";
 
 /** What a key allows. */
-export type AccessRole = "shop" | "viewer" | "merchant" | "operator" | "backup";
+export type AccessRole = "shop" | "viewer" | "merchant" | "operator" | "backup" | "door";
 
 /**
  * Body of `POST /v1/skus/{sku}/adjustments`, with exactly one of `delta`, `stock`, `block` and `unblock`. The call requires an
@@ -357,7 +357,7 @@ export interface CreateOrder {
   confirm?: boolean;
   /**
    * With `confirm`: staff enter this order, and it may pass rules of the sale. With `house` it takes free and blocked seats alike.
-   * Only for merchants and operators.
+   * Only for merchants, door staff and operators.
    */
   entered?: Entered | null;
   /**
@@ -498,8 +498,8 @@ export interface DrawLine {
 }
 
 /**
- * The field `entered` of a confirmed order, for merchants and operators. Such an order never passes stock, capacity, a taken seat, a
- * pause or a call-off. It counts towards its buyer's limit, and the audit log has it.
+ * The field `entered` of a confirmed order, for staff. Such an order never passes stock, capacity, a taken seat, a pause or a
+ * call-off. It counts towards its buyer's limit, and the audit log has it.
  */
 export interface Entered {
   /**
@@ -2275,9 +2275,14 @@ export interface ReadSkuTableQuery {
   sale?: string;
   /** Only this SKU. Not together with `sale`. */
   sku?: string;
-  /** Only rows with this text in the name or title of their SKU or of one under it, in upper or lower case: at most 200 characters. */
+  /** Only rows with each of these words in the name or title of their SKU or of one SKU under it: at most 200 characters. */
   q?: string;
-  /** What the rows ascend by. Default: newest first, and closed ones last. */
+  /** Only rows in this phase. */
+  phase?: SkuPhase;
+  /**
+   * What the rows ascend by. Default: paused, running (next closing first), ended in the last 12 hours, upcoming (next opening first),
+   * and ended earlier.
+   */
   sort?: SkuSort;
   /** Reverses the order. */
   desc?: boolean;
@@ -2785,6 +2790,9 @@ export interface SkuOverview {
   waiting?: number | null;
 }
 
+/** What a SKU is doing now. A sale is in the first of these phases that any of its goods is in. */
+export type SkuPhase = "paused" | "running" | "upcoming" | "ended";
+
 /** A sale, and where its units are: `stock = pool + Σ slice + held + confirmed`. */
 export interface SkuRow {
   /** The SKU's name. */
@@ -2858,7 +2866,7 @@ export interface SkuTotals {
   held: number;
   /** Units in confirmed orders. */
   confirmed: number;
-  /** Units that buyers can still get; `null` if nothing limits them. */
+  /** Units that buyers can still get, which leaves out ended rows; `null` if nothing limits them. */
   left?: number | null;
 }
 

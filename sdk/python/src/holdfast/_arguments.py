@@ -20,7 +20,7 @@ class CreateOrder(TypedDict):
     """Confirm the order immediately instead of holding the units."""
     entered: NotRequired[params.Entered | None]
     """With `confirm`: staff enter this order, and it may pass rules of the sale. With `house` it takes free and blocked seats alike.
-    Only for merchants and operators."""
+    Only for merchants, door staff and operators."""
     hold_ttl_ms: NotRequired[int | None]
     """How long this order is held, in milliseconds; at most the `max_hold_ttl_ms` of each of its SKUs. With 0, it is confirmed
     immediately. In a replacement, that limit counts from the first order of the chain. Not together with `confirm`. Default: the

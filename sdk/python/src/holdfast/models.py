@@ -409,7 +409,7 @@ AccessMode: TypeAlias = Literal["open", "observe", "keys"]
 """Whether callers need a key. Later modes ask for more."""
 
 
-AccessRole: TypeAlias = Literal["shop", "viewer", "merchant", "operator", "backup"]
+AccessRole: TypeAlias = Literal["shop", "viewer", "merchant", "operator", "backup", "door"]
 """What a key allows."""
 
 
@@ -2455,7 +2455,7 @@ class SkuTotals(Model):
     confirmed: int
     """Units in confirmed orders."""
     left: int | None = None
-    """Units that buyers can still get; `null` if nothing limits them."""
+    """Units that buyers can still get, which leaves out ended rows; `null` if nothing limits them."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -120,8 +120,8 @@ Rule: TypeAlias = Literal["hours", "limit", "presale", "line"]
 
 
 class Entered(TypedDict):
-    """The field `entered` of a confirmed order, for merchants and operators. Such an order never passes stock, capacity, a taken seat,
-    a pause or a call-off. It counts towards its buyer's limit, and the audit log has it."""
+    """The field `entered` of a confirmed order, for staff. Such an order never passes stock, capacity, a taken seat, a pause or a
+    call-off. It counts towards its buyer's limit, and the audit log has it."""
 
     add_units: NotRequired[bool]
     """With `imported`: the stock does not include this order, so add its units to its SKUs and to the sales above them. Seats are not
@@ -149,7 +149,7 @@ class CreateOrder(TypedDict):
     """Confirm the order immediately instead of holding the units."""
     entered: NotRequired[Entered | None]
     """With `confirm`: staff enter this order, and it may pass rules of the sale. With `house` it takes free and blocked seats alike.
-    Only for merchants and operators."""
+    Only for merchants, door staff and operators."""
     hold_ttl_ms: NotRequired[int | None]
     """How long this order is held, in milliseconds; at most the `max_hold_ttl_ms` of each of its SKUs. With 0, it is confirmed
     immediately. In a replacement, that limit counts from the first order of the chain. Not together with `confirm`. Default: the
@@ -604,6 +604,10 @@ class ReadRollQuery(TypedDict):
     """The first ticket of the page. Default: 0."""
 
 
+SkuPhase: TypeAlias = Literal["paused", "running", "upcoming", "ended"]
+"""What a SKU is doing now. A sale is in the first of these phases that any of its goods is in."""
+
+
 SkuSort: TypeAlias = Literal["created", "name", "changed", "opens", "total", "confirmed", "held", "left"]
 """What the rows of a table ascend by. Equal ones are in the order of their creation."""
 
@@ -616,9 +620,12 @@ class ReadSkuTableQuery(TypedDict):
     sku: NotRequired[str]
     """Only this SKU. Not together with `sale`."""
     q: NotRequired[str]
-    """Only rows with this text in the name or title of their SKU or of one under it, in upper or lower case: at most 200 characters."""
+    """Only rows with each of these words in the name or title of their SKU or of one SKU under it: at most 200 characters."""
+    phase: NotRequired[SkuPhase]
+    """Only rows in this phase."""
     sort: NotRequired[SkuSort]
-    """What the rows ascend by. Default: newest first, and closed ones last."""
+    """What the rows ascend by. Default: paused, running (next closing first), ended in the last 12 hours, upcoming (next opening
+    first), and ended earlier."""
     desc: NotRequired[bool]
     """Reverses the order."""
     offset: NotRequired[int]
