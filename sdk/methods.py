@@ -31,6 +31,7 @@ GENERATED = {
     "readOverview": "cluster.overview",
     "readSettings": "cluster.settings",
     "readCaller": "cluster.me",
+    "readActs": "cluster.auditLog",
 }
 
 BY_HAND = {

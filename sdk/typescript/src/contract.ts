@@ -68,6 +68,7 @@ export interface Shapes {
   readOverview: { query: types.ReadOverviewQuery; body: undefined; answer: types.OverviewWithHealth };
   readSettings: { query: undefined; body: undefined; answer: types.ClusterSettings };
   readCaller: { query: undefined; body: undefined; answer: types.CallerInfo };
+  readActs: { query: types.ReadActsQuery; body: undefined; answer: types.ActList };
 }
 
 /** `bounded`: it takes `Apply-Before`. `fields`: every answer has these. */
@@ -327,6 +328,10 @@ export const OPERATIONS = {
   readCaller: {
     method: "GET", path: "/v1/me", admin: false, bounded: false,
     fields: ["mode", "operations"],
+  },
+  readActs: {
+    method: "GET", path: "/v1/access/log", admin: true, bounded: false,
+    fields: ["acts"],
   },
 } as const;
 

@@ -211,4 +211,9 @@ export class Cluster {
   async me(options?: CallOptions): Promise<types.CallerInfo> {
     return this.#caller.call("readCaller", {}, options);
   }
+
+  /** Lists what staff did, newest first. A merchant sees the entries of SKUs, plans, lines and orders. It needs the admin listener. */
+  async auditLog(query: types.ReadActsQuery = {}, options?: CallOptions): Promise<types.ActList> {
+    return this.#caller.call("readActs", { query }, options);
+  }
 }

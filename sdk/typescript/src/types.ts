@@ -6,6 +6,32 @@ export type AccessMode = "open" | "observe" | "keys";
 /** What a key allows. */
 export type AccessRole = "shop" | "viewer" | "merchant" | "operator" | "backup" | "door";
 
+/** A change that an operator asked for. */
+export interface Act {
+  /** Log index. */
+  index: number;
+  /** Cluster time of the act. */
+  at: Time;
+  /** The operator's key, without its secret; `root` for the key of `holdfast key root`. */
+  who: string;
+  /** What was asked for, such as `close sku tee-m`. */
+  act: string;
+  /** Why the cluster refused it. Absent if it was done. */
+  refused?: string | null;
+}
+
+/** A page of acts, newest first. */
+export interface ActList {
+  /** The acts of this page. A page may be empty although a next one exists. */
+  acts: Act[];
+  /** The accepted gaps in history that may have taken acts of this page. */
+  gaps?: HistoryGap[];
+  /** On the last page: where history begins, if an operator has dropped its oldest part. */
+  history_begin?: HistoryBegin | null;
+  /** `before` of the next page. Absent on the last page. */
+  next?: number | null;
+}
+
 /**
  * Body of `POST /v1/skus/{sku}/adjustments`, with exactly one of `delta`, `stock`, `block` and `unblock`. The call requires an
  * `Idempotency-Key`.
@@ -2220,6 +2246,14 @@ export interface Puzzle {
   challenge: string;
   /** Zero bits at the start of the hash. */
   bits: number;
+}
+
+/** Query of `GET /v1/access/log`. */
+export interface ReadActsQuery {
+  /** Only acts before this log index: `next` of the previous page. */
+  before?: number;
+  /** Number of acts after which the page ends: 1–1,000. Default: 100. Acts with the same index are on one page. */
+  limit?: number;
 }
 
 /** Query of `GET /v1/skus/{sku}/availability`. */

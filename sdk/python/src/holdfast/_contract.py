@@ -260,6 +260,10 @@ READ_CALLER = Operation(
     "readCaller", "GET", "/v1/me", models.CallerInfo,
     is_admin=False, is_bounded=False,
 )
+READ_ACTS = Operation(
+    "readActs", "GET", "/v1/access/log", models.ActList,
+    is_admin=True, is_bounded=False,
+)
 
 # Whether a retry may help, and whether the request certainly had no effect.
 PROBLEMS = {

@@ -9,6 +9,60 @@ from ._model import Model
 
 
 @dataclass(frozen=True, kw_only=True)
+class Act(Model):
+    """A change that an operator asked for."""
+
+    index: int
+    """Log index."""
+    at: datetime
+    """Cluster time of the act."""
+    who: str
+    """The operator's key, without its secret; `root` for the key of `holdfast key root`."""
+    act: str
+    """What was asked for, such as `close sku tee-m`."""
+    refused: str | None = None
+    """Why the cluster refused it. Absent if it was done."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class HistoryBegin(Model):
+    """Where history begins. An operator has dropped the orders, events and audit entries before it."""
+
+    index: int
+    """Log index of the first entry that is kept."""
+    at: datetime
+    """Everything from this time on is kept."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class HistoryGap(Model):
+    """Log entries whose events are missing: orders, changes of their status, and acts of operators."""
+
+    from_: int
+    """Log index of the first entry."""
+    through: int
+    """Log index of the last entry."""
+    accepted_at: datetime | None = None
+    """When an operator accepted the loss. Absent until then."""
+    dropped_before: datetime | None = None
+    """Only in the feed: these entries are not lost, but an operator has dropped all history before this time."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class ActList(Model):
+    """A page of acts, newest first."""
+
+    acts: list[Act]
+    """The acts of this page. A page may be empty although a next one exists."""
+    gaps: list[HistoryGap] = field(default_factory=list)
+    """The accepted gaps in history that may have taken acts of this page."""
+    history_begin: HistoryBegin | None = None
+    """On the last page: where history begins, if an operator has dropped its oldest part."""
+    next: int | None = None
+    """`before` of the next page. Absent on the last page."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class Seating(Model):
     """The seats that a SKU sells."""
 
@@ -484,20 +538,6 @@ class ClusterSettings(Model):
 
 
 @dataclass(frozen=True, kw_only=True)
-class HistoryGap(Model):
-    """Log entries whose events are missing: orders, changes of their status, and acts of operators."""
-
-    from_: int
-    """Log index of the first entry."""
-    through: int
-    """Log index of the last entry."""
-    accepted_at: datetime | None = None
-    """When an operator accepted the loss. Absent until then."""
-    dropped_before: datetime | None = None
-    """Only in the feed: these entries are not lost, but an operator has dropped all history before this time."""
-
-
-@dataclass(frozen=True, kw_only=True)
 class Erasure(Model):
     """Answer to `POST /v1/erasures`. It counts what this call erased, so a repeated call counts nothing."""
 
@@ -516,16 +556,6 @@ class Erasure(Model):
     later_orders: list[str] = field(default_factory=list)
     """The ids of other buyers' orders that have replaced one of the buyer's, directly or not, and have a reference or metadata. Those
     may be copies of the buyer's, and are not erased. An erased order no longer leads to them, so ask with `dry_run` first."""
-
-
-@dataclass(frozen=True, kw_only=True)
-class HistoryBegin(Model):
-    """Where history begins. An operator has dropped the orders, events and audit entries before it."""
-
-    index: int
-    """Log index of the first entry that is kept."""
-    at: datetime
-    """Everything from this time on is kept."""
 
 
 @dataclass(frozen=True, kw_only=True)

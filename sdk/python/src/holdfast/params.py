@@ -550,6 +550,15 @@ class Postpone(TypedDict):
     """Change nothing, and only show in `moved` what would move."""
 
 
+class ReadActsQuery(TypedDict):
+    """Query of `GET /v1/access/log`."""
+
+    before: NotRequired[int]
+    """Only acts before this log index: `next` of the previous page."""
+    limit: NotRequired[int]
+    """Number of acts after which the page ends: 1–1,000. Default: 100. Acts with the same index are on one page."""
+
+
 Consistency: TypeAlias = Literal["local", "linearizable"]
 """How fresh an answer must be."""
 

@@ -170,3 +170,8 @@ class AsyncCluster:
     async def me(self) -> models.CallerInfo:
         """Tells the caller who it is, and which operations it may use on this listener."""
         return await self._caller.call(_contract.READ_CALLER.request())
+
+    async def audit_log(self, **query: Unpack[params.ReadActsQuery]) -> models.ActList:
+        """Lists what staff did, newest first. A merchant sees the entries of SKUs, plans, lines and orders. It needs the admin
+        listener."""
+        return await self._caller.call(_contract.READ_ACTS.request(query=query))

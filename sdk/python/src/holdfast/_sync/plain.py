@@ -172,3 +172,8 @@ class Cluster:
     def me(self) -> models.CallerInfo:
         """Tells the caller who it is, and which operations it may use on this listener."""
         return self._caller.call(_contract.READ_CALLER.request())
+
+    def audit_log(self, **query: Unpack[params.ReadActsQuery]) -> models.ActList:
+        """Lists what staff did, newest first. A merchant sees the entries of SKUs, plans, lines and orders. It needs the admin
+        listener."""
+        return self._caller.call(_contract.READ_ACTS.request(query=query))
