@@ -6,6 +6,7 @@ With more memory they must sell again.
 
 import json
 import os
+import re
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -22,6 +23,8 @@ HOLDS = 256
 # Sales resume for moments while buffers empty. The memory is full when nothing was sold for this long.
 FULL_SECONDS = 5
 FILL_SECONDS = 600
+# They take more than 2 MiB of log.
+MISSED_BATCHES = 128
 
 
 class Group:
@@ -126,13 +129,21 @@ def fall_behind(site: Small, checks: Checks) -> None:
     """Node 3 gets a snapshot, and has room for only one state."""
 
     def has_newer_snapshots() -> bool:
-        return all(len(set(site.dir.glob(f"node-{node}/snapshots/*.snap")) - before) > 1 for node in (1, 2))
+        names = [[file.name for file in site.dir.glob(f"node-{node}/snapshots/*.snap")] for node in (1, 2)]
+        return all(any(int(re.findall(r"\d+", name)[0]) > behind for name in own) for own in names)
 
     site.kill(3)
     site.groups[2].limit(site.mib)
-    before = set(site.dir.glob("node-*/snapshots/*.snap"))
-    # An erasure makes the others purge their logs. Further orders would too, but would not fit into node 3.
-    site.run("buyer", "erase", "payer-1", "--apply")
+    # The others keep only a short log. Orders for a longer one would not fit into node 3.
+    config = site.dir / "cluster.toml"
+    usual = config.read_text()
+    config.write_text(f"{usual}log_keep_bytes = {MIB}\n")
+    site.serve(1, 2)
+    config.write_text(usual)
+    behind = site.metric(1, "holdfast_raft_applied_index")
+    for _ in range(MISSED_BATCHES):
+        buyers = (os.urandom(32).hex() for _ in range(HOLDS))
+        call(f"{site.url(1)}/v1/orders/batch", {"orders": [order_of(one) | {"idempotency_key": one, "confirm": True} for one in buyers]})
     until("newer snapshots", has_newer_snapshots)
     site.launch(3, "--bootstrap")
     checks.that(site.processes[3].wait(PATIENCE_SECONDS) == 1, "a node without room for two states asks for a restart")
