@@ -54,6 +54,8 @@ class Draw:
     name: str
     # A paid order from before the line.
     reserved: str = ""
+    # Orders that staff made after every buyer had had an offer. Their buyers have not won them.
+    leftovers: set[str] = field(default_factory=set)
 
     def send(self, key: str, method: str, path: str, body: object = None) -> Any:
         url, once = self.cluster.url(1, "admin" if key == self.merchant else "api") + path, secrets.token_hex(8)
@@ -108,7 +110,14 @@ class Draw:
             return lambda: self.send(self.merchant, "POST", f"/v1/{path}", body or None)
 
         def sell(goods: str, **more: object) -> Callable[[], object]:
-            return post("orders", buyer=victim, lines=[{"sku": goods, "quantity": 1}], confirm=True, **more)
+            def step() -> None:
+                is_over = all(place["status"] == "served" for place in self.places())
+                order = {"buyer": victim, "lines": [{"sku": goods, "quantity": 1}], "confirm": True, **more}
+                sold = self.send(self.merchant, "POST", "/v1/orders", order)
+                if is_over:
+                    self.leftovers.add(sold["id"])
+
+            return step
 
         def change_winner(status: str, step: str) -> None:
             orders = [self.send(self.shop, "GET", f"/v1/places/{place['id']}").get("order") for place in self.places()]
@@ -183,7 +192,8 @@ class Draw:
             pass
         for buyer in (f"{self.name}-{number}" for number in range(BUYERS)):
             orders = self.send(self.shop, "GET", f"/v1/orders?buyer={buyer}")["orders"]
-            result.winners[buyer] = sum(order["lines"][0]["quantity"] for order in orders if order["status"] == "confirmed")
+            won = (order for order in orders if order["status"] == "confirmed" and order["id"] not in self.leftovers)
+            result.winners[buyer] = sum(order["lines"][0]["quantity"] for order in won)
         result.warnings = self.cluster.ask("line", "verify", self.name, f"--frozen={self.name}.json", "--api", self.cluster.url(1))["warnings"]
         return result
 
