@@ -77,18 +77,20 @@ impl Mishaps {
     pub(crate) async fn settle(&self) -> Result<()> {
         let skus: Vec<String> =
             self.sales.borrow().iter().flat_map(|(show, raffle)| show.goods.iter().chain([&raffle.sku]).cloned()).collect();
-        for sku in &skus {
-            let have_ended = async || {
+        // A basket waits for all of its SKUs, so each pass resumes them all.
+        let have_ended = async || {
+            let mut held = Vec::new();
+            for sku in &skus {
                 let audit = self.actor.must(&audit(sku)).await?;
                 if audit["held"] != 0 {
                     self.halt(paths::RESUME, sku).await?;
+                    held.push(audit);
                 }
-                ensure!(audit["held"] == 0, "I43: the holds do not end after their pauses: {audit}");
-                Ok(())
-            };
-            self.actor.eventually(have_ended).await?;
-        }
-        Ok(())
+            }
+            ensure!(held.is_empty(), "I43: the holds do not end after their pauses: {held:?}");
+            Ok(())
+        };
+        self.actor.eventually(have_ended).await
     }
 
     pub(crate) async fn check(&self, node: u64, feed: &Feed) -> Result<()> {
