@@ -51,6 +51,8 @@ impl World {
             }
             Fault::VoteAtRisk { away, gone } => {
                 let third = cluster.members.keys().copied().find(|other| *other != node).unwrap_or(node);
+                // It may be stopping for a rotation, and then never ends by itself.
+                self.ending.remove(&third);
                 self.kill(third, End::Killed);
                 self.kill(node, End::PowerCut);
                 self.undo.push((end, Undo::Start(node)));
