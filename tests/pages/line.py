@@ -5,7 +5,7 @@ import json
 from typing import Any
 
 from harness import http, until
-from playwright.sync_api import expect
+from playwright.sync_api import Route, expect
 from shopping import after, choose, give_up, orders, patch, says, sell, set_up_shop, sign_in, start_nginx, visit
 from stage import Stage, staged
 
@@ -95,10 +95,15 @@ def in_mode_keys_a_token_joins_and_finds_its_place_on_another_device(stage: Stag
     says(phone, "You had a place already.")
     says(phone, "Receipt 1-")
     stage.run("line", "remove", "signed", "--buyer", "ann")
-    for page in (desk, phone):
-        says(page, "The shop has ended your place.")
+    says(desk, "The shop has ended your place.")
+    # The page reads the removed place once more. That read reaches a node only after she has joined again.
+    late: list[Route] = []
+    desk.route("**/v1/places/*", lambda route: route.continue_() if late else late.append(route))
+    until("the read", lambda: late, lambda seconds: desk.wait_for_timeout(1000 * seconds))
     choose(desk, "Ask to join again")
     says(desk, "Receipt 2-")
+    late[0].continue_()
+    says(phone, "The shop has ended your place.")
     stage.run("order", "release", bob["order"]["id"])
     says(desk, "It is yours, for now")
     until("one order each", lambda: [order["buyer"] for order in orders(stage, "signed")] == ["ann", "bob"])

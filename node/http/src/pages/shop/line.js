@@ -108,7 +108,9 @@ async function isRemoved({ removed = 0 }, ticket) {
 /** Takes in a place and its order, unless a later answer is known. @param {Place} given */
 export function keepPlace({ order, ...place }) {
   const old = myPlace();
-  if (old && place.index < old.index) return;
+  // A read of an ended place may cross the join that follows it, and have the later index.
+  const isFormer = old?.status === "waiting" && place.status === "left" && place.ticket < old.ticket;
+  if (isFormer || (old && place.ticket <= old.ticket && place.index < old.index)) return;
   const goesOn = old?.id === place.id && old.status === "waiting";
   myPlace({ rank: goesOn ? old.rank : undefined, ...place, since: goesOn ? (old.since ?? old.index) : place.index });
   if (order) keepOrder(order);

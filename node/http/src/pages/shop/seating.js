@@ -142,7 +142,7 @@ function categoryWith(kinds, lines) {
     picture: goods.picture,
     name: goodsName(categoryOf(goods)),
     ownName: ownName(goods === page.sale ? goods.sku : categoryOf(goods)),
-    price: hasPrices ? kinds.filter(priceOf).map((kind) => apart(`${ownName(kind.sku)} ${priceOf(kind)}`)).join(", ") : priceOf(goods),
+    price: hasPrices ? kinds.filter(priceOf).map((kind) => apart(`${ownName(kind.sku)}\u00a0${priceOf(kind)}`)).join(", ") : priceOf(goods),
     hasPrices,
     available: Math.max(...kinds.map((kind) => (isGone(kind) ? 0 : kind.available))),
     isGone: kinds.every(isGone),
