@@ -25,7 +25,9 @@ use crate::spec::{Call, Listener};
 
 fn request(call: &Call) -> Request<Body> {
     let path = call.path.replace("{sku}", "tee").replace("{id}", "x").replace("{node}", "1").replace("{name}", "nobody");
-    json(call.method, &path, &[], "")
+    // A door key may only search.
+    let query = if call.id == "listOrders" { "?buyer=ann" } else { "" };
+    json(call.method, &(path + query), &[], "")
 }
 
 #[tokio::test]

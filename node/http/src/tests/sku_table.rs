@@ -57,9 +57,10 @@ async fn a_sale_is_one_row_and_totals_count_each_unit_once() {
 async fn a_season_is_listed_by_phase_and_ended_sales_have_nothing_left() {
     let shop = tour().await;
     let day = |days: u64| holdfast_api::Time(START + days * 86_400_000);
+    let club = value!({ "name": "club", "opens_at": day(1) });
     for sku in [
         value!({ "sku": "tonight", "stock": 100, "closes_at": day(3) }),
-        value!({ "sku": "fans", "stock": 100, "opens_at": day(9), "presales": [{ "name": "club", "opens_at": day(1) }] }),
+        value!({ "sku": "fans", "stock": 100, "opens_at": day(9), "presales": [club], "any_name": true }),
         value!({ "sku": "soon", "stock": 100, "opens_at": day(4) }),
         value!({ "sku": "later", "stock": 100, "opens_at": day(5), "title": "Carmen, night 151" }),
         value!({ "sku": "off", "stock": 1000 }),
