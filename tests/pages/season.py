@@ -4,6 +4,7 @@ describes. HOLDFAST_SALES sets the number of sales. Needs chromium and axe-core.
 
 import os
 import re
+import subprocess
 from datetime import UTC, datetime, timedelta
 
 from harness import http
@@ -26,6 +27,17 @@ def phone(stage: Stage) -> Page:
 
 def lists(page: Page, *titles: str) -> None:
     expect(page.locator(f"#sales tbody tr:nth-child(-n+{len(titles)}) bdi")).to_have_text(list(titles))
+
+
+def a_door_key_comes_with_a_warning_until_keys_are_required(stage: Stage) -> None:
+    def warning() -> str:
+        command = [str(stage.program), "key", "create", "gate", "--role", "door"]
+        return subprocess.run(command, env=stage.environment(), capture_output=True, text=True, check=True).stderr
+
+    stage.run("access", "observe")
+    assert "limits nothing" in warning()
+    stage.run("access", "keys")
+    assert not warning()
 
 
 def the_only_sale_opens_at_its_box_office(stage: Stage) -> None:
@@ -74,7 +86,8 @@ def the_door_sells_after_the_closing_and_finds_an_order(stage: Stage) -> None:
     follow(page, f"Carmen, night {SALES // 2}")
     expect(page.get_by_label("Sell although it is not open")).to_be_disabled()
     follow(page, "Box office")
-    page.locator("#closed-last a").first.click()
+    expect(page.locator("#closed-last a")).to_have_text([TONIGHT])
+    page.locator("#closed-last a").click()
     heads(page, TONIGHT)
     tick(page, "Sell although it is not open")
     act(page, "Add", "Review the sale", "Sell")
@@ -140,6 +153,7 @@ if __name__ == "__main__":
     with staged(__doc__) as stage:
         stage.ask_for_keys()
         stage.play(
+            a_door_key_comes_with_a_warning_until_keys_are_required,
             the_only_sale_opens_at_its_box_office,
             paused_and_running_sales_come_first,
             the_door_sells_after_the_closing_and_finds_an_order,

@@ -183,8 +183,8 @@ impl Keyring {
         Ok((Identity::Key { name: Arc::clone(&key.name), role: key.role.ok_or(Refused::UnknownKey)? }, key.entry.ends_ms))
     }
 
-    /// The policy does not name this key: whoever has the secret file has it, and nobody is locked out. So it needs no right secret either,
-    /// only one that was not replaced: with it an operator tells the cluster of a new one.
+    /// The root key derives from the secret file, and is not in the policy, so no change of the policy can lock operators out. It works
+    /// with any secret that was not replaced, because an operator needs it to announce a new one.
     fn root_key(&self, name: &str, until: &str, proof: &Proof, now_ms: u64) -> Result<Authenticated, Refused> {
         let root = self.root.as_ref().ok_or(Refused::NoSecret)?;
         if root.prove(name.as_bytes()) != *proof {
@@ -239,7 +239,7 @@ impl HeldKey {
     }
 }
 
-/// Between the points a key has its number, and a token its claims, which begin with a letter.
+/// The second part of a key is a number. That of a token is its encoded claims, which begin with a letter.
 fn is_key(between: &str) -> bool {
     !between.is_empty() && between.bytes().all(|byte| byte.is_ascii_digit())
 }

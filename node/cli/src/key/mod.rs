@@ -5,7 +5,7 @@ mod root;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use holdfast_client::api::{AccessRole, GivenKeyInfo, KeyInfo, NewKey, RotateKey};
+use holdfast_client::api::{AccessMode, AccessRole, GivenKeyInfo, KeyInfo, NewKey, RotateKey};
 
 use self::root::RootArgs;
 pub use self::root::made_from;
@@ -83,10 +83,7 @@ impl KeyArgs {
 pub(crate) async fn run(args: KeyArgs) -> Result<(), Failure> {
     match args.command {
         KeyCommand::Root(args) => root::run(&args),
-        KeyCommand::Create(CreateArgs { name, role, endpoints }) => {
-            let given = endpoints.patient_client()?.create_key_info(&NewKey::new(name, role)).await.map_err(Failure::of_newer_call)?;
-            show(&given, &endpoints)
-        }
+        KeyCommand::Create(args) => create(args).await,
         KeyCommand::List(endpoints) => list(&endpoints).await,
         KeyCommand::Rotate(args) => rotate(args).await,
         KeyCommand::Revoke(RevokeArgs { name, endpoints }) => {
@@ -94,6 +91,17 @@ pub(crate) async fn run(args: KeyArgs) -> Result<(), Failure> {
             if endpoints.json { output::json(&access) } else { output::line(&format!("{name} is revoked")) }
         }
     }
+}
+
+async fn create(CreateArgs { name, role, endpoints }: CreateArgs) -> Result<(), Failure> {
+    // Services get their keys before the cluster asks for them. Staff get one to be kept from harm.
+    let is_for_staff = matches!(role, AccessRole::Viewer | AccessRole::Merchant | AccessRole::Door);
+    let given = endpoints.patient_client()?.create_key_info(&NewKey::new(name, role)).await.map_err(Failure::of_newer_call)?;
+    show(&given, &endpoints)?;
+    if is_for_staff && endpoints.client()?.access_info().await.is_ok_and(|access| access.mode != AccessMode::Keys) {
+        output::warning("warning: the cluster does not require keys, so this role limits nothing until you run `holdfast access keys`");
+    }
+    Ok(())
 }
 
 /// Rotates an API key. The request names the number of the key to replace, so that a retry does not rotate the new key as well.

@@ -10,8 +10,8 @@ pub(crate) fn normalized(text: &str) -> Cow<'_, str> {
     if text.is_ascii() || is_nfc(text) { Cow::Borrowed(text) } else { Cow::Owned(text.nfc().collect()) }
 }
 
-/// Folds text for searching: lower case, no accents, and `ss` for `ß`. Each character is lowered by itself, because `str::to_lowercase`
-/// would turn a Greek sigma into a different letter at the end of a word.
+/// Folds text for searching: lower case, no accents, plain quotes and dashes, and `ss` for `ß`. Each character is lowered by itself,
+/// because `str::to_lowercase` would turn a Greek sigma into a different letter at the end of a word.
 pub(crate) fn folded(text: &str) -> String {
     if text.is_ascii() {
         return text.to_ascii_lowercase();
@@ -28,6 +28,9 @@ pub(crate) fn folded(text: &str) -> String {
             'đ' => folded.push('d'),
             'ı' => folded.push('i'),
             'ς' => folded.push('σ'),
+            '‘' | '’' | '‚' | 'ʼ' => folded.push('\''),
+            '“' | '”' | '„' | '«' | '»' => folded.push('"'),
+            '\u{2010}'..='\u{2015}' => folded.push('-'),
             c => folded.push(c),
         }
     }
@@ -54,6 +57,7 @@ mod tests {
         {
             assert_eq!(folded(text), folded(typed));
         }
+        assert_eq!(folded("„L’elisir“ – Première"), "\"l'elisir\" - premiere");
         assert!(!folded("ガ").contains(&folded("カ")) && !folded("각").contains(&folded("가")));
     }
 

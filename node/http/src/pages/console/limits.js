@@ -18,6 +18,8 @@ export const CALLS_AT_ONCE = 5;
 export const ROWS_ON_A_PAGE = 50;
 export const SUGGESTIONS = 20;
 export const LAST_CLOSED_SALES = 3;
+/** How long after its closing a sale is offered first at the door. Yesterday's show must not be. */
+export const LAST_CLOSED_MS = 12 * 3_600_000;
 export const PREVIEW_ROWS = 20;
 /** Seats that a sentence names before it counts the others. */
 export const NAMED_SEATS = 20;

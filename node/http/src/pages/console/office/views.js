@@ -2,7 +2,8 @@
 
 import { address, go, saleAddress } from "../address.js";
 import { isAtDoor, may } from "../api.js";
-import { LAST_CLOSED_SALES } from "../limits.js";
+import { now } from "../cluster/watch.js";
+import { LAST_CLOSED_MS, LAST_CLOSED_SALES } from "../limits.js";
 import { buyerText, readOrder } from "../orders/order.js";
 import { catalog } from "../sales/catalog.js";
 import { isDraft, isOver, nameOf } from "../sales/state.js";
@@ -70,12 +71,15 @@ function choiceView() {
   const sales = skuTable("Choose a sale", undefined, () => h("p", "soft", "Nothing is on sale yet."));
   async function refresh() {
     const [{ skus }] = await Promise.all([readTable({ phase: "ended", limit: LAST_CLOSED_SALES }), sales.refresh()]);
-    const links = skus.flatMap((row) => (row.halt ? [] : h("li", {}, link(saleAddress(row.sku), nameOf(row)), closing(row))));
+    const links = skus.filter(mayBeTonight).map((row) => h("li", {}, link(saleAddress(row.sku), nameOf(row)), closing(row)));
     patch(closed, links.length > 0 && card("Closed last", h("ul", "stack", links)));
   }
   const element = h("div", "stack", heading("Box office"), closed, sales.element);
   return { title: "Box office", element, refresh, followsParameters: true };
 }
+
+/** @param {Row} row */
+const mayBeTonight = ({ halt, closes_at }) => !halt && (!closes_at || now() - Date.parse(closes_at) < LAST_CLOSED_MS);
 
 /** @param {Row} row */
 const closing = (row) => h("p", "soft", row.closes_at && isOver(row) ? `${row.sku}, closed ${moment(row.closes_at)}` : row.sku);
