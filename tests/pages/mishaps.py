@@ -244,14 +244,14 @@ def a_hundred_thousand_names_are_removed_and_one_is_let_back_in(stage: Stage) ->
 
 
 def a_group_of_bots_is_removed_and_the_others_get_a_notice(stage: Stage) -> None:
-    url, farm = sell(stage, "drop", stock=1), "<i>&" + "f" * 60
-    stage.run("line", "set", "drop")
+    url, farm = sell(stage, "raid", stock=1), "<i>&" + "f" * 60
+    stage.run("line", "set", "raid")
     for buyer, tag in (("bot-1", farm), ("bot-2", farm), ("cy", "home")):
-        stage.run("line", "join", "drop", "--buyer", buyer, "--tag", tag)
+        stage.run("line", "join", "raid", "--buyer", buyer, "--tag", tag)
     ann = device(stage, url, "ann", line_tag="office")
     choose(ann, "Join the line")
     says(ann, "Receipt 3-")
-    page = merchant(stage, "sales/drop/line")
+    page = merchant(stage, "sales/raid/line")
     follow(page, "Remove buyers")
     expect(page.locator("#groups tbody th")).to_have_text([farm, "home", "office"])
     act(page, f"Preview removal: {farm}")
@@ -259,7 +259,7 @@ def a_group_of_bots_is_removed_and_the_others_get_a_notice(stage: Stage) -> None
     stage.look(page, "group-preview")
     act(page, "Remove 2 buyers", "Remove them for good")
     expect(page.locator("#groups tbody th")).to_have_text(["home", "office"])
-    assert waiting(stage, "drop") == ["cy", "ann"]
+    assert waiting(stage, "raid") == ["cy", "ann"]
     act(page, "Take this back", "Let 2 buyers back in", "Let them back in")
     expect(page.locator("#groups tbody th")).to_have_text([farm, "home", "office"])
 
