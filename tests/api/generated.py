@@ -32,11 +32,11 @@ def conforms(site: Site, options: list[str]) -> bool:
 
 
 def members(site: Site) -> list[str]:
-    """The admin URLs of the nodes that were not removed."""
+    """The admin URLs of the nodes that stay. A leaving one may end at any moment."""
     for node in NODES:
         with suppress(OSError):
             listed = call(f"{site.url(node, 'admin')}/v1/cluster/members", credential=site.operator_key)["members"]
-            return [site.url(member["id"], "admin") for member in listed if member["standing"] != "gone"]
+            return [site.url(member["id"], "admin") for member in listed if member["standing"] not in ("leaving", "gone")]
     raise RuntimeError("no node lists the members")
 
 

@@ -68,7 +68,8 @@ def is_beyond_its_format(case):
     query = case.query or {}
     numbers = [(query.get("offset"), 31), (query.get("before"), 63), (fields(case.body).get("max_hold_ttl_ms"), 63)]
     if case.path.startswith("/v1/backup/"):
-        numbers += [(fields(case.body).get(name), bits) for name, bits in [("id", 31), ("after", 63), ("index", 63), ("keep_for_ms", 63)]]
+        sizes = {"id": 31, "after": 63, "index": 63, "keep_for_ms": 63, "growth_bytes": 63}
+        numbers += [(fields(case.body).get(name), bits) for name, bits in sizes.items()]
     numbers += [(fields(work).get("age_ms"), 63) for work in items(fields(case.body).get("monitors"))]
     return any(is_text(DIGITS, str(number)) and int(number) >> bits == 1 for number, bits in numbers)
 
@@ -79,9 +80,6 @@ def breaks_a_rule_without_schema(case):
         # It is of a sale or of one SKU.
         names = [query[name] for name in ("sale", "sku") if name in query]
         return len(names) > 1 or any(is_text(ANY, name) and name and not SKU.fullmatch(name) for name in names)
-    if case.path == "/v1/cluster/history/fill":
-        # Only a backup of this cluster has a valid block.
-        return True
     if case.path == "/v1/cluster/history/drop":
         # The time must be past, and not before 1970 in UTC.
         if is_text(TIME, body.get("before")) and not "1971" <= body["before"] < time.strftime("%Y"):

@@ -1,6 +1,6 @@
 //! Admission control: bounds the new orders in progress, so that a larger crowd does not make a node sell less.
 //!
-//! A new order or a join of a line needs a [`Permit`] until it has its answer. Confirms and the other steps need none, so they wait behind
+//! A new order or a join of a line needs a `Permit` until it has its answer. Confirms and the other steps need none, so they wait behind
 //! at most the admitted orders. A request asks for its permit only when its whole body has arrived, so a slow sender holds none.
 //!
 //! A batch waits unparsed, and is refused as a whole: parsing it would cost half as much as selling it. A single request is parsed first,
