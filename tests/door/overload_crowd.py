@@ -33,6 +33,8 @@ class Result(NamedTuple):
     elections: int
     # Of the node that took most.
     peak_mib: int
+    # Of any node's Raft log.
+    longest_sync_ms: int
 
     @property
     def rate(self) -> float:
@@ -63,6 +65,7 @@ class Result(NamedTuple):
         return (
             f"{self.rate:.0f} purchases/s, lost holds {self.lost_holds}; confirms p50 {self.ms('steps', 'p50'):.1f} ms, "
             f"p99 {self.ms('steps', 'p99'):.1f} ms, first attempts {point['first_confirm_problems']}, failed {point['failed_confirms']}; "
+            f"longest call {max(self.ms(calls, 'max') for calls in ('acknowledged', 'steps')):.0f} ms, sync {self.longest_sync_ms} ms; "
             f"{self.peak_mib} MiB, generator {point['generator']['busy_share']:.0%} busy"
             + (f"; purchases afterwards {point['purchases_after']}" if point["purchases_after"] else "")
         )
@@ -92,11 +95,12 @@ class Shop(Cluster):
     def open(self) -> None:
         self.run("access", "init")
         settings = '[access]\nsecret_file = "access.secret"\n'
+        library = self.dir / "surroundings.so"
+        run("cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("surroundings.c"), "-ldl")
+        self.node_environment = {"LD_PRELOAD": str(library), "LONGEST_SYNCS_FILE": str(self.dir / "syncs")}
         if self.setup.sync_ms:
-            library = self.dir / "surroundings.so"
-            run("cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("surroundings.c"), "-ldl")
             (self.dir / "sync-ms").write_text("0")
-            self.node_environment = {"LD_PRELOAD": str(library), "SLOW_SYNC_FILE": str(self.dir / "sync-ms")}
+            self.node_environment["SLOW_SYNC_FILE"] = str(self.dir / "sync-ms")
         authority = self.dir / "cluster/ca.pem"
         if self.setup.proxied:
             self.run("init", HOST, "--also", "stock.internal")
@@ -114,6 +118,7 @@ class Shop(Cluster):
         if self.setup.sync_ms:
             (self.dir / "sync-ms").write_text(str(self.setup.sync_ms))
         self.first_term = self.term()
+        (self.dir / "syncs").touch()
 
     def term(self) -> int:
         terms: list[float] = []
@@ -128,6 +133,9 @@ class Shop(Cluster):
     def peak_mib(self) -> int:
         statuses = (Path(f"/proc/{self.processes[node].pid}/status").read_text() for node in self.up())
         return max(int(re.findall(r"VmHWM:\s*(\d+)", status)[0]) for status in statuses) >> 10
+
+    def longest_sync_ms(self) -> int:
+        return max(map(int, re.findall(r"^log-writer (\d+)$", (self.dir / "syncs").read_text(), re.MULTILINE)))
 
     def closed_loop(self, seconds: int) -> "Bench":
         return Bench(self, "capacity", seconds, ["--only-capacity", *["--joined"] * self.setup.joined])
@@ -160,7 +168,7 @@ class Bench:
         report = json.loads(output)
         if len(shop.up()) == len(shop.members) and any("unreachable" in note for note in report["notes"]):
             raise RuntimeError(f"a running node refused a connection: {report['notes']}")
-        result = Result(report["points"][0] | report["curve"][0], shop.term() - shop.first_term, shop.peak_mib())
+        result = Result(report["points"][0] | report["curve"][0], shop.term() - shop.first_term, shop.peak_mib(), shop.longest_sync_ms())
         print(f"       {shop.program}, {shop.setup}, {self.name}: {result}", flush=True)
         if result.ms("steps", "p50") < shop.setup.sync_ms:
             raise RuntimeError("the syncs are not slow")

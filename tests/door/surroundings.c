@@ -1,6 +1,7 @@
 /* A slow disk, a resolver and a source address for the nodes of failover.py and of chaos, loaded by LD_PRELOAD.
  *
  * SLOW_SYNC_FILE      names a file with a number. Every fsync and fdatasync takes that many milliseconds longer.
+ * LONGEST_SYNCS_FILE  names a file. While it exists, each thread appends its name and the milliseconds of its longest fdatasync so far.
  * RESOLVER_DOWN_FILE  names a file. While it exists, the lookup of a name does not return.
  * SOURCE_ADDRESS      is an IPv4 address of this machine. All connections come from it.
  *
@@ -11,8 +12,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -38,9 +41,30 @@ int fsync(int file) {
     return NEXT(fsync)(file);
 }
 
+static long now_ms(void) {
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+static void record_sync(long ms) {
+    static __thread long longest = -1;
+    const char *path = getenv("LONGEST_SYNCS_FILE");
+    int file = path && ms > longest ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
+    if (file < 0) return;
+    char thread[16] = {0};
+    prctl(PR_GET_NAME, thread);
+    longest = ms;
+    dprintf(file, "%s %ld\n", thread, ms);
+    close(file);
+}
+
 int fdatasync(int file) {
+    long began = now_ms();
     pause_ms(sync_ms());
-    return NEXT(fdatasync)(file);
+    int result = NEXT(fdatasync)(file);
+    if (result == 0) record_sync(now_ms() - began);
+    return result;
 }
 
 int connect(int socket, const struct sockaddr *to, socklen_t length) {
