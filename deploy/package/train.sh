@@ -104,7 +104,7 @@ for node in 10 20 30; do
     bench purchase --connections 1 --seconds 1 --api "$(url $node)"
     bench purchase --connections 100 --seconds 3 --api "$(url $node)"
 done
-bench purchase --seconds 15
+bench purchase --seconds 10
 orders=(mix --skus 1 --confirm 0 --release 0 --duplicates 0 --reads 0)
 for node in 10 20 30; do
     for connections in 1 100; do
@@ -129,7 +129,11 @@ HOLDFAST_KEY=$("$program" key root --secret-file "$data/cluster/access.secret")
 export HOLDFAST_KEY
 shop=$("$program" key create shop --role shop)
 quietly access keys
-bench purchase --seconds 10
+bench purchase --seconds 5
+# Batched calls, as the SDKs send them, and crowds that the nodes cannot serve.
+HOLDFAST_SHOP_KEY=$shop bench purchase --joined --open-holds 20000 --seconds 10
+HOLDFAST_SHOP_KEY=$shop bench overload --joined --at 500 --connections 384 --seconds 4
+HOLDFAST_SHOP_KEY=$shop bench overload --at 500 --buyers 384 --connections 384 --seconds 2
 bench "${orders[@]}" --seconds 3
 bench mix --seconds 3
 
