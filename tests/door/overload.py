@@ -70,11 +70,17 @@ class Trial(Checks):
 
 
 def curve(trial: Trial, setup: Setup) -> None:
-    capacity, closed = trial.capacity(setup), trial.closed[setup]
+    closed: list[Result] = []
+    crowds: dict[int, list[Result]] = {percent: [] for percent in LEAST_SHARES}
+    # A machine's speed drifts within minutes, so each round measures its own capacity.
+    for _ in trial.rounds:
+        closed.append(trial.once(setup, partial(Shop.closed_loop, seconds=trial.seconds)))
+        for percent, results in crowds.items():
+            results.append(trial.once(setup, partial(Shop.crowd, seconds=trial.seconds, capacity=closed[-1].rate, percent=percent)))
+    trial.closed[setup] = closed
     for percent, least in LEAST_SHARES.items():
-        what, load = f"{setup}, {percent} %", partial(Shop.crowd, seconds=trial.seconds, capacity=capacity, percent=percent)
-        results = [trial.once(setup, load) for _ in trial.rounds]
-        share = median(result.rate for result in results) / capacity
+        what, results = f"{setup}, {percent} %", crowds[percent]
+        share = median(result.rate / capacity.rate for result, capacity in zip(results, closed, strict=True))
         trial.that(share >= least, f"{what}: purchases are {share:.2f} of the capacity, at least {least}")
         wrong = sum(result.problems("stale", "no-leader", "errors", "invalid-answer") for result in results)
         elections = sum(result.elections for result in results)
