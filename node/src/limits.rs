@@ -118,6 +118,8 @@ pub(crate) const SETUP_STEP_WITHIN: Duration = Duration::from_mins(2);
 pub(crate) const SETUP_PAUSE: Duration = Duration::from_millis(200);
 /// Longest wait for a node to say that it runs.
 pub(crate) const SETUP_PROBE: Duration = Duration::from_secs(5);
+/// Longest wait for running nodes to elect a leader, before `setup` goes on without one.
+pub(crate) const SETUP_ELECTION_WITHIN: Duration = Duration::from_secs(10);
 /// How long a new machine listens for nodes that dial a lost one at its address.
 pub(crate) const SETUP_LISTEN_FOR: Duration = Duration::from_secs(3);
 /// Most addresses that it reports.

@@ -9,6 +9,7 @@ import json
 import re
 import shutil
 import ssl
+import threading
 import time
 from collections import Counter
 from pathlib import Path
@@ -138,7 +139,11 @@ def three_machines(year: Year) -> None:
     year.boot(5)
     year.refuses(restore_onto("10.0.0.5 --dir old"), "still runs")
     year.lose(2)
-    year.mends("the machine with the backup is lost", "holdfast setup --join --replace 2 10.0.0.5")
+    # Holds up the election until `setup` has asked each node once.
+    year.machines[3].types("systemctl stop holdfast@3")
+    threading.Timer(8, year.machines[3].types, ["systemctl start holdfast@3"]).start()
+    time.sleep(2)
+    year.mends("the machine with the backup is lost, and no leader is elected yet", "holdfast setup --join --replace 2 10.0.0.5")
     year.place(year.machines.pop(3), 23)
     year.mends("one address of three changes", "holdfast setup 10.0.0.23")
     for old, new in ((23, 33), (4, 34), (5, 35)):

@@ -9,13 +9,14 @@ use holdfast_inventory::NodeId;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_server::config::Member;
 use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep};
 
 use super::machine::Machine;
 use super::{SetupArgs, client};
 use crate::init::install::step::Step;
 use crate::init::top::{Top, current};
 use crate::init::{founded, host};
-use crate::limits::SETUP_PROBE;
+use crate::limits::{SETUP_ELECTION_WITHIN, SETUP_PAUSE, SETUP_PROBE};
 
 /// No node has this id.
 pub(super) const UNKNOWN: NodeId = NodeId(0);
@@ -41,9 +42,13 @@ pub(super) struct Contact {
 impl Survey {
     /// Asks the nodes that the folder knows, and the `further` ones.
     pub(super) async fn take(top: &Top<'_>, further: &[Member]) -> Result<Self, Failure> {
+        Self::ask(top, current(further.iter().chain(top.nodes().values())).0).await
+    }
+
+    async fn ask(top: &Top<'_>, nodes: Vec<Member>) -> Result<Self, Failure> {
         let config = ClientConfig { attempt_timeout: SETUP_PROBE, retry_for: Duration::ZERO, ..top.client_config()? };
         let mut calls = JoinSet::new();
-        for at in current(further.iter().chain(top.nodes().values())).0 {
+        for at in nodes {
             let client = Client::new(ClientConfig { admin: vec![host::url(&at.admin)], ..config.clone() })?;
             calls.spawn(async move {
                 match client.cluster().await {
@@ -98,8 +103,20 @@ impl Survey {
         ))
     }
 
-    /// The cluster, if it has a leader. Records it in the folder. Fails if two clusters answer, or one that a restore has replaced.
+    /// Like [`Self::contact_now`], but waits for an election: the machine that was just lost may have had the leader.
     pub(super) async fn contact(&self, top: &Top<'_>) -> Result<Option<Contact>, Failure> {
+        let running: Vec<Member> = self.0.iter().map(|answer| answer.at.clone()).collect();
+        let mut contact = self.contact_now(top).await?;
+        let began = Instant::now();
+        while contact.is_none() && !running.is_empty() && began.elapsed() < SETUP_ELECTION_WITHIN {
+            sleep(SETUP_PAUSE).await;
+            contact = Self::ask(top, running.clone()).await?.contact_now(top).await?;
+        }
+        Ok(contact)
+    }
+
+    /// The cluster, if it has a leader. Records it in the folder. Fails if two clusters answer, or one that a restore has replaced.
+    pub(super) async fn contact_now(&self, top: &Top<'_>) -> Result<Option<Contact>, Failure> {
         let known = || self.0.iter().filter_map(|answer| Some((&answer.at, answer.status.as_ref()?)));
         let Some((_, status)) = known().next() else { return Ok(None) };
         if founded::is_replaced(top.dir, &status.cluster_id)? || known().any(|(_, other)| other.cluster_id != status.cluster_id) {

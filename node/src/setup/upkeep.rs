@@ -37,7 +37,7 @@ pub(super) async fn run(args: &SetupArgs) -> Result<Vec<Member>, Failure> {
     upkeep.mend_machines().await?;
     let top = Top::read(&args.dir)?;
     let sells = async || {
-        let contact = Survey::take(&top, &[]).await?.contact(&top).await?;
+        let contact = Survey::take(&top, &[]).await?.contact_now(&top).await?;
         Ok(contact.filter(|contact| upkeep.nodes.iter().take(args.hosts.len()).all(|node| is_serving(&contact.list, &node.member))))
     };
     let contact =
