@@ -1,11 +1,12 @@
 //! Chaos from the command line: `cargo run --release -p holdfast-tests -- chaos --minutes 10`.
 //!
-//! The nodes are this same program, and so are the commands of its operators: they are built with it and never stale.
+//! By default the nodes are this same program, and so are the commands of its operators: they are built with it and never stale.
 
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use clap::Parser;
 
 use super::Chaos;
@@ -37,6 +38,9 @@ struct Args {
     /// Orders that the buyers start in a second. Fewer suit a debug build.
     #[arg(long, default_value_t = ORDERS_PER_SECOND)]
     rate: u32,
+    /// Runs this `holdfast` instead, such as a trained one. It has no abort points, so F2 is left out.
+    #[arg(long)]
+    program: Option<PathBuf>,
 }
 
 /// Runs the command `chaos`, which is the first argument of this program.
@@ -45,10 +49,13 @@ struct Args {
 /// If no thread can be started.
 #[tokio::main]
 pub async fn main() -> Result<ExitCode> {
-    let Args { minutes, until_fired, only, first: first_kinds, seed, round: first_round, rate } =
+    let Args { minutes, until_fired, only, first: first_kinds, seed, round: first_round, rate, program } =
         Args::parse_from(std::env::args_os().skip(1));
-    let program = std::env::current_exe()?.into_os_string().into_string().ok().context("this program's path is not text")?;
-    let (kinds, seed) = (if only.is_empty() { FaultKind::ALL.to_vec() } else { only }, seed.unwrap_or_else(rand::random));
+    let (mut kinds, seed) = (if only.is_empty() { FaultKind::ALL.to_vec() } else { only }, seed.unwrap_or_else(rand::random));
+    kinds.retain(|kind| program.is_none() || *kind != FaultKind::F2);
+    ensure!(!kinds.is_empty(), "F2 needs abort points: leave out --program");
+    let program = program.map_or_else(std::env::current_exe, std::fs::canonicalize).context("cannot find the program")?;
+    let program = program.into_os_string().into_string().ok().context("the program's path is not text")?;
     let chaos =
         Chaos { program, lasting: Duration::from_secs_f64(minutes * 60.0), until_fired, kinds, seed, first_round, first_kinds, rate };
     let tally = chaos.run().await?;

@@ -147,8 +147,14 @@ impl Chaos {
         let features = if cfg!(feature = "abort-points") { " --features abort-points" } else { "" };
         let minutes = lasting.as_secs_f64() / 60.0;
         let choices = format!("--only {kinds}{first} --seed {} --round {round} --rate {}", self.seed, self.rate);
-        format!("cargo run --release -p holdfast-tests{features} -- chaos --minutes {minutes:.2} {choices}")
+        let program = if is_test_build(Path::new(&self.program)) { String::new() } else { format!(" --program {}", self.program) };
+        format!("cargo run --release -p holdfast-tests{features} -- chaos --minutes {minutes:.2} {choices}{program}")
     }
+}
+
+/// Only this crate's program obeys an abort file.
+fn is_test_build(program: &Path) -> bool {
+    program.ends_with("holdfast-under-test")
 }
 
 /// Writes a file that a node may read at any moment: it sees the old text or the new one.

@@ -65,8 +65,8 @@ pub(super) async fn damage(site: &mut Site, random: &mut StdRng) -> Result<Made>
 /// Flips a bit among the pages of a volume, or fails reads for a while. Takes backups, which read all pages, until one succeeds.
 async fn damage_history(site: &mut Site, id: u64, volumes: &[PathBuf], random: &mut StdRng) -> Result<Made> {
     let (data, volume) = (site.cluster.data(id), &volumes[random.random_range(0..volumes.len())]);
-    let passes_after =
-        (cfg!(feature = "abort-points") && random.random()).then(|| Duration::from_millis(random.random_range(READS_FAIL_MS)));
+    let can_fail_reads = cfg!(feature = "abort-points") && crate::chaos::is_test_build(&site.cluster.options().program);
+    let passes_after = (can_fail_reads && random.random()).then(|| Duration::from_millis(random.random_range(READS_FAIL_MS)));
     let (variant, told) = match passes_after {
         Some(time) => ("read-errors", format!("read errors for {time:.1?} in the volumes")),
         // Pages come first in the file.
