@@ -9,9 +9,9 @@ import json
 import re
 import shutil
 import ssl
-import threading
 import time
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -121,6 +121,20 @@ def one_machine(year: Year) -> None:
     year.that(year.sells_out()["status"] == "confirmed", "--new-cluster founds an empty cluster")
 
 
+def replace_during_an_election(year: Year) -> None:
+    """Node 2 is lost. Node 3 stays down until `setup` has found no leader."""
+    said, tls = year.dir / "said", ssl.create_default_context(cafile=year.dir / "cluster/ca.pem")
+    said.touch()
+    year.machines[3].types("systemctl stop holdfast@3")
+    until("the loss of the majority", lambda: http("GET", f"https://{address(4)}:{API + 1}/readyz", tls=tls).status == 503)
+    with ThreadPoolExecutor() as pool:
+        command = "holdfast setup --join --replace 2 10.0.0.5 2> >(tee said >&2)"
+        mended = pool.submit(year.mends, "the machine with the backup is lost, and no leader is elected yet", command)
+        until("the wait for a leader", lambda: mended.done() or "for a leader" in said.read_text())
+        year.machines[3].types("systemctl start holdfast@3")
+        mended.result()
+
+
 def three_machines(year: Year) -> None:
     year.begin(1, 2, 3)
     year.types("holdfast setup 10.0.0.1 && cp -a cluster old")
@@ -139,11 +153,7 @@ def three_machines(year: Year) -> None:
     year.boot(5)
     year.refuses(restore_onto("10.0.0.5 --dir old"), "still runs")
     year.lose(2)
-    # Holds up the election until `setup` has asked each node once.
-    year.machines[3].types("systemctl stop holdfast@3")
-    threading.Timer(8, year.machines[3].types, ["systemctl start holdfast@3"]).start()
-    time.sleep(2)
-    year.mends("the machine with the backup is lost, and no leader is elected yet", "holdfast setup --join --replace 2 10.0.0.5")
+    replace_during_an_election(year)
     year.place(year.machines.pop(3), 23)
     year.mends("one address of three changes", "holdfast setup 10.0.0.23")
     for old, new in ((23, 33), (4, 34), (5, 35)):

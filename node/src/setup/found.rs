@@ -49,7 +49,7 @@ async fn may_found(args: &SetupArgs, top: &Top<'_>, founders: &[Member]) -> Resu
     let (dir, listed) = (args.dir.display(), &top.config.members);
     let is_same = |one: &Member, other: &Member| one.id == other.id && host::is_same(one, other);
     let are_listed = listed.len() == founders.len() && listed.iter().zip(founders).all(|(one, other)| is_same(one, other));
-    let survey = Survey::search(args, top, &[]).await?;
+    let mut survey = Survey::search(args, top, &[]).await?;
     if let Some(contact) = survey.contact(top).await? {
         return sync::follow(top, contact.list, args.life).map(|_| false);
     }

@@ -7,6 +7,7 @@ use holdfast_api::{ClusterStatus, MemberList};
 use holdfast_client::{Client, ClientConfig};
 use holdfast_inventory::NodeId;
 use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::output;
 use holdfast_node_server::config::Member;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
@@ -104,13 +105,23 @@ impl Survey {
     }
 
     /// Like [`Self::contact_now`], but waits for an election: the machine that was just lost may have had the leader.
-    pub(super) async fn contact(&self, top: &Top<'_>) -> Result<Option<Contact>, Failure> {
-        let running: Vec<Member> = self.0.iter().map(|answer| answer.at.clone()).collect();
+    pub(super) async fn contact(&mut self, top: &Top<'_>) -> Result<Option<Contact>, Failure> {
         let mut contact = self.contact_now(top).await?;
+        if contact.is_some() || self.0.is_empty() {
+            return Ok(contact);
+        }
+        output::warning(&format!("Waiting up to {} s for a leader.", SETUP_ELECTION_WITHIN.as_secs()));
         let began = Instant::now();
-        while contact.is_none() && !running.is_empty() && began.elapsed() < SETUP_ELECTION_WITHIN {
+        while contact.is_none() && began.elapsed() < SETUP_ELECTION_WITHIN {
             sleep(SETUP_PAUSE).await;
-            contact = Self::ask(top, running.clone()).await?.contact_now(top).await?;
+            let newer = Self::ask(top, self.0.iter().map(|answer| answer.at.clone()).collect()).await?;
+            contact = newer.contact_now(top).await?;
+            // A node that has fallen silent still counts as running.
+            for answer in newer.0.into_iter().filter(|answer| answer.status.is_some()) {
+                if let Some(known) = self.0.iter_mut().find(|known| known.at.admin == answer.at.admin) {
+                    *known = answer;
+                }
+            }
         }
         Ok(contact)
     }

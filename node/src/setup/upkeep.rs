@@ -76,7 +76,7 @@ impl<'a> Upkeep<'a> {
     async fn mend_machines(&mut self) -> Result<(), Failure> {
         let (args, file) = (self.args, self.args.dir.join(CONFIG));
         let top = Top::read(&args.dir)?;
-        let survey = Survey::take(&top, &args.named()).await?.without(&args.ignore);
+        let mut survey = Survey::take(&top, &args.named()).await?.without(&args.ignore);
         let synced = survey.contact(&top).await?.map(|contact| sync::follow(&top, contact.list, args.life)).transpose()?;
         let (top, has_leader) = (Top::read(&args.dir)?, synced.is_some());
         let members = synced.map_or_else(|| current(top.nodes().values()).0, |synced| synced.members);
