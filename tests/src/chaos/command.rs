@@ -38,7 +38,7 @@ struct Args {
     /// Orders that the buyers start in a second. Fewer suit a debug build.
     #[arg(long, default_value_t = ORDERS_PER_SECOND)]
     rate: u32,
-    /// Runs this `holdfast` instead, such as a trained one. It has no abort points, so F2 is left out.
+    /// Runs this `holdfast` instead, such as a trained one. It has no abort points, so F2 and the read errors of F17 are left out.
     #[arg(long)]
     program: Option<PathBuf>,
 }
@@ -51,9 +51,10 @@ struct Args {
 pub async fn main() -> Result<ExitCode> {
     let Args { minutes, until_fired, only, first: first_kinds, seed, round: first_round, rate, program } =
         Args::parse_from(std::env::args_os().skip(1));
+    let asks_for_aborts = only.contains(&FaultKind::F2) || first_kinds.contains(&FaultKind::F2);
+    ensure!(program.is_none() || !asks_for_aborts, "F2 needs abort points: leave out --program");
     let (mut kinds, seed) = (if only.is_empty() { FaultKind::ALL.to_vec() } else { only }, seed.unwrap_or_else(rand::random));
     kinds.retain(|kind| program.is_none() || *kind != FaultKind::F2);
-    ensure!(!kinds.is_empty(), "F2 needs abort points: leave out --program");
     let program = program.map_or_else(std::env::current_exe, std::fs::canonicalize).context("cannot find the program")?;
     let program = program.into_os_string().into_string().ok().context("the program's path is not text")?;
     let chaos =
