@@ -18,6 +18,9 @@ Chapter = dict[str, Any]
 
 
 def in_site(file: Path) -> Path:
+    # mdBook makes the sidebar of it, and no page. The first page shows that sidebar.
+    if file == Path("docs/SUMMARY.md"):
+        return Path("README.md")
     if file.is_relative_to("docs"):
         return file.relative_to("docs")
     # Web servers hide names that begin with a dot.
