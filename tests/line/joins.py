@@ -7,13 +7,14 @@ from pathlib import Path
 
 from harness import NODES, Checks, Cluster, arguments, run, running
 
+MEASURED_PLACES = 400_000
+
 
 class Line:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
         self.rates: list[float] = []
-        self.places: list[float] = []
-        self.resident: list[float] = []
+        self.places = 0
         cluster.run("level", "raise")
         cluster.run("sku", "create", "drop", "--stock", 0)
         cluster.run("line", "set", "drop", "--max-places", 50_000_000)
@@ -24,13 +25,23 @@ class Line:
         report = run("wrk", *load, f"{self.cluster.url(leader)}/v1/skus/drop/line", "--", f"buyer-{len(self.rates):06}")
         sent, refused, rate = (sum(map(float, re.findall(it, report))) for it in (r"(\d+) requests in", r"responses: (\d+)", r"Requests/sec: +(\S+)"))
         self.rates.append(rate * (1 - refused / sent))
-        self.places.append(self.cluster.ask("line", "show", "drop")["joined"])
-        self.resident.append(statistics.mean(self.cluster.metric(node, "process_resident_memory_bytes") for node in NODES))
+        before, self.places = self.places, self.cluster.ask("line", "show", "drop")["joined"]
+        if self.places == before:
+            raise RuntimeError(f"nobody has joined:\n{report}")
 
-    def bytes_per_place(self) -> float:
-        """The median slope between any two rounds, which a snapshot's passing peak does not move."""
-        points = list(zip(self.places, self.resident, strict=True))
-        return statistics.median((more - less) / (late - early) for early, less in points for late, more in points if early < late)
+
+def bytes_per_place(program: Path, base_port: int, connections: int) -> float:
+    """The median slope between any two rounds, which a snapshot's passing peak does not move."""
+    with Cluster(program, base_port) as cluster:
+        # Huge pages become resident in steps of 2 MiB, which would move the result by more than its bound.
+        cluster.node_environment = {"MIMALLOC_ALLOW_THP": "0"}
+        cluster.configure("")
+        cluster.open()
+        line, points = Line(cluster), []
+        while line.places < MEASURED_PLACES:
+            line.fill(1, connections)
+            points.append((line.places, statistics.mean(cluster.metric(node, "process_resident_memory_bytes") for node in NODES)))
+    return statistics.median((more - less) / (late - early) for early, less in points for late, more in points if early < late)
 
 
 def main() -> None:
@@ -49,10 +60,11 @@ def main() -> None:
             return old.rates[-1] / new.rates[-1]
 
         checks.median_at_most(1 / 0.95, "time for a join ÷ the other build", lambda: [slowdown(number) for number in range(given.rounds)])
-    for name, line in (("this build", new), ("the other", old)):
-        print(f"{name}: {statistics.median(line.rates):,.0f} joins a second, {line.places[-1]:,} places, {line.bytes_per_place():.1f} bytes each")
+    new_bytes, old_bytes = (bytes_per_place(program, given.base_port, given.connections) for program in (given.holdfast, given.other))
+    for name, line, size in (("this build", new, new_bytes), ("the other", old, old_bytes)):
+        print(f"{name}: {statistics.median(line.rates):,.0f} joins a second, {size:.1f} bytes for a place")
     print(f"joins a second ÷ the other build: {statistics.median(a / b for a, b in zip(new.rates, old.rates, strict=True)):.3f}")
-    memory = new.bytes_per_place() / old.bytes_per_place()
+    memory = new_bytes / old_bytes
     checks.that(0 < memory <= 1.1, f"memory for a place ÷ the other build: {memory:.3f}, at most 1.1")
     checks.end()
 
