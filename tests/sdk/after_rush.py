@@ -2,7 +2,8 @@
 """Each client sells at half of its node's capacity, and meets a rush of 10 s at five times the capacity.
 
 No confirm fails, new orders end definitely and soon, and within 5 s the calls take their usual time. Every final answer agrees with the
-node's orders. With --commit only the final answers are judged. The disk limits each node, so the machine's speed matters little. Needs cc.
+node's orders. With --commit only the final answers are judged. The disk limits each node. But the asyncio client needs up to a whole core
+for the 1,800 buyers a second: with less, they queue in its event loop, and it recovers late. Needs cc.
 """
 
 import asyncio

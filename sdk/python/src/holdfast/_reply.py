@@ -55,9 +55,10 @@ class Reply:
             problem = Problem.from_json(self.body)
         except ValueError:
             problem = Problem()
-        return (
-            replace(problem, status=status) if problem.type else Problem(type="about:blank", title=f"HTTP status {status}", status=status)
-        )
+        if not problem.type:
+            return Problem(type="about:blank", title=f"HTTP status {status}", status=status)
+        # A rush brings thousands of refusals a second, and a copy takes longer than reading one.
+        return problem if problem.status == status else replace(problem, status=status)
 
 
 class Failure(Enum):
