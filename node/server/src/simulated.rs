@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use axum::response::Response;
-use holdfast_inventory::{LogIndex, MemberRecords, NodeId, SessionId, Stamp};
+use holdfast_inventory::{Level, LogIndex, MemberRecords, NodeId, SessionId, Stamp};
 use holdfast_node_http::Front;
 use holdfast_raft::{Fatal, PeerListener, RaftNode, RaftStatus};
 use holdfast_storage::{ClusterId, DataDir};
@@ -38,6 +38,8 @@ pub struct StateAt {
     pub digest: u128,
     /// Cluster time at that entry.
     pub clock: Stamp,
+    /// The level of the cluster at that entry.
+    pub level: Level,
 }
 
 impl SimulatedNode {
@@ -83,7 +85,7 @@ impl SimulatedNode {
     /// The current state.
     pub fn state(&self) -> StateAt {
         let inventory = holdfast_node_process::locks::read(self.raft.inventory());
-        StateAt { index: inventory.last_index(), digest: inventory.digest(), clock: inventory.clock() }
+        StateAt { index: inventory.last_index(), digest: inventory.digest(), clock: inventory.clock(), level: inventory.level() }
     }
 
     /// The members with which this node has compared its digest, and whether it has found a difference.
