@@ -159,14 +159,18 @@ async fn refused_confirm<P: Port>(caller: &Caller<P>, order: OrderRef, deadline:
 
 async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, body: &StepBody) -> Result<Stepped, Reply> {
     for _ in 0..if body.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
+        let had_chains = caller.port.inventory().level() >= Level::L12_CHAINS;
         let (submitted, found, returned, body) = prepare(caller, (order, None), deadline, step, body).await?;
         caller.ensure_level(submitted.request.level()).await?;
         match caller.port.submit(submitted).await.answer {
             // A partial return or an erasure changed the order after the read. Retry, within the deadline.
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
-            // The order was replaced after this node had read it. Retry, so that the payment is checked against the order's chain.
+            // The order was replaced, or the level was raised, after this node had read it. Retry, so that the payment is checked against
+            // the order's chain and recorded.
             Answer::Refused { refusal: Refusal::OrderState { status: Status::Cancelled }, .. }
-                if found.status != Status::Cancelled && body.options.payment().is_some() && payment::takes_late_payment(caller, order) => {}
+                if (found.status != Status::Cancelled || !had_chains)
+                    && body.options.payment().is_some()
+                    && payment::takes_late_payment(caller, order) => {}
             answer => return settled(caller, found, answer, deadline, step, returned, body).await,
         }
     }

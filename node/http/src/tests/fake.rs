@@ -45,6 +45,8 @@ pub(crate) struct Fake {
     pub(crate) publishes_at_wait: AtomicUsize,
     /// If set, the next request is applied twice, as if another node had received it too and had been faster.
     pub(crate) has_rival: AtomicBool,
+    /// If set, the cluster gets this level just before the next request is applied.
+    pub(crate) raises_first: Mutex<Option<Level>>,
     /// If set, the answer to a request lacks the events of its log entry, as if the node had skipped the entry by installing a snapshot.
     pub(crate) skips_entries: AtomicBool,
     /// How many more operator commands succeed. Later commands fail with `NoLeader`.
@@ -105,6 +107,7 @@ impl Fake {
             publishes: AtomicBool::new(true),
             publishes_at_wait: AtomicUsize::new(0),
             has_rival: AtomicBool::new(false),
+            raises_first: Mutex::default(),
             skips_entries: AtomicBool::new(false),
             commands_left: AtomicUsize::new(usize::MAX),
             is_broken: AtomicBool::new(false),
@@ -228,6 +231,9 @@ impl Fake {
         self.reached.fetch_add(1, Ordering::Relaxed);
         if let Some(answer) = self.script.lock().unwrap().pop_front() {
             return answer.into();
+        }
+        if let Some(level) = self.raises_first.lock().unwrap().take() {
+            self.raise(level, None);
         }
         if self.has_rival.swap(false, Ordering::Relaxed) {
             self.judge(request.clone());
