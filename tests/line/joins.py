@@ -7,7 +7,7 @@ from pathlib import Path
 
 from harness import NODES, Checks, Cluster, arguments, run, running
 
-MEASURED_PLACES = 400_000
+MEASURED_PLACES, LEAST_ROUNDS = 400_000, 10
 
 
 class Line:
@@ -38,7 +38,7 @@ def bytes_per_place(program: Path, base_port: int, connections: int) -> float:
         cluster.configure("")
         cluster.open()
         line, points = Line(cluster), []
-        while line.places < MEASURED_PLACES:
+        while line.places < MEASURED_PLACES or len(points) < LEAST_ROUNDS:
             line.fill(1, connections)
             points.append((line.places, statistics.mean(cluster.metric(node, "process_resident_memory_bytes") for node in NODES)))
     return statistics.median((more - less) / (late - early) for early, less in points for late, more in points if early < late)
