@@ -37,7 +37,8 @@ def bytes_per_place(program: Path, base_port: int, connections: int) -> float:
         cluster.node_environment = {"MIMALLOC_ALLOW_THP": "0"}
         cluster.configure("")
         cluster.open()
-        line, points = Line(cluster), []
+        line = Line(cluster)
+        points: list[tuple[int, float]] = []
         while line.places < MEASURED_PLACES or len(points) < LEAST_ROUNDS:
             line.fill(1, connections)
             points.append((line.places, statistics.mean(cluster.metric(node, "process_resident_memory_bytes") for node in NODES)))
