@@ -25,6 +25,8 @@ FULL_SECONDS = 5
 FILL_SECONDS = 600
 # They take more than 2 MiB of log.
 MISSED_BATCHES = 128
+# They take about 0.6 MiB: enough to make a snapshot due, and less than the log that is kept.
+LAST_BATCHES = 16
 
 
 class Group:
@@ -128,6 +130,12 @@ def fill(site: Small, checks: Checks) -> int:
 def fall_behind(site: Small, checks: Checks) -> None:
     """Node 3 gets a snapshot, and has room for only one state."""
 
+    def sell(batches: int) -> None:
+        for _ in range(batches):
+            buyers = (os.urandom(32).hex() for _ in range(HOLDS))
+            orders = [order_of(one) | {"idempotency_key": one, "confirm": True} for one in buyers]
+            call(f"{site.url(1)}/v1/orders/batch", {"orders": orders})
+
     def has_newer_snapshots() -> bool:
         names = [[file.name for file in site.dir.glob(f"node-{node}/snapshots/*.snap")] for node in (1, 2)]
         return all(any(int(re.findall(r"\d+", name)[0]) > behind for name in own) for own in names)
@@ -140,10 +148,10 @@ def fall_behind(site: Small, checks: Checks) -> None:
     config.write_text(f"{usual}log_keep_bytes = {MIB}\n")
     site.serve(1, 2)
     config.write_text(usual)
+    sell(MISSED_BATCHES)
+    # After an older snapshot the log would not reach back far enough, and node 3 would need a second one.
     behind = site.metric(1, "holdfast_raft_applied_index")
-    for _ in range(MISSED_BATCHES):
-        buyers = (os.urandom(32).hex() for _ in range(HOLDS))
-        call(f"{site.url(1)}/v1/orders/batch", {"orders": [order_of(one) | {"idempotency_key": one, "confirm": True} for one in buyers]})
+    sell(LAST_BATCHES)
     until("newer snapshots", has_newer_snapshots)
     site.launch(3, "--bootstrap")
     checks.that(site.processes[3].wait(PATIENCE_SECONDS) == 1, "a node without room for two states asks for a restart")
