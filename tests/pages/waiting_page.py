@@ -3,10 +3,11 @@
 
 import os
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 
 from devices import SHOP, come_back, device, is_awake, never_says
 from harness import until
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Error, Page, Route, expect
 from shopping import after, choose, join, patch, says, sell, sell_sizes, set_up_shop, start_nginx
 from stage import Stage, serving, staged
 
@@ -88,7 +89,8 @@ def her_place_and_her_offer_outlast_the_shop(stage: Stage) -> None:
 
     # A buyer who has signed out is forgotten.
     ann.route("**/token", lambda route: route.fulfill(status=401), times=1)
-    with ann.expect_event("load"):
+    # The reload may end the script that causes it.
+    with ann.expect_event("load"), suppress(Error):
         come_back(ann)
     says(ann, "Waiting for your sign-in")
 
