@@ -95,6 +95,10 @@ def backups(scene: Scene) -> None:
         resource.prlimit(one.pid, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
 
     scene.shows("BackupBaseOld", "bases: a base that fails", lambda: limit(40_000), lambda: limit(resource.RLIM_INFINITY))
+    # With such frequent bases, a dead follower would owe one as soon as it owes log files.
+    one.terminate()
+    one.wait()
+    one = scene.follow("one", "1h")
 
     def empty() -> None:
         for _ in range(2):
@@ -103,7 +107,7 @@ def backups(scene: Scene) -> None:
         sorted(folder.glob("two/logs/*/*/log-*"))[-2].write_bytes(b"")
 
     scene.shows("BackupDamaged", "backup-files: an emptied log file", empty, lambda: next(folder.glob("two/*.damaged")).unlink())
-    scene.shows("BackupFollowerBehind", "backup: a dead follower of two", one.kill, lambda: scene.follow("one", "5s"))
+    scene.shows("BackupFollowerBehind", "backup: a dead follower of two", one.kill, lambda: scene.follow("one", "1h"))
     far, away = folder / "far", folder / "away"
     scene.shows("OffsiteBehind", "offsite: a restic that fails", lambda: far.rename(away), lambda: away.rename(far))
     scene.copies.set()
