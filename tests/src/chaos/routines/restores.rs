@@ -207,30 +207,34 @@ fn sold_at(ledger: &Ledger, sales: &Sales, sku: Name, mut stock: u64, index: u64
     (stock, lines.filter(|line| sales.path(line.sku).any(|on| on == sku)).map(|line| u64::from(line.units)).sum())
 }
 
-/// Whether the audit log says that the SKU was postponed after `index`.
-async fn is_postponed_after(node: &mut Connection, sku: &str, index: u64) -> Result<bool> {
+/// When the SKU was postponed after `index`, by the audit log.
+async fn postponed_after(node: &mut Connection, sku: &str, index: u64) -> Result<Option<Time>> {
     let (wanted, mut before) = (format!("sku postpone {sku}:"), Some(String::new()));
     while let Some(query) = before {
         let page: ActList = serde_json::from_value(http::read(node, &format!("{}?limit=1000{query}", paths::ACCESS_LOG)).await?)?;
-        if page.acts.iter().any(|act| act.index > index && act.refused.is_none() && act.act.starts_with(&wanted)) {
-            return Ok(true);
+        let done = page.acts.iter().filter(|act| act.index > index && act.refused.is_none() && act.act.starts_with(&wanted));
+        if let Some(at) = done.map(|act| act.at).min() {
+            return Ok(Some(at));
         }
         before = page.next.map(|next| format!("&before={next}"));
     }
-    Ok(false)
+    Ok(None)
 }
 
-/// Moves the opening of `sku` back to `opens_at`, and its presales by as much.
-fn undo_postponement(sku: &mut Value, opens_at: &Value) -> Result<()> {
+/// `sku` with its opening put off to `opens_at`, and its presales by as much. What lies before `past` stays.
+fn postponed(sku: &Value, opens_at: &Value, Time(past): Time) -> Result<Value> {
     let ms = |time: &Value| serde_json::from_value::<Time>(time.clone()).map(|time| time.0);
-    let delay = ms(&sku["opens_at"])?.checked_sub(ms(opens_at)?).context("a postponed sale opens earlier")?;
+    let delay = ms(opens_at)?.checked_sub(ms(&sku["opens_at"])?.max(past)).context("a postponed sale opens earlier")?;
+    let mut sku = sku.clone();
     sku["opens_at"] = opens_at.clone();
     for presale in sku["presales"].as_array_mut().into_iter().flatten() {
-        for field in ["opens_at", "closes_at"] {
-            presale[field] = json!(Time(ms(&presale[field])? - delay));
+        if ms(&presale["closes_at"])? > past {
+            for field in ["opens_at", "closes_at"] {
+                presale[field] = json!(Time(ms(&presale[field])?.max(past) + delay));
+            }
         }
     }
-    Ok(())
+    Ok(sku)
 }
 
 /// Every restored SKU has the sale and the presales that it has in the old cluster, unless it had none yet. The tour remembers its buyers.
@@ -243,13 +247,21 @@ async fn check_sales(crowd: &Crowd, restored: &Cluster, index: u64) -> Result<()
         if name.starts_with(SEASON) {
             continue;
         }
-        let mut was = http::read(&mut old, &format!("/v1/skus/{name}")).await?;
-        if !sku["opens_at"].is_null() && sku["opens_at"] != was["opens_at"] && is_postponed_after(&mut old, name, index).await? {
-            undo_postponement(&mut was, &sku["opens_at"])?;
+        let was = http::read(&mut old, &format!("/v1/skus/{name}")).await?;
+        let mut due = sku.clone();
+        if !sku["opens_at"].is_null()
+            && sku["opens_at"] != was["opens_at"]
+            && let Some(at) = postponed_after(&mut old, name, index).await?
+        {
+            due = postponed(sku, &was["opens_at"], at)?;
+            // Below level 14 the past moves too.
+            if due["presales"] != was["presales"] {
+                due = postponed(sku, &was["opens_at"], Time(0))?;
+            }
         }
         // A presale is set together with the opening, after the creation.
         let hours = ["opens_at", "presales"].into_iter().filter(|_| !sku["opens_at"].is_null());
-        let differs = ["kind", "sale", "unlimited", "per_buyer_limit"].into_iter().chain(hours).find(|field| sku[field] != was[field]);
+        let differs = ["kind", "sale", "unlimited", "per_buyer_limit"].into_iter().chain(hours).find(|field| due[field] != was[field]);
         ensure!(differs.is_none(), "{differs:?} differs: {was} has become {sku}");
     }
     if let Some(tour) = &crowd.tour {
@@ -288,11 +300,12 @@ mod tests {
     }
 
     #[test]
-    fn a_postponement_explains_only_hours_that_have_moved_together() {
+    fn a_postponement_moves_the_hours_together_but_for_those_that_are_past() {
         let sku = |opens, from, to| json!({ "opens_at": Time(opens), "presales": [{ "opens_at": Time(from), "closes_at": Time(to) }] });
-        let restored = sku(30, 10, 20);
-        let fits = |mut later: Value| undo_postponement(&mut later, &restored["opens_at"]).is_ok() && later == restored;
-        assert_eq!([sku(35, 15, 25), sku(35, 10, 25), sku(25, 5, 15)].map(fits), [true, false, false]);
+        let put_off = |to, now| postponed(&sku(30, 10, 20), &json!(Time(to)), Time(now)).ok();
+        let due = [sku(35, 15, 25), sku(35, 17, 25), sku(35, 10, 20), sku(35, 10, 20)];
+        assert_eq!([0, 12, 20, 32].map(|now| put_off(35, now)), due.map(Some));
+        assert_eq!(put_off(25, 0), None);
     }
 
     #[test]
