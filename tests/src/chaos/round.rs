@@ -171,10 +171,22 @@ fn note_silences(book: &Book, nemesis: &mut Nemesis, tally: &mut Tally) {
 fn defects(site: &Site) -> Vec<String> {
     let told = |id: u64| {
         let log = std::fs::read(site.cluster.log(id)).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default();
-        let is_defect = |line: &&str| line.contains("panicked at") || line.contains("have different states");
-        log.lines().filter(is_defect).map(|line| format!("node {id}: {line}")).collect::<Vec<_>>()
+        defects_in(&log).into_iter().map(|line| format!("node {id}: {line}")).collect::<Vec<_>>()
     };
     site.cluster.ids().into_iter().flat_map(told).collect()
+}
+
+/// After a power cut sled may panic while it opens. That is no defect if the node has caught the panic, and reported damage.
+fn defects_in(log: &str) -> Vec<&str> {
+    let mut defects = Vec::new();
+    for line in log.lines() {
+        if line.contains("panicked at") || line.contains("have different states") {
+            defects.push(line);
+        } else if line.contains("was set aside") && line.contains("sled's recovery panicked") {
+            defects.pop_if(|panic| panic.contains("/sled-"));
+        }
+    }
+    defects
 }
 
 /// Kills or stops all nodes and runs `verify` on their directories (I15, I6), also on those of removed nodes. Returns what is wrong.
@@ -212,4 +224,17 @@ fn write_down(dir: &Path, book: &Book, ledger: &Ledger, judgement: &Judgement) -
 fn missed_a_peer_before_admission(log: &str) -> bool {
     let mut lines = log.lines().take_while(|line| !line.contains("this node is admitted") && !line.contains("serving node="));
     lines.any(|line| line.contains("no connection to a peer"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_panic_of_sled_that_was_reported_as_damage_is_no_defect() {
+        let (of_sled, own) = ("panicked at /sled-0.34.7/src/serialization.rs:662:18:", "panicked at storage/src/lib.rs:1:1:");
+        let reported = "the order log is damaged; it was set aside error=sled's recovery panicked";
+        let logs = [[of_sled, reported], [own, reported], [of_sled, "serving"], [reported, of_sled]];
+        assert_eq!(logs.map(|lines| defects_in(&lines.join("\n")).len()), [0, 1, 1, 1]);
+    }
 }
