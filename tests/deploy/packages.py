@@ -1,12 +1,20 @@
 #!/usr/bin/env python3
 """Makes the packages, installs them outside the checkout, and buys from their `holdfast dev`. Needs root, buildah, dpkg-dev and man."""
 
+import socket
 from pathlib import Path
 
-from harness import TOP, Site, arguments, run
+from harness import HOST, TOP, Site, arguments, run, until
+
+
+def is_listening(port: int) -> bool:
+    with socket.socket() as probe:
+        return probe.connect_ex((HOST, port)) == 0
 
 
 def sells(site: Site, *program: object) -> None:
+    # `buildah run` ends before the nodes in it do, and the next site takes their ports.
+    site.callback(until, "the end of the nodes", lambda: not any(map(is_listening, range(site.base_port, site.base_port + 40))))
     site.dev(*program)
     assert site.ask("buy", "demo", "--buyer", "ann", "--confirm")["status"] == "confirmed"
 
