@@ -99,9 +99,14 @@ impl Site {
             self.ids().into_iter().try_for_each(|id| self.cluster.spawn_as(id, &how))?;
         }
         self.cluster.start_all().await?;
-        let level = http::call(self.cluster.admin(1), &Call::get("/v1/cluster")).await?.expect(200)?["level"].as_u64().unwrap_or(0);
+        let level = self.level_at(1).await?;
         ensure!((level == 0) == plan.begins_at_level_0(), "the cluster of round {} begins at level {level}", plan.number);
         Ok(())
+    }
+
+    /// The level of the cluster, as far as node `id` has applied the log.
+    pub async fn level_at(&self, id: u64) -> Result<u64> {
+        Ok(http::call(self.cluster.admin(id), &Call::get("/v1/cluster")).await?.expect(200)?["level"].as_u64().unwrap_or(0))
     }
 
     /// Ids of all members.
