@@ -32,6 +32,8 @@ fn main() -> anyhow::Result<ExitCode> {
     if let Ok(bug) = std::env::var("HOLDFAST_PLANT") {
         anyhow::ensure!(holdfast_inventory::planted::plant_everywhere(&bug), "there is no bug {bug} to plant");
     }
+    #[cfg(not(feature = "planted-bugs"))]
+    anyhow::ensure!(std::env::var_os("HOLDFAST_PLANT").is_none(), "HOLDFAST_PLANT needs a build with the feature planted-bugs");
     Ok(cli::main_on(match std::env::var_os("HOLDFAST_TEST_DISK_HANGS") {
         Some(file) => Disk { syncer: Arc::new(HangingDisk(file.into())), stall_limit: STALL_LIMIT },
         None => Disk::default(),
