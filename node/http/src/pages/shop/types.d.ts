@@ -1,4 +1,25 @@
-// The parts of the API's answers that the shop page reads, and its own records.
+// The shop page's names for the API's types, and its own records.
+
+import type { Api, Counts, Sent } from "../types.js";
+
+export type Availability = Sent<Api.Availability>;
+export type Board = Omit<Sent<Api.LineBoard>, "changes"> & { changes?: Counts };
+export type Draw = Sent<Api.Draw>;
+export type Line = Sent<Api.CreateLine>;
+export type Order = Sent<Api.Order>;
+export type Place = Sent<Api.LinePlace>;
+export type Seating = Sent<Api.Seating>;
+
+/** A SKU, or one that its sale lists. */
+export type Offer = Sent<Api.Availability | Api.SkuAvailability>;
+
+export type Journey = Pick<Line, "from" | "to">;
+
+/** What a line of an order asks for, or has, besides its units. */
+export type Wish = Omit<Line, "sku" | "quantity">;
+
+/** The numbers by which a place can get something: of one choice, or of a whole line without choices. */
+export type Prospect = Sent<Api.ChoiceBoard>;
 
 /** `status` is 0 if no answer came. `kind` is the type of a problem, without its prefix. */
 export interface Answer {
@@ -9,81 +30,6 @@ export interface Answer {
   mayHideCopy?: boolean;
   // biome-ignore lint/suspicious/noExplicitAny: the caller knows the type by the status.
   body: any;
-}
-
-export interface Offer {
-  sku: string;
-  title?: string;
-  kind?: "sale";
-  sale?: string;
-  available: number;
-  held: number;
-  unlimited?: boolean;
-  sold_out: boolean;
-  final: boolean;
-  state: "not_open" | "open" | "closed";
-  stopped?: boolean;
-  /** Its pause or call-off, or that of a sale above it. */
-  halt?: { kind: "paused" | "called_off" };
-  opens_at?: string | null;
-  closes_at?: string;
-  per_buyer_limit?: number;
-  hold_ttl_ms?: number;
-  seating?: Seating;
-  /** The id of a plan with all seats of the venue. */
-  picture?: string;
-}
-
-export interface Seating {
-  /** The SKU that has the map. */
-  sku: string;
-  plan: string;
-  stops?: string[];
-}
-
-export interface Journey {
-  from?: string;
-  to?: string;
-}
-
-/** What a line of an order asks for, or has, besides its units. */
-export interface Wish extends Journey {
-  seats?: string[];
-  apart?: boolean;
-}
-
-export interface Line extends Wish {
-  sku: string;
-  quantity: number;
-}
-
-export interface Availability extends Offer {
-  top_sale?: string;
-  waiting?: number;
-  presales?: Presale[];
-  skus?: Offer[];
-}
-
-export interface Presale {
-  name: string;
-  opens_at: string;
-  closes_at: string;
-  per_buyer_limit?: number;
-  available: number;
-}
-
-export interface Order {
-  id: string;
-  status: "held" | "confirmed" | "released" | "expired" | "cancelled";
-  buyer: string;
-  lines: Line[];
-  created_at: string;
-  expires_at?: string;
-  replaces?: string;
-  replaced_by?: string;
-  /** 0 for the offer of a line. */
-  node: number;
-  index: number;
 }
 
 /** What the browser adds to an order. */
@@ -97,66 +43,9 @@ export interface KeptOrder extends Order {
   seen?: boolean;
 }
 
-export interface Place {
-  id: string;
-  status: "waiting" | "served" | "left" | "over_limit";
-  quantity: number;
-  choices?: string[];
-  ticket: number;
-  receipt: string;
-  rank?: number;
-  fate?: string;
-  order?: Order;
-  index: number;
-}
-
 export interface KeptPlace extends Place {
   /** The first index at which the page saw it waiting. */
   since?: number;
-}
-
-/** The numbers by which a place can get something: of one choice, or of a whole line without choices. */
-export interface Prospect {
-  sku: string;
-  available: number;
-  held: number;
-  waiting: number;
-  final: boolean;
-  unlimited?: boolean;
-  /** With seats: the most free ones side by side. */
-  together?: number;
-  served_to?: number;
-}
-
-export interface Draw {
-  draw_at: string;
-  beacon: string | null;
-  commitment: string;
-  drawn: number | null;
-  roll: string | null;
-  number: string | null;
-  secret: string | null;
-  seed: string | null;
-}
-
-export interface Board extends Prospect {
-  opens_at: string | null;
-  joined: number;
-  served: number;
-  front: number;
-  aside: number;
-  removed?: number;
-  passed?: number;
-  /** What has changed since the freeze of a draw, and how often. */
-  changes?: Record<string, number>;
-  notice?: { text: string; posted_at: string };
-  offer_ttl_ms: number | null;
-  per_second: number | null;
-  max_quantity: number;
-  choices?: Prospect[];
-  draw: Draw | null;
-  index: number;
-  as_of_ms: number;
 }
 
 /** A frozen board, and the id of the place for which it was saved. */

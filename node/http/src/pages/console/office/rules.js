@@ -130,12 +130,12 @@ export function ruleFields(items, sale, old) {
   }
 
   /** @param {Failure} failure @param {string} buyer @returns {Obstacle | undefined} */
-  function obstacleOf({ type, problem: { sku = sale, opens_at = "", waiting, limit = 0, bought } }, buyer) {
+  function obstacleOf({ type, problem: { sku = sale, opens_at, waiting, limit = 0, bought } }, buyer) {
     const title = titleOf(items, sku);
     if (type === "in-line") return ["line", lineText(title, waiting)];
     if (type === "closed") return hoursOf(items, items.pathOf(sku)).find(([rule]) => rule === "hours") ?? ["hours", `${title} is closed.`];
     if (type === "not-open")
-      return [shown.has("presale") && !passed().includes("presale") ? "presale" : "hours", `${title} opens ${fullMoment(opens_at)}.`];
+      return [shown.has("presale") && !passed().includes("presale") ? "presale" : "hours", `${title} opens ${fullMoment(opens_at ?? "")}.`];
     const has = bought ? `, and ${quoted(buyer)} has ${bought} already. A walk-in needs no name` : "";
     return type === "buyer-limit" ? ["limit", `One buyer may have ${counted(limit, "unit")} of ${title}${has}.`] : undefined;
   }

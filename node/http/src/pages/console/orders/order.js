@@ -39,6 +39,7 @@ const EVENTS = {
   "order-amended": ["Amended", "quiet"],
 };
 
+/** @type {Record<string, string>} */
 const CHANNELS = { box_office: "Box office", import: "Imported" };
 
 /** @param {Order} order */

@@ -7,6 +7,7 @@ import { listSkus } from "./changes.js";
 import { haltWord, isLimitless, isOver, isTrain } from "./state.js";
 
 /** @import { Row, Sku } from "../types.js" */
+/** @typedef {Pick<Sku, "sku" | "kind" | "stock" | "unlimited" | "seating" | "held" | "confirmed">} Stocked */
 
 /** The SKUs under each sale, as they were lately. @type {Map<string, Promise<Sku[] | undefined>>} */
 const recent = new Map();
@@ -26,7 +27,7 @@ const hasEnded = ({ closes_at }) => isOver({ closes_at: closes_at ?? undefined }
 
 /**
  * The units that it could still sell through those SKUs under it that count.
- * @param {Sku} sku @param {Sku[]} all @param {(sku: Sku) => boolean} counts @returns {number}
+ * @param {Stocked} sku @param {Sku[]} all @param {(sku: Sku) => boolean} counts @returns {number}
  */
 function freeUnits(sku, all, counts) {
   const own = isLimitless(sku) || isTrain(sku) ? Infinity : sku.stock - sku.held - sku.confirmed;
@@ -41,7 +42,7 @@ export async function withClosedItems(row) {
   const inner = all.filter(({ sale }) => sale === row.sku);
   const taken = (/** @type {"held" | "confirmed"} */ part) => inner.reduce((sum, sku) => sum + sku[part], 0);
   // Of the same moment as its items, so that the sums hold while the sale goes on.
-  /** @type {Sku} */
+  /** @type {Stocked} */
   const sale = { sku: row.sku, kind: "sale", stock: row.stock, seating: row.seating, held: taken("held"), confirmed: taken("confirmed") };
   const free = freeUnits(sale, all, () => true);
   const open = freeUnits(sale, all, (sku) => !sku.stopped && !hasEnded(sku));

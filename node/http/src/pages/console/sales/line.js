@@ -229,7 +229,8 @@ function settingsForm(row, sku, board) {
   ];
 
   const saving = form(board ? "Save" : "Set it up", cards, async () => {
-    const terms = { order: order.value(), ...(order.value() === "draw" ? draw.read() : NO_DRAW) };
+    /** @type {LineTerms & {draw_at: string | null}} */
+    const terms = order.value() === "draw" ? { order: "draw", ...draw.read() } : { order: "arrival", ...NO_DRAW };
     const consent = order.value() === "draw" ? draw.readConsent() : {};
     const body = { ...terms, offer_ttl_ms: waits.read(), max_quantity: units.read(), per_second: pace.read(), max_places: places.read() };
     const save = async () => {

@@ -62,7 +62,7 @@ export const movedText = ({ presale, field, before, after }) =>
 async function moveHours(name, times) {
   /** @type {{body: Sku, etag: string}} */
   const { body: sku, etag } = await exchange(skuPath(name));
-  /** @param {{opens_at?: string | null, closes_at?: string | null}} old @param {string} [presale] */
+  /** @param {Record<string, unknown>} old @param {string} [presale] */
   const changes = (old, presale) =>
     Object.fromEntries(times.filter((time) => time.presale === presale && old[time.field]).map((time) => [time.field, time.after]));
   const presales = sku.presales?.map((presale) => ({ ...presale, ...changes(presale, presale.name) }));

@@ -27,7 +27,7 @@ export const nameOf = (sku) => sku.title || sku.sku;
 /** @param {{seating?: Seating}} sku */
 export const isTrain = (sku) => sku.seating?.stops !== undefined;
 
-/** "No limit" is the largest stock, so an adjustment by -1 makes it a number. @param {Sku} sku */
+/** "No limit" is the largest stock, so an adjustment by -1 makes it a number. @param {Pick<Sku, "seating" | "unlimited" | "stock">} sku */
 export const isLimitless = (sku) => !sku.seating && (sku.unlimited === true || sku.stock > MAX_STOCK / 2);
 
 /** @param {Row} row */
