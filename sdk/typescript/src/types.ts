@@ -113,7 +113,7 @@ export interface Availability {
   /** Units in held orders. They become available again if the hold expires or is released. */
   held: number;
   /** Whether no node has a unit to sell. */
-  sold_ot: boolean;
+  sold_out: boolean;
   /** Whether the SKU is sold out and no order holds units that could come back. */
   final: boolean;
   /** Whether the SKU is on sale. */
@@ -2756,7 +2756,7 @@ export interface SkuAvailability {
   /** Units in held orders that could come back to it. */
   held: number;
   /** Whether no unit can be sold. */
-  sold_ot: boolean;
+  sold_out: boolean;
   /** Whether the SKU is sold out and no order holds units that could come back. */
   final: boolean;
   /** Whether the SKU is on sale. */
@@ -2815,7 +2815,7 @@ export interface SkuOverview {
   /** Units in confirmed orders. */
   confirmed: number;
   /** Whether the line stands still until an operator enters the number of its draw. */
-  awaits_numbr?: boolean;
+  awaits_number?: boolean;
   /** When the sale starts or started. */
   opens_at?: Time | null;
   /** Its title. */
@@ -2850,7 +2850,7 @@ export interface SkuRow {
   /** Number of goods under a sale; 1 for goods. */
   goods: number;
   /** Whether the line stands still until an operator enters the number of its draw. */
-  awaits_numbr?: boolean;
+  awaits_number?: boolean;
   /** When the sale starts or started. */
   opens_at?: Time | null;
   /** Its title. */
