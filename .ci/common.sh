@@ -11,7 +11,7 @@ readonly MDBOOK=mdbook=0.5.2
 target=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 tools=$target/tools
 export PATH=$tools/python/bin:$tools/node_modules/.bin:$tools/bin:$PATH:/usr/sbin:/sbin
-export PYTHONPYCACHEPREFIX=$tools/bytecode
+export PYTHONPYCACHEPREFIX=$tools/bytecode PYTHONPATH=$PWD/tests/support${PYTHONPATH:+:$PYTHONPATH}
 
 # Each line of the four lists is "what: why". Tests append to the first two.
 scratch=$(mktemp -d)

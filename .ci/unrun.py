@@ -49,7 +49,7 @@ def a_planted_script_is_found() -> None:
 
 def main() -> None:
     a_planted_script_is_found()
-    paths = [path for path in (TOP / "tests").rglob("*") if path.suffix in KINDS | {".rs"} and not path.is_symlink()]
+    paths = [path for path in (TOP / "tests").rglob("*") if path.suffix in KINDS | {".rs"}]
     # A test reads its fixtures as it likes.
     files = {path.relative_to(TOP): path.read_text() for path in paths if "fixtures" not in path.relative_to(TOP).parts}
     lost = unrun("".join((TOP / ".ci" / name).read_text() for name in ("run", "long", "measure")), files)

@@ -35,7 +35,7 @@ jobs:
       - run: sudo apt-get update && sudo apt-get install --yes buildah dpkg-dev
       - run: rustup toolchain install && rustup component add llvm-tools
       - run: deploy/package/release.sh ${TAG:+--tag "$TAG"} --repository "${IMAGE,,}" --out files program
-      - run: sudo apt-get install --yes ./files/*.deb && python3 tests/deploy/installed.py /usr/bin/holdfast
+      - run: sudo apt-get install --yes ./files/*.deb && PYTHONPATH=tests/support python3 tests/deploy/installed.py /usr/bin/holdfast
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.runner }}

@@ -34,7 +34,7 @@ class SlowNode(Cluster):
     """A cluster of one node with a slow disk."""
 
     def open(self) -> None:
-        run("cc", "-shared", "-fPIC", "-o", self.dir / "surroundings.so", TOP / "tests/door/surroundings.c", "-ldl")
+        run("cc", "-shared", "-fPIC", "-o", self.dir / "surroundings.so", TOP / "tests/support/surroundings.c", "-ldl")
         self.node_environment = {"LD_PRELOAD": str(self.dir / "surroundings.so"), "SLOW_SYNC_FILE": str(self.dir / "sync-ms")}
         (self.dir / "sync-ms").write_text(str(SYNC_MS))
         settings = f'[cluster]\nsecret = "{self.secret}"\n[orders]\nmax_batch_requests = {BATCH_REQUESTS}\n'

@@ -1,6 +1,6 @@
 //! A cluster of `holdfast init` asks for keys and TLS from its first request, also after a restore, and `doctor` finds it sound.
 //!
-//! `tests/deploy/going_live.py` does the same from the package, with systemd. `tests/door/doctor.py` plants every fault.
+//! `tests/deploy/going_live.py` does the same from the package, with systemd. `tests/faults/doctor.py` plants every fault.
 
 use std::path::Path;
 

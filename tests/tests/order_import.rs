@@ -1,4 +1,4 @@
-//! Orders come from a file, each once. `tests/door/move_in.py` has large files and imports that are killed.
+//! Orders come from a file, each once. `tests/selling/move_in.py` has large files and imports that are killed.
 
 use anyhow::{Context, Result};
 use holdfast_tests::cluster::Cluster;

@@ -1,4 +1,4 @@
-//! A real node under more orders than it can take. `tests/door/overload.py` judges the speeds.
+//! A real node under more orders than it can take. `tests/speed/overload.py` judges the speeds.
 
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;

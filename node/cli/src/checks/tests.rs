@@ -1,4 +1,4 @@
-//! Tests that each check finds its fault in the responses of an otherwise healthy cluster. `tests/door/doctor.py` uses real nodes.
+//! Tests that each check finds its fault in the responses of an otherwise healthy cluster. `tests/faults/doctor.py` uses real nodes.
 
 use holdfast_api::alarms::{of_certificates, of_cluster, of_health};
 use holdfast_client::api::{AccessInfo, AccessMode, ClusterHealth, NodeFacts, Role, RoundTrip, SaleState, SkuKind};

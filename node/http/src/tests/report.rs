@@ -1,4 +1,4 @@
-//! The report of a sale. `tests/report` compares it with the feed of a real cluster.
+//! The report of a sale. `tests/selling/report.py` compares it with the feed of a real cluster.
 
 use holdfast_api::Time;
 use holdfast_inventory::{Command, Level};

@@ -12,9 +12,8 @@ import signal
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
-from pathlib import Path
 
-from harness import HOST, NODES, SKU, Checks, Cluster, arguments, http, isolate, order_of, run, until
+from harness import HOST, NODES, SKU, TOP, Checks, Cluster, arguments, http, isolate, order_of, run, until
 from nginx import in_front_of
 
 FAULTS = ("drained", "cut off", "frozen")
@@ -151,7 +150,7 @@ def main() -> None:
     run("ip", "rule", "del", "pref", 0)
     with Cluster(args.holdfast, args.base_port) as cluster:
         library = cluster.dir / "surroundings.so"
-        run("cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("surroundings.c"), "-ldl")
+        run("cc", "-shared", "-fPIC", "-o", library, TOP / "tests/support/surroundings.c", "-ldl")
         cluster.configure("", PEER_HOST)
         for node in NODES:
             cluster.node_environment = {"LD_PRELOAD": str(library), "SOURCE_ADDRESS": PEER_HOST.format(node=node)}

@@ -1,6 +1,6 @@
 """What the Python scripts share: real nodes on loopback, processes that end with the script, requests, waiting, findings.
 
-Each folder of scripts has a link to this file, so a script runs without an installation or a search path.
+`.ci/python` and the other scripts of `.ci` put this folder on the search path.
 """
 
 import argparse
@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import Any, NamedTuple, NoReturn
 from urllib.parse import urlsplit
 
-TOP = Path(__file__).resolve().parents[1]
+TOP = Path(__file__).resolve().parents[2]
 HOST = "127.0.0.1"
 NODES = (1, 2, 3)
 LISTENERS = ("api", "admin", "peer")

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 import nginx
-from harness import HOST, NODES, PATIENCE_SECONDS, Cluster, run, until
+from harness import HOST, NODES, PATIENCE_SECONDS, TOP, Cluster, run, until
 
 # nginx.py allows 4,000 connections, and a request takes two.
 PROXIED_CONNECTIONS = 768
@@ -96,7 +96,7 @@ class Shop(Cluster):
         self.run("access", "init")
         settings = '[access]\nsecret_file = "access.secret"\n'
         library = self.dir / "surroundings.so"
-        run("cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("surroundings.c"), "-ldl")
+        run("cc", "-shared", "-fPIC", "-o", library, TOP / "tests/support/surroundings.c", "-ldl")
         self.node_environment = {"LD_PRELOAD": str(library), "LONGEST_SYNCS_FILE": str(self.dir / "syncs")}
         if self.setup.sync_ms:
             (self.dir / "sync-ms").write_text("0")

@@ -55,7 +55,7 @@ class CachingDisk(Disk):
 
     def attach(self) -> Path:
         self.served.mkdir()
-        command = [sys.executable, str(TOP / "tests/power/volatile_cache.py"), str(self.image), str(self.served), str(self.seed)]
+        command = [sys.executable, str(TOP / "tests/faults/volatile_cache.py"), str(self.image), str(self.served), str(self.seed)]
         self.server = subprocess.Popen(command, env=os.environ | {"FUSE_LIBRARY_NAME": "fuse3"})
         until("the device", lambda: self.served.is_mount() or self.server.poll() is not None)
         return self.served / "device"

@@ -52,7 +52,7 @@ class Shop(Cluster):
         self.buyers: set[str] = set()
         self.steps: list[str] = []
         (self.dir / "cluster.toml").write_text(f'[cluster]\nsecret = "{self.secret}"\n{SETTINGS}{self.entry(1, HOST)}')
-        run("cc", "-shared", "-fPIC", "-o", self.dir / "read_errors.so", TOP / "tests/power/read_errors.c", "-ldl")
+        run("cc", "-shared", "-fPIC", "-o", self.dir / "read_errors.so", TOP / "tests/faults/read_errors.c", "-ldl")
 
     def urls(self, listener: str) -> str:
         return self.url(1, listener)

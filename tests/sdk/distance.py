@@ -1,1 +1,0 @@
-../door/distance.py
