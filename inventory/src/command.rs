@@ -109,7 +109,7 @@ impl Command<'_> {
     pub fn create_sku(create: CreateSku, options: impl Into<SkuOptions>) -> Self {
         match options.into() {
             options if options.is_empty() => Self::CreateSku(create),
-            options if options.level() <= Level::L1_SHOPS => Self::CreateSkuWith { create, more: options.older_form() },
+            options if options.level() <= Level::LONGEST_HOLD => Self::CreateSkuWith { create, more: options.older_form() },
             options => Self::Operate(Box::new(OperatorCommand::CreateSkuWith { create, options })),
         }
     }
@@ -119,7 +119,7 @@ impl Command<'_> {
     pub fn patch_sku(patch: PatchSku, options: impl Into<SkuOptions>) -> Self {
         match options.into() {
             options if options.is_empty() => Self::PatchSku(patch),
-            options if options.level() <= Level::L1_SHOPS => Self::PatchSkuWith { patch, more: options.older_form() },
+            options if options.level() <= Level::LONGEST_HOLD => Self::PatchSkuWith { patch, more: options.older_form() },
             options => Self::Operate(Box::new(OperatorCommand::PatchSkuWith { patch, options })),
         }
     }
@@ -139,17 +139,21 @@ impl Command<'_> {
     /// The level that the cluster needs before a node may propose this command. At a lower level, older builds could not decode the
     /// command, or `apply` would refuse it.
     pub fn level(&self) -> Level {
-        let needs_shops = match self {
-            Self::CreateSku(create) => !create.name.is_plain() || create.settings.has_long_title(),
-            Self::PatchSku(patch) => patch.settings.has_long_title(),
-            Self::AdjustStock(adjust) => adjust.key.len() > RELEASED_NAME_BYTES,
-            Self::CreateSkuWith { .. } | Self::PatchSkuWith { .. } | Self::RemoveSku { .. } => true,
-            Self::Batch(batch) => return batch.requests.iter().map(Request::level).max().unwrap_or_default(),
-            Self::Member(_) => return Level::L2_MEMBERS,
-            Self::Line(command) => return command.level(),
-            Self::By { command, .. } => return command.level(),
-            Self::Operate(command) => return command.level().max(Level::L6_SAFEGUARDS),
+        match self {
+            Self::CreateSku(create) if !create.name.is_plain() || create.settings.has_long_title() => Level::LONG_TEXTS,
+            Self::PatchSku(patch) if patch.settings.has_long_title() => Level::LONG_TEXTS,
+            Self::AdjustStock(adjust) if adjust.key.len() > RELEASED_NAME_BYTES => Level::LONG_TEXTS,
+            Self::CreateSkuWith { .. } | Self::PatchSkuWith { .. } => Level::LONGEST_HOLD,
+            Self::RemoveSku { .. } => Level::SKU_REMOVAL,
+            Self::Batch(batch) => batch.requests.iter().map(Request::level).max().unwrap_or_default(),
+            Self::Member(_) => Level::MEMBER_RECORDS,
+            Self::Line(command) => command.level(),
+            Self::By { command, .. } => command.level(),
+            Self::Operate(command) => command.level().max(Level::OPTION_LISTS),
             Self::Bootstrap(_)
+            | Self::CreateSku(_)
+            | Self::PatchSku(_)
+            | Self::AdjustStock(_)
             | Self::SetSale { .. }
             | Self::OpenSession(_)
             | Self::CloseSession { .. }
@@ -157,9 +161,8 @@ impl Command<'_> {
             | Self::SetMode { .. }
             | Self::Tick
             | Self::RaiseLevel { .. }
-            | Self::RaiseWithMembers { .. } => false,
-        };
-        if needs_shops { Level::L1_SHOPS } else { Level::L0_FIRST_RELEASE }
+            | Self::RaiseWithMembers { .. } => Level::L0_FIRST_RELEASE,
+        }
     }
 }
 

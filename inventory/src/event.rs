@@ -167,7 +167,7 @@ impl EventKind {
     /// Like [`annotated`](Self::annotated), but takes borrowed options. Their texts are reference-counted, so the event does not copy them.
     #[inline]
     pub(crate) fn annotated_with<'a>(order: OrderRef, options: impl Iterator<Item = &'a OrderOption> + Clone) -> Self {
-        if options.clone().any(|option| option.level() > Level::L1_SHOPS) {
+        if options.clone().any(|option| option.level() > Level::ORDER_OPTIONS) {
             return Self::Annotated { order, options: options.cloned().collect() };
         }
         let (mut reference, mut metadata) = (None, None);

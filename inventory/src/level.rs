@@ -9,6 +9,8 @@
 //! command only when every member runs a build that knows the new level. From then on, peers and the data directory refuse older
 //! builds.
 
+mod rules;
+
 use std::fmt;
 
 use serde::{Deserialize, Serialize};

@@ -73,9 +73,9 @@ impl Request<'_> {
     pub fn level(&self) -> Level {
         match self {
             Request::Order(OrderRequest { buyer, .. }) | Request::Join(Join { buyer, .. }) if buyer.len() > MAX_NAME_BYTES => {
-                Level::L6_SAFEGUARDS
+                Level::LONG_BUYER_NAMES
             }
-            Request::Order(order) if order.key.len() > RELEASED_NAME_BYTES => Level::L1_SHOPS,
+            Request::Order(order) if order.key.len() > RELEASED_NAME_BYTES => Level::LONG_TEXTS,
             Request::OrderWith(with) | Request::With(with) => with.request.level().max(self.since()),
             _ => self.since(),
         }
@@ -105,10 +105,11 @@ impl Request<'_> {
             | Request::Cancel(_)
             | Request::Extend(_)
             | Request::Return { .. } => Level::L0_FIRST_RELEASE,
-            Request::OrderWith(_) | Request::ReleasePart(_) | Request::CancelPart(_) => Level::L1_SHOPS,
-            Request::Join(_) | Request::Leave { .. } => Level::L4_LINES,
-            Request::ChangePlace(_) => Level::L6_SAFEGUARDS,
-            Request::With(with) => Level::L6_SAFEGUARDS.max(with.request.since()).max(with.options.level()),
+            Request::OrderWith(_) => Level::ORDER_OPTIONS,
+            Request::ReleasePart(_) | Request::CancelPart(_) => Level::PARTIAL_RETURNS,
+            Request::Join(_) | Request::Leave { .. } => Level::WAITING_LINES,
+            Request::ChangePlace(_) => Level::PLACE_CHANGES,
+            Request::With(with) => Level::OPTION_LISTS.max(with.request.since()).max(with.options.level()),
         }
     }
 }

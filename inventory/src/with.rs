@@ -28,7 +28,7 @@ impl<'a> Request<'a> {
         match self {
             Self::OrderWith(with) | Self::With(with) => with.request.with(options),
             request if options.is_empty() => request,
-            request @ Self::Order(_) if options.level() <= Level::L1_SHOPS => Self::OrderWith(Box::new(With { request, options })),
+            request @ Self::Order(_) if options.level() <= Level::ORDER_OPTIONS => Self::OrderWith(Box::new(With { request, options })),
             request => Self::With(Box::new(With { request, options })),
         }
     }

@@ -57,7 +57,7 @@ async fn held_again(calls: &Calls, dialer: &Dialer, peers: &[u64], missing: Miss
     let limit = Duration::from_millis(limits::HISTORY_MS);
     let mut first: Option<LogIndex> = None;
     // Older builds do not know the `History` request.
-    for peer in peers.iter().filter(|peer| dialer.known_level(**peer) >= Some(Level::L2_MEMBERS)) {
+    for peer in peers.iter().filter(|peer| dialer.known_level(**peer) >= Some(Level::PEERS_TELL_HISTORY)) {
         let Ok(Some(answer)) = calls.call(*peer, CallBody::Members(MemberRequest::History), limit).await else { continue };
         let Ok(Ok(MemberReply::History(held))) = codec::decode::<MemberAnswer>(&answer) else { continue };
         let gap = held.missing.iter().find(|gap| gap.from <= missing.from && missing.from.0 <= gap.through);

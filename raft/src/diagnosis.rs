@@ -33,7 +33,7 @@ impl RaftNode {
         let (dialer, leads) = (&self.0.dialer, self.0.leader.borrow().is_self);
         let (traffic, others) = (dialer.gate.traffic(), dialer.others());
         let is_older =
-            |node: &u64| traffic == PeerTraffic::Preferred && dialer.known_level(*node).is_some_and(|level| level < Level::L9_YEARS);
+            |node: &u64| traffic == PeerTraffic::Preferred && dialer.known_level(*node).is_some_and(|level| level < Level::PEERS_NEED_TLS);
         // Only a leader sends heartbeats, so the measurements of a follower are old.
         let round_trip = |node: &u64| Some((NodeId(*node), dialer.contacts().last(*node).filter(|_| leads)?.round_trip()?));
         LinkStatus {

@@ -218,7 +218,7 @@ impl Machine {
                     orders.erase_as_of(inventory.erased(), index)?;
                 }
                 orders.jump_to(index)?;
-                if inventory.level() >= Level::L5_REPAIRS {
+                if inventory.level() >= Level::ACCEPTED_GAPS {
                     orders.count_skus(index, inventory.sku_numbers());
                 }
             }

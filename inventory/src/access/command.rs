@@ -202,25 +202,27 @@ impl OperatorCommand {
             | Self::RemoveSku { .. }
             | Self::RaiseLevel { .. }
             | Self::Member(_)
-            | Self::SetPolicy(_) => Level::L3_ACCESS,
+            | Self::SetPolicy(_) => Level::AUDIT_LOG,
             Self::Line(command) => command.level(),
-            Self::AcceptGaps(_) => Level::L5_REPAIRS,
-            Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::L6_SAFEGUARDS),
-            Self::SetParams(_) | Self::RetireSku { .. } | Self::Erase(_) | Self::NoteBackup { .. } => Level::L9_YEARS,
-            Self::AddPlan(_) | Self::Block(_) => Level::L10_SEATS,
-            Self::EraseBuyer(_)
-            | Self::SetParamsWith { .. }
-            | Self::SetStock(_)
-            | Self::RemovePlan { .. }
-            | Self::AddLabelledPlan { .. } => Level::L11_CHANGES,
-            Self::DropHistory { .. } => Level::L12_CHAINS,
-            Self::DropHistoryWith { .. }
-            | Self::SetMonitors(_)
-            | Self::RemoveMonitors(_)
-            | Self::Halt { .. }
-            | Self::Postpone { .. }
-            | Self::Bar { .. } => Level::L13_JOURNALS,
-            Self::Open { .. } | Self::SetNotice { .. } => Level::L14_REMEDIES,
+            Self::AcceptGaps(_) => Level::ACCEPTED_GAPS,
+            Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::OPTION_LISTS),
+            Self::SetParams(_) => Level::PARAMS_CHANGE,
+            Self::RetireSku { .. } => Level::RETIRING,
+            Self::Erase(_) => Level::ERASURE,
+            Self::NoteBackup { .. } => Level::BACKUPS_ARE_NOTED,
+            Self::AddPlan(_) | Self::Block(_) => Level::SEATS,
+            Self::EraseBuyer(_) => Level::ERASED_ORDERS_STAY,
+            Self::SetParamsWith { .. } => Level::MORE_PARAMS,
+            Self::SetStock(_) => Level::SET_STOCK,
+            Self::RemovePlan { .. } | Self::AddLabelledPlan { .. } => Level::PLAN_UPKEEP,
+            Self::DropHistory { .. } => Level::DROP_HISTORY,
+            Self::DropHistoryWith { .. } => Level::DROP_NAMES_SKUS,
+            Self::SetMonitors(_) | Self::RemoveMonitors(_) => Level::MONITORS,
+            Self::Halt { .. } => Level::HALTS,
+            Self::Postpone { .. } => Level::POSTPONING,
+            Self::Bar { .. } => Level::BARS,
+            Self::Open { .. } => Level::OPEN_KEEPS_HALT,
+            Self::SetNotice { .. } => Level::LINE_NOTICES,
         }
     }
 
@@ -328,10 +330,12 @@ impl Command<'_> {
             Self::AdjustStock(adjust) => (OperatorCommand::AdjustStock(adjust.clone()), Level::L0_FIRST_RELEASE),
             &Self::SetSale { sku, open } => (OperatorCommand::SetSale { sku, open }, Level::L0_FIRST_RELEASE),
             &Self::RaiseLevel { to } => (OperatorCommand::RaiseLevel { to }, Level::L0_FIRST_RELEASE),
-            Self::CreateSkuWith { create, more } => (OperatorCommand::CreateSku { create: create.clone(), more: *more }, Level::L1_SHOPS),
-            Self::PatchSkuWith { patch, more } => (OperatorCommand::PatchSku { patch: patch.clone(), more: *more }, Level::L1_SHOPS),
-            &Self::RemoveSku { sku, if_version } => (OperatorCommand::RemoveSku { sku, if_version }, Level::L1_SHOPS),
-            Self::Member(command) => (OperatorCommand::Member(command.clone()), Level::L2_MEMBERS),
+            Self::CreateSkuWith { create, more } => {
+                (OperatorCommand::CreateSku { create: create.clone(), more: *more }, Level::LONGEST_HOLD)
+            }
+            Self::PatchSkuWith { patch, more } => (OperatorCommand::PatchSku { patch: patch.clone(), more: *more }, Level::LONGEST_HOLD),
+            &Self::RemoveSku { sku, if_version } => (OperatorCommand::RemoveSku { sku, if_version }, Level::SKU_REMOVAL),
+            Self::Member(command) => (OperatorCommand::Member(command.clone()), Level::MEMBER_RECORDS),
             Self::Line(command) => (OperatorCommand::Line(command.clone()), command.level()),
             Self::Operate(command) => ((**command).clone(), self.level()),
             Self::Bootstrap(_)

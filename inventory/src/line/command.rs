@@ -121,7 +121,7 @@ impl LineCommand {
     pub fn level(&self) -> Level {
         match self {
             Self::Set { terms, .. } => terms.level(),
-            Self::Draw { .. } | Self::End { .. } => Level::L4_LINES,
+            Self::Draw { .. } | Self::End { .. } => Level::WAITING_LINES,
         }
     }
 
@@ -145,7 +145,7 @@ impl LineTerms {
     }
 
     pub(crate) fn level(&self) -> Level {
-        if self.order.format().is_some() { Level::L6_SAFEGUARDS } else { Level::L4_LINES }
+        if self.order.format().is_some() { Level::BEACON_FORMATS } else { Level::WAITING_LINES }
     }
 
     pub(crate) fn is_in_bounds(&self, params: &Params) -> bool {

@@ -15,7 +15,7 @@ impl MemberRecords {
     pub fn after_at(&self, level: Level, command: &MemberCommand) -> Result<MemberRecords, MemberRefusal> {
         let mut next = self.clone();
         match command {
-            _ if level >= Level::L5_REPAIRS && self.is_taken_back_by(command) => next.take_back(command)?,
+            _ if level >= Level::MEMBER_CHANGES_REVERT && self.is_taken_back_by(command) => next.take_back(command)?,
             MemberCommand::Admit(admission) => next.admit(admission)?,
             MemberCommand::Set { node, change } => next.set(*node, change)?,
             MemberCommand::Remove { node } => next.remove(*node)?,

@@ -75,10 +75,13 @@ impl MembershipReconciler {
     pub fn vet(&self, view: &View<'_>, level: Level, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
         let (records, node) = (view.records, command.node());
         let (next, needed) = match records.after_at(level, command) {
-            Ok(next) => (next, Level::L2_MEMBERS),
+            Ok(next) => (next, Level::MEMBER_RECORDS),
             Err(refusal) => match self.explain(view, refusal) {
                 objection if objection.way_out() == WayOut::Wait => return Err(objection),
-                _ => (records.after_at(Level::L5_REPAIRS, command).map_err(|refusal| self.explain(view, refusal))?, Level::L5_REPAIRS),
+                _ => (
+                    records.after_at(Level::MEMBER_CHANGES_REVERT, command).map_err(|refusal| self.explain(view, refusal))?,
+                    Level::MEMBER_CHANGES_REVERT,
+                ),
             },
         };
         if records.sellers().next().is_some() && next.sellers().next().is_none() {

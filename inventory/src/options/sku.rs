@@ -52,10 +52,11 @@ impl Optional for SkuOption {
 
     fn level(&self) -> Level {
         match self {
-            Self::MaxHoldTtl(_) => Level::L1_SHOPS,
-            Self::IsSale | Self::InSale(_) | Self::Presales(_) => Level::L7_SALES,
-            Self::Plan(_) | Self::Stops(_) => Level::L10_SEATS,
-            Self::Picture(_) => Level::L11_CHANGES,
+            Self::MaxHoldTtl(_) => Level::LONGEST_HOLD,
+            Self::IsSale | Self::InSale(_) => Level::SALES,
+            Self::Presales(_) => Level::PRESALES,
+            Self::Plan(_) | Self::Stops(_) => Level::SEATS,
+            Self::Picture(_) => Level::PLAN_UPKEEP,
         }
     }
 

@@ -107,7 +107,7 @@ impl Inventory {
             match (*available_before, sku.available()) {
                 _ if sku.retired || sku.is_train() => {}
                 (Some(1..), 0) => cx.notice(EventKind::SoldOut { sku: *id }),
-                (Some(0), 1..) if self.level >= Level::L6_SAFEGUARDS => {
+                (Some(0), 1..) if self.level >= Level::RESTOCK_NAMES_STATE => {
                     let state = self.terms(*id).unwrap_or_else(|| sku.view(None)).sale_state(cx.clock);
                     cx.notice(EventKind::Restocked { sku: *id, state });
                 }

@@ -39,15 +39,15 @@ impl Inventory {
                 }
                 if matches!(outcome, CommandOutcome::Sku(_)) {
                     hash.bytes(&codec::encode(&*sku.settings));
-                    if self.level >= Level::L6_SAFEGUARDS {
+                    if self.level >= Level::OPTION_LISTS {
                         hash.bytes(&codec::encode(&sku.settings.options));
-                    } else if self.level > Level::L0_FIRST_RELEASE {
+                    } else if self.level >= Level::LONGEST_HOLD {
                         hash.bytes(&codec::encode(&sku.settings.options.max_hold_ttl()));
                     }
                 }
             }
         }
-        if self.level >= Level::L2_MEMBERS && matches!(outcome, CommandOutcome::MembersSet | CommandOutcome::Member(_)) {
+        if self.level >= Level::MEMBER_RECORDS && matches!(outcome, CommandOutcome::MembersSet | CommandOutcome::Member(_)) {
             hash.bytes(&codec::encode(&*self.member_records));
         }
         if matches!(outcome, CommandOutcome::Policy(_)) {
@@ -75,12 +75,12 @@ impl Inventory {
             hash.u64(member.0);
         }
         hash.bytes(&codec::encode(self.params()));
-        if self.level > Level::L0_FIRST_RELEASE {
+        if self.level >= Level::LEVEL_IS_STORED {
             hash.u64(self.level.0.into());
             self.timeline.hash_into(&mut hash);
             hash.u128(self.parts.sum());
         }
-        if self.level >= Level::L2_MEMBERS {
+        if self.level >= Level::MEMBER_RECORDS {
             hash.bytes(&codec::encode(&*self.member_records));
         }
         if self.policy.version > 0 {
@@ -89,7 +89,7 @@ impl Inventory {
         if !self.gaps.is_empty() {
             hash.bytes(&codec::encode(&*self.gaps));
         }
-        if self.level >= Level::L9_YEARS {
+        if self.level >= Level::CANCEL_AT_ANY_AGE {
             hash.bytes(&codec::encode(&(&self.slots, self.latest)));
         }
         self.maps.hash_into(&mut hash);
@@ -97,7 +97,7 @@ impl Inventory {
         self.pauses.hash_into(&mut hash);
         self.imports.hash_into(&mut hash);
         self.remedies.hash_into(&mut hash);
-        if self.level >= Level::L14_REMEDIES {
+        if self.level >= Level::DIGEST_COVERS_SETTINGS {
             self.hash_settings(&mut hash, touched);
         }
         hash.wide()

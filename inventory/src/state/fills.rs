@@ -81,7 +81,7 @@ impl Inventory {
     }
 
     pub(super) fn fill_of_adjustments(&self) -> Fill {
-        let limit = if self.level >= Level::L1_SHOPS { MAX_ADJUSTMENTS } else { self.params().max_skus };
+        let limit = if self.level >= Level::ADJUSTMENTS_HAVE_OWN_LIMIT { MAX_ADJUSTMENTS } else { self.params().max_skus };
         Fill { used: self.adjustments.len() as u64, limit: limit.into() }
     }
 }

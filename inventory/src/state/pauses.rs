@@ -66,7 +66,7 @@ impl Inventory {
 
     /// When the oldest running pause of the SKU or of a sale above it began. None below level 14, whose rules alone ask for it.
     pub(super) fn paused_since(&self, sku: SkuId) -> Option<Stamp> {
-        self.upwards(sku).filter_map(Sku::paused_at).map(|began| began.stamp).min().filter(|_| self.has_remedies())
+        self.upwards(sku).filter_map(Sku::paused_at).map(|began| began.stamp).min().filter(|_| self.level >= Level::PAUSES_STOP_CLOSING)
     }
 
     #[inline]
@@ -175,7 +175,7 @@ impl Inventory {
 
     /// Loads a part of a snapshot. Returns false if it is invalid.
     pub(super) fn fill_halt(&mut self, HaltPart(id, halt, ended): HaltPart) -> bool {
-        let is_valid = self.level >= Level::L13_JOURNALS && (ended.is_some() || matches!(halt, Some(Halt::CalledOff(_))));
+        let is_valid = self.level >= Level::HALTS && (ended.is_some() || matches!(halt, Some(Halt::CalledOff(_))));
         if let Some(ended) = ended {
             Arc::make_mut(&mut self.pauses.0).insert(id, ended);
         }

@@ -16,7 +16,7 @@ impl Inventory {
 
     /// Records the first payment of a remembered order.
     pub(super) fn keep_payment(&mut self, at: Packed, payment: Fingerprint) {
-        if self.level >= Level::L13_JOURNALS {
+        if self.level >= Level::PAYMENT_IN_RECORD {
             self.orders.update(at, |record| record.payment = Some(payment.0.to_le_bytes()));
         } else {
             self.payments.insert(at, payment);

@@ -133,15 +133,13 @@ impl Inventory {
         self.remedies.call_offs.keys().copied().rfind(|sku| self.skus.record(*sku).is_some_and(|sku| sku.name.as_str() == name))
     }
 
-    pub(super) fn has_remedies(&self) -> bool {
-        self.level >= Level::L14_REMEDIES
-    }
-
     /// Call it before the SKU's halt is taken away.
     pub(super) fn note_end_of_halt(&mut self, sku: SkuId, index: LogIndex) {
         self.remedies.set_closed_later(sku, false);
         Arc::make_mut(&mut self.remedies.openings).remove(&sku);
-        if let Some(began) = self.called_off_at(sku).filter(|_| self.has_remedies() && !planted::is(Planted::ForgetCallOff)) {
+        if let Some(began) =
+            self.called_off_at(sku).filter(|_| self.level >= Level::CALL_OFFS_ARE_REMEMBERED && !planted::is(Planted::ForgetCallOff))
+        {
             push_bounded(&mut self.remedies.call_offs, sku, (began, index));
         }
     }
@@ -149,7 +147,10 @@ impl Inventory {
     /// Call it before the goods move.
     pub(super) fn note_move(&mut self, goods: SkuId, (from, to): (Option<SkuId>, Option<SkuId>), index: LogIndex) {
         let has_call_off = |sku| self.upwards(sku).any(|sku| self.call_offs_of(sku.id).next().is_some());
-        if self.has_remedies() && (has_call_off(goods) || to.is_some_and(has_call_off)) && !planted::is(Planted::ForgetMove) {
+        if self.level >= Level::CALL_OFFS_ARE_REMEMBERED
+            && (has_call_off(goods) || to.is_some_and(has_call_off))
+            && !planted::is(Planted::ForgetMove)
+        {
             push_bounded(&mut self.remedies.moves, goods, (index, from));
         }
     }
@@ -157,7 +158,7 @@ impl Inventory {
     /// Notes whether a new order is an import or an ordinary one. `lines` must include the implied lines.
     #[inline]
     pub(super) fn note_selling(&mut self, lines: &[Line], options: &OrderOptions) {
-        let is_import = options.is_import() && self.has_remedies();
+        let is_import = options.is_import() && self.level >= Level::IMPORTS_KEEP_COUNTS;
         if is_import || !self.remedies.unsold.is_empty() && options.entered().is_none() {
             for line in lines {
                 set(&mut self.remedies.unsold, line.sku, is_import);
@@ -178,7 +179,7 @@ impl Inventory {
 
     /// Finds the closes during a pause that no command has noted: those of a lower level, and those of a restore.
     pub(super) fn note_closes_in_pauses(&mut self) {
-        let closed = self.paused_skus().filter(|(sku, since)| self.has_remedies() && sku.stopped >= Some(*since));
+        let closed = self.paused_skus().filter(|(sku, since)| self.level >= Level::OPEN_KEEPS_HALT && sku.stopped >= Some(*since));
         for sku in closed.map(|(sku, _)| sku.id).collect::<Vec<_>>() {
             self.remedies.set_closed_later(sku, true);
         }

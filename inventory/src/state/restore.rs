@@ -85,14 +85,14 @@ impl Inventory {
         let nodes: Vec<NodeId> = founders.iter().map(|record| record.node).collect();
         let member_records = MemberRecords::first(&nodes, founders);
         let membership = member_records.membership().clone();
-        if self.level >= Level::L2_MEMBERS {
+        if self.level >= Level::MEMBER_RECORDS {
             self.member_records = Arc::new(member_records);
         }
         if let Some(bytes) = policy.filter(|_| self.policy.version > 0) {
             self.policy = Policy { version: self.policy.version.saturating_add(1), bytes: bytes.into() };
         }
         // The new cluster has no backup yet. The monitors stay, so that a program which nobody starts again becomes overdue.
-        if self.level >= Level::L13_JOURNALS {
+        if self.level >= Level::RESTORES_ARE_RECORDED {
             self.latest.backup = None;
         }
         self.stop_lines();

@@ -95,21 +95,21 @@ impl PolicyDoc {
     /// The policy as a cluster of `level` keeps it. Below [`Level::L6_SAFEGUARDS`] it remembers no replaced secret.
     #[must_use]
     pub fn at_level(self, level: Level) -> Self {
-        if level < Level::L6_SAFEGUARDS { Self { replaced_checks: Vec::new(), ..self } } else { self }
+        if level < Level::REPLACED_SECRETS { Self { replaced_checks: Vec::new(), ..self } } else { self }
     }
 
     /// The level that the roles and the ids of the refused buyers need. An older build would take a key of a later role for no key.
     pub fn level(&self) -> Level {
         if self.keys.iter().any(|key| key.role.known() == Some(Role::Door)) {
-            return Level::L14_REMEDIES;
+            return Level::DOOR_KEYS;
         }
         if self.keys.iter().any(|key| key.role.known() == Some(Role::Backup)) {
-            return Level::L9_YEARS;
+            return Level::BACKUP_KEYS;
         }
         if self.keys.iter().any(|key| key.role.known() == Some(Role::Merchant)) {
-            return Level::L8_MERCHANTS;
+            return Level::MERCHANT_KEYS;
         }
-        if self.refused_buyers.iter().any(|buyer| buyer.len() > MAX_NAME_BYTES) { Level::L6_SAFEGUARDS } else { Level::L3_ACCESS }
+        if self.refused_buyers.iter().any(|buyer| buyer.len() > MAX_NAME_BYTES) { Level::LONG_BUYER_NAMES } else { Level::ACCESS_POLICY }
     }
 
     /// Whether callers need a key.

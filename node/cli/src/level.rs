@@ -46,10 +46,10 @@ pub(crate) async fn run(args: LevelArgs) -> Result<(), Failure> {
     if endpoints.json { output::json(&level) } else { output::line(&format!("level {}", level.level)) }
 }
 
-/// Warns of the `harm` that a remedy can do below level 14. A remedy does not raise the level itself: that would fail with a node down, and
-/// would end the way back to the older release. A key that may not read the level gets no warning.
-pub(crate) async fn warn_below_remedies(client: &Client, harm: &str) {
-    if client.cluster().await.is_ok_and(|cluster| cluster.level < Level::L14_REMEDIES.0) {
-        output::warning(&format!("warning: below level 14, {harm}. Run `holdfast level raise`"));
+/// Warns of the `harm` that a remedy can do below the level of `rule`. A remedy does not raise the level itself: that would fail with a node
+/// down, and would end the way back to the older release. A key that may not read the level gets no warning.
+pub(crate) async fn warn_below(client: &Client, rule: Level, harm: &str) {
+    if client.cluster().await.is_ok_and(|cluster| cluster.level < rule.0) {
+        output::warning(&format!("warning: below level {rule}, {harm}. Run `holdfast level raise`"));
     }
 }

@@ -96,7 +96,7 @@ async fn list(endpoints: &Endpoints) -> Result<(), Failure> {
     let monitors = client.health().await.map_err(Failure::of_newer_call)?.monitors;
     if endpoints.json {
         return output::json(&monitors);
-    } else if monitors.is_empty() && client.cluster().await?.level < Level::L13_JOURNALS.0 {
+    } else if monitors.is_empty() && client.cluster().await?.level < Level::MONITORS.0 {
         return output::line("the cluster keeps no monitors until `holdfast level raise`");
     }
     let row = |monitor: &Monitor| {

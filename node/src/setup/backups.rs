@@ -91,7 +91,7 @@ async fn start(Contact { client, status, .. }: &Contact, node: &Node<'_>) -> Res
         let health = client.health().await?;
         let is_recorded = health.members.iter().filter_map(|member| member.facts.as_ref()).any(|facts| facts.last_backup_at.is_some());
         let has_reported = logs(&health).any(|monitor| monitor.name == format!("{name}:{FOLDER}") && monitor.done_at >= since);
-        Ok((is_recorded && (has_reported || status.level < Level::L13_JOURNALS.0)).then_some(()))
+        Ok((is_recorded && (has_reported || status.level < Level::MONITORS.0)).then_some(()))
     };
     until(has_backup, "the cluster sells, but has no backup yet: read `journalctl -u holdfast-backup`").await?;
     node.machine.say(&format!("holdfast-backup keeps a backup in {FOLDER}"))?;

@@ -75,7 +75,7 @@ impl Backup {
         let disk = |founder: &Founder| roster.members[&founder.node];
         let record =
             |founder: &Founder| FirstMember { node: founder.node, disk: disk(founder), weight: founder.member.weight, votes: true };
-        let act = (self.manifest.level >= Level::L13_JOURNALS).then(|| self.act());
+        let act = (self.manifest.level >= Level::RESTORES_ARE_RECORDED).then(|| self.act());
         let mut state = self.state;
         if new.reset_time && state.clock() > new.now {
             state.set_time_back(state.clock() - new.now);

@@ -74,7 +74,7 @@ impl LogSource {
             through = self.log.bounds().last.map_or(through, |(last, _)| LogIndex(last + 1));
         }
         let head = LogHead { cluster, node, after: index, through, clock: state.clock(), level: state.level(), digest: state.digest() };
-        LogChunks::new(head, self.digest_at(index).filter(|_| head.level >= Level::L13_JOURNALS), self.log.clone())
+        LogChunks::new(head, self.digest_at(index).filter(|_| head.level >= Level::BACKUPS_NAME_STATE), self.log.clone())
     }
 
     /// The lowest position among the readers for which the log is kept: the entries after it must not be purged. `None` if there is no such

@@ -49,7 +49,7 @@ impl RaftNode {
 
     async fn change(&self, command: MemberCommand, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
         // Below this level the leader may run an older build, which does not know `ChangeBy`.
-        let request = match by.filter(|_| self.level() >= Level::L3_ACCESS) {
+        let request = match by.filter(|_| self.level() >= Level::AUDIT_LOG) {
             Some(who) => MemberRequest::ChangeBy { who, command, no_spare },
             None => MemberRequest::Change { command, no_spare },
         };
@@ -67,7 +67,7 @@ impl RaftNode {
             }
             // A founder also sends `Move` when it starts. Refuse it below this level, because a restart must not raise the level, as a
             // change of members would.
-            JoinRequest::Move(_) if self.level() < Level::L2_MEMBERS => return Err(MemberError::Refused(MemberRefusal::Level)),
+            JoinRequest::Move(_) if self.level() < Level::MEMBER_RECORDS => return Err(MemberError::Refused(MemberRefusal::Level)),
             JoinRequest::Move(addresses) => {
                 let records = self.current_records();
                 let record = records.get(node).ok_or(MemberError::NoLeader)?;
@@ -111,7 +111,7 @@ impl RaftNode {
         if view.is_self {
             return timeout_at(until, self.lead(request)).await.unwrap_or(Err(MemberError::Unknown));
         }
-        if self.known_level(leader).is_some_and(|known| known < Level::L2_MEMBERS) {
+        if self.known_level(leader).is_some_and(|known| known < Level::MEMBER_RECORDS) {
             return Err(MemberError::OlderMembers(vec![leader]));
         }
         let left = until.saturating_duration_since(Instant::now());

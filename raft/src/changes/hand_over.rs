@@ -102,7 +102,7 @@ impl RaftNode {
 
     /// Returns `node` if its links and its disk are good enough to lead. An older build cannot report these, and is assumed to be fit.
     async fn if_it_leads_well(&self, node: NodeId) -> Option<NodeId> {
-        if self.known_level(node) < Some(Level::L11_CHANGES) {
+        if self.known_level(node) < Some(Level::PEER_PINGS) {
             return Some(node);
         }
         let pong = self.0.pings.ask(node.0, self.0.timing.lease()).await?;

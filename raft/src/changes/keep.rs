@@ -103,7 +103,7 @@ pub(crate) async fn tell_addresses(node: WeakNode, configured: Addresses, own: w
 
 impl RaftNode {
     async fn move_to(&self, addresses: &Addresses) -> Result<(), MemberError> {
-        if self.level() < Level::L2_MEMBERS {
+        if self.level() < Level::MEMBER_RECORDS {
             return Err(MemberError::NoLeader);
         }
         // Try through any member first: the leader admits this node's connections only once it knows the new address.
@@ -120,7 +120,7 @@ impl RaftNode {
     async fn tell_members(&self, addresses: &Addresses) -> Result<(), MemberError> {
         let (request, mut result) = (JoinRequest::Move(addresses.clone()), Err(MemberError::NoLeader));
         for other in self.0.dialer.others().into_iter().map(NodeId) {
-            if self.known_level(other) >= Some(Level::L2_MEMBERS)
+            if self.known_level(other) >= Some(Level::MEMBER_RECORDS)
                 && let Ok(answer) = join::ask(other, &request, &self.0.dialer).await
             {
                 result = answer.map(drop);

@@ -39,10 +39,10 @@ impl RaftNode {
     async fn change_member(&self, command: MemberCommand, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
         // Check this before `vet` asks the members for their history, because the oldest build does not know that request.
         if self.current_records().after(&command).is_ok() {
-            self.refuse_older_members(Level::L2_MEMBERS).await?;
+            self.refuse_older_members(Level::MEMBER_RECORDS).await?;
         }
         let needed = self.vet(&command, no_spare).await?;
-        if needed > Level::L2_MEMBERS {
+        if needed > Level::MEMBER_RECORDS {
             self.refuse_older_members(needed).await?;
         }
         self.raise_for_members(needed).await?;

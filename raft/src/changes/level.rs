@@ -42,7 +42,7 @@ fn passed_over(greetings: &BTreeMap<NodeId, Greeting>, voters: &[NodeId]) -> Res
 impl RaftNode {
     /// The command that raises the cluster to `to`. The command includes the initial member records if the state has none yet.
     pub fn raising(&self, to: Level) -> Command<'static> {
-        if to >= Level::L2_MEMBERS && self.level() < Level::L2_MEMBERS {
+        if to >= Level::MEMBER_RECORDS && self.level() < Level::MEMBER_RECORDS {
             Command::RaiseWithMembers { to, records: self.first_members() }
         } else {
             Command::RaiseLevel { to }

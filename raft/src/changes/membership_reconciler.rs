@@ -62,7 +62,7 @@ impl RaftNode {
     /// Carries out the membership reconciler's next step, if there is one. `last` is the previous step, so that a retry is not logged
     /// again.
     async fn tend(&self, membership_reconciler: &mut MembershipReconciler, last: &mut Option<Step>) {
-        if self.level() < Level::L2_MEMBERS {
+        if self.level() < Level::MEMBER_RECORDS {
             return;
         }
         let records = self.current_records();

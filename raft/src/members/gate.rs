@@ -105,7 +105,7 @@ impl Gate {
 
     /// Whether this node encrypts its connections.
     pub(crate) fn traffic(&self) -> PeerTraffic {
-        match (self.keys.is_secret, self.is_tls_only || self.levels.used() >= Level::L9_YEARS) {
+        match (self.keys.is_secret, self.is_tls_only || self.levels.used() >= Level::PEERS_NEED_TLS) {
             (false, _) => PeerTraffic::Plain,
             (true, false) => PeerTraffic::Preferred,
             (true, true) => PeerTraffic::Encrypted,
@@ -119,7 +119,7 @@ impl Gate {
     /// Refuses a peer whose protocol version is too old for the cluster's level, or that connected without TLS although TLS is required.
     pub(super) fn check_protocol(&self, protocol: u16, connection: &Connection) -> Option<Refusal> {
         let Some(level) = level_of(protocol).filter(|level| *level >= self.levels.used()) else { return Some(Refusal::Protocol) };
-        (self.lacks_tls(connection) && (self.is_tls_only || level >= Level::L9_YEARS)).then_some(Refusal::Plain)
+        (self.lacks_tls(connection) && (self.is_tls_only || level >= Level::PEERS_NEED_TLS)).then_some(Refusal::Plain)
     }
 
     fn lacks_tls(&self, connection: &Connection) -> bool {

@@ -25,7 +25,7 @@ pub(crate) fn level_of(protocol: u16) -> Option<Level> {
 /// Whether, in this protocol version, nodes of two different clusters both send their verdicts. In older versions the handshake ends with
 /// the first refusal.
 pub(super) fn exchanges_verdicts(protocol: u16) -> bool {
-    level_of(protocol) >= Some(Level::L11_CHANGES)
+    level_of(protocol) >= Some(Level::PEERS_EXCHANGE_VERDICTS)
 }
 
 /// What a connection is for. Each purpose has its own connection, so that a snapshot never delays a heartbeat; the price is more

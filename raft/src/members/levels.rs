@@ -50,7 +50,7 @@ impl Levels {
             *used = to.max(*used);
             is_higher
         });
-        if to >= Level::L9_YEARS {
+        if to >= Level::PEERS_NEED_TLS {
             self.all_know_tls.cancel();
         }
     }

@@ -129,7 +129,7 @@ impl Pings {
 
     /// Whether the peer's build supports pings. `None` before the first handshake with the peer.
     fn knows_pings(&self, peer: u64) -> Option<bool> {
-        self.spares.dialer.known_level(peer).map(|level| level >= Level::L11_CHANGES)
+        self.spares.dialer.known_level(peer).map(|level| level >= Level::PEER_PINGS)
     }
 
     /// Pings `peer` for as long as it is among the targets. Returns `peer`, so that the caller knows which loop ended.

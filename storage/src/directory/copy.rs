@@ -74,7 +74,7 @@ fn identity_in_journal(orders: &Path) -> Option<IdentityV2> {
     let owner = JournalFile::open(&journal_path(orders, number), number).ok()?.checkpoint().ok()?.owner;
     let cluster = Some(Roster { cluster: ClusterId(owner.cluster?), members: [].into() });
     let identity = IdentityV1 { disk: owner.disk, node: NodeId(0), incarnation: Incarnation(0), cluster };
-    Some(IdentityV2 { identity, level: Level::L13_JOURNALS })
+    Some(IdentityV2 { identity, level: Level::JOURNALS })
 }
 
 fn copy_dir(from: &Path, to: &Path, copy_file: &mut dyn FnMut(&Path, &Path) -> io::Result<()>) -> io::Result<()> {

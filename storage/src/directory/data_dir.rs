@@ -146,13 +146,13 @@ impl DataDir {
     /// builds refuse the directory.
     fn allow_form_of(&self, stored: Option<&IdentityV2>) {
         let level = stored.map_or(Level::L0_FIRST_RELEASE, |stored| stored.level);
-        if level >= Level::L11_CHANGES || planted::is(Planted::PackBeforeIdentity) {
+        if level >= Level::PACKED_HISTORY || planted::is(Planted::PackBeforeIdentity) {
             self.form.allow_packs();
         }
-        if level >= Level::L12_CHAINS && !self.is_copy {
+        if level >= Level::VOLUMES && !self.is_copy {
             self.form.allow_volumes();
         }
-        if let Some(IdentityV2 { identity, .. }) = stored.filter(|_| level >= Level::L13_JOURNALS) {
+        if let Some(IdentityV2 { identity, .. }) = stored.filter(|_| level >= Level::JOURNALS) {
             self.form.allow_journals(Owner { cluster: identity.cluster.as_ref().map(|roster| roster.cluster.0), disk: identity.disk });
         }
     }

@@ -99,7 +99,7 @@ impl Engine {
             _ => {}
         }
         let (path, marker) = (dir.join("db"), dir.join("fragile"));
-        if !exists(&path) && level_above(dir) >= Some(Level::L13_JOURNALS) {
+        if !exists(&path) && level_above(dir) >= Some(Level::JOURNALS) {
             OpenOptions::new().create(true).open(&marker)?;
         }
         let (file, is_fragile) = (OpenOptions::new().create(true).open(&path)?, exists(&marker));

@@ -7,6 +7,7 @@
 //! | `repository` | the text files that the rules read |
 //! | `layering`, `circles`, `manifests` | who may use whom, among crates and among folders; lints, versions and registries |
 //! | `order_log` | the layers of the order log |
+//! | `levels` | each rule of a level has a name |
 //! | `links`, `paths` | links and source files that documents name exist |
 //! | `guides` | the hidden lines of the manual only wait |
 //! | `suites` | manifests find all tests that they should |
@@ -18,6 +19,8 @@ mod circles;
 mod guides;
 #[cfg(test)]
 mod layering;
+#[cfg(test)]
+mod levels;
 #[cfg(test)]
 mod links;
 #[cfg(test)]

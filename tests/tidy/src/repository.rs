@@ -50,3 +50,11 @@ pub(crate) fn none(breaches: &[String]) {
 pub(crate) fn code(line: &str) -> &str {
     line.split("//").next().unwrap_or_default()
 }
+
+/// The numbered lines of a Rust file that belong to the product, without comments. Tests, their helpers and examples have none.
+pub(crate) fn product_lines(page: &Page) -> impl Iterator<Item = (usize, &str)> {
+    let is_for_tests = |name: &str| name.ends_with("tests") || ["examples", "fuzz", "simulation", "suite", "testing"].contains(&name);
+    let is_product = !page.path.trim_end_matches(".rs").split('/').any(is_for_tests);
+    let lines = page.text.lines().take_while(move |line| is_product && !line.ends_with("mod tests {"));
+    (1..).zip(lines.map(code))
+}

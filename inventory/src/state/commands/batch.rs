@@ -103,7 +103,7 @@ impl Inventory {
         // table, so prefetch those records too.
         let holds: SmallVec<[&Hold; STEPS_AHEAD]> =
             self.held.fetch(&orders).inspect(|rest| prefetch_all(rest)).map(|rest| &rest[0].1).collect();
-        if self.level < Level::L13_JOURNALS {
+        if self.level < Level::PAYMENT_IN_RECORD {
             self.payments.fetch(&orders).for_each(prefetch_all);
         }
         self.orders.fetch(&orders).for_each(|rest| prefetch_all(&rest[..1]));

@@ -60,7 +60,7 @@ impl Inventory {
         erasure: Erasure,
         mut read: impl FnMut(OrderRef) -> Result<Option<(Order, Vec<Seated>)>, E>,
     ) -> Result<OperatorCommand, E> {
-        if self.level < Level::L11_CHANGES {
+        if self.level < Level::ERASED_ORDERS_STAY {
             return Ok(OperatorCommand::Erase(erasure));
         }
         let mut contents = Vec::new();
@@ -118,7 +118,7 @@ impl Inventory {
     /// and including this entry.
     pub(in crate::state) fn note_texts_of_erased(&mut self, cx: &EntryContext, step: &Transition<'_>) {
         let has_name = || step.content.as_ref().is_some_and(|content| !content.buyer.is_empty());
-        if self.level >= Level::L11_CHANGES && self.erased.contains(step.order) && has_name() {
+        if self.level >= Level::ERASED_ORDERS_STAY && self.erased.contains(step.order) && has_name() {
             self.latest.erasure = Some(EntryAt { index: cx.index, stamp: cx.clock });
         }
     }

@@ -60,7 +60,7 @@ pub(in crate::state) fn patched(settings: &Settings, patch: &SettingsPatch, opti
 /// Whether a SKU's settings are valid. A SKU whose per-buyer limit is zero, or whose opening hours end before they begin, would never sell,
 /// so both are refused as mistakes.
 pub(in crate::state) fn settings_in_bounds(level: Level, params: &Params, settings: &Settings) -> bool {
-    let most_chars = if level >= Level::L1_SHOPS { MAX_TITLE_CHARS } else { RELEASED_TITLE_CHARS };
+    let most_chars = if level >= Level::LONG_TEXTS { MAX_TITLE_CHARS } else { RELEASED_TITLE_CHARS };
     let hours = settings.opens_at.zip(settings.closes_at).is_none_or(|(opens_at, closes_at)| opens_at < closes_at);
     let title = settings.title.as_ref().is_none_or(|title| title.chars().count() <= most_chars);
     let holds = settings.hold_ttl.max(settings.longest_hold()) <= params.max_hold_ttl;

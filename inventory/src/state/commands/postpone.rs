@@ -10,7 +10,7 @@ use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::limits::LAST_STAMP;
 use crate::state::{Inventory, Sku};
-use crate::{Millis, Presale, SaleRefusal, Settings, SkuDone, SkuId, SkuOption, SkuRefusal, Stamp, Version};
+use crate::{Level, Millis, Presale, SaleRefusal, Settings, SkuDone, SkuId, SkuOption, SkuRefusal, Stamp, Version};
 
 impl Inventory {
     pub(in crate::state) fn postpone(
@@ -41,7 +41,7 @@ impl Inventory {
         if opens_at <= opening.max(now) {
             return Err(SaleRefusal::NotLater { than: opening.max(now) }.into());
         }
-        let past = (self.has_remedies() && !planted::is(Planted::PostponePast)).then_some(now);
+        let past = (self.level >= Level::POSTPONING_SPARES_PAST && !planted::is(Planted::PostponePast)).then_some(now);
         let by = opens_at - opening.max(past.unwrap_or_default());
         let under = self.under(id).map(|sku| (sku, moved(&sku.settings, by, past))).filter(|(sku, after)| *after != *sku.settings);
         let own = Settings { opens_at: Some(opens_at), ..moved(&sku.settings, by, past) };

@@ -11,21 +11,21 @@ impl Inventory {
     /// Raises the level. Without member records it stays below [`Level::L2_MEMBERS`], because that level needs the id of each member's
     /// disk.
     pub(in crate::state) fn raise_level(&mut self, to: Level) -> CommandOutcome {
-        let most = if self.member_records.is_empty() { Level::L1_SHOPS } else { to };
-        let had_remedies = self.has_remedies();
+        let most = if self.member_records.is_empty() { Level::LEVEL_IS_STORED } else { to };
+        let had_remedies = self.level >= Level::REMEDIES_ARE_STORED;
         self.level = self.level.max(to.min(most));
-        if self.has_remedies() && !had_remedies {
+        if self.level >= Level::REMEDIES_ARE_STORED && !had_remedies {
             self.begin_remedies();
             self.watch_all_draws();
         }
-        if self.level >= Level::L9_YEARS && !self.slots.are_kept() {
+        if self.level >= Level::CANCEL_AT_ANY_AGE && !self.slots.are_kept() {
             self.slots = Slots::after(self.last_index);
         }
         CommandOutcome::Done
     }
 
     pub(in crate::state) fn raise_with_members(&mut self, to: Level, first: &[FirstMember]) -> CommandOutcome {
-        if self.member_records.is_empty() && to >= Level::L2_MEMBERS {
+        if self.member_records.is_empty() && to >= Level::MEMBER_RECORDS {
             self.member_records = Arc::new(MemberRecords::first(&self.members, first));
         }
         self.raise_level(to)

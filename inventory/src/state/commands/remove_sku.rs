@@ -67,7 +67,7 @@ impl Inventory {
         }
         self.validate_removal_by_sales(sku)?;
         match sku.waiting {
-            Some(waiting @ 1..) if self.level >= Level::L6_SAFEGUARDS => Err(SkuRefusal::BuyersWait { waiting }),
+            Some(waiting @ 1..) if self.level >= Level::LINE_GUARDS_REMOVAL => Err(SkuRefusal::BuyersWait { waiting }),
             _ => Ok(sku),
         }
     }

@@ -7,7 +7,7 @@
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, Sku};
-use crate::{Mode, SkuDone, SkuId, SkuRefusal, Version};
+use crate::{Level, Mode, SkuDone, SkuId, SkuRefusal, Version};
 
 impl Inventory {
     /// Checks that the SKU can be retired now, and returns it. Changes nothing.
@@ -20,7 +20,12 @@ impl Inventory {
             return Err(SkuRefusal::HasHolds { held: sku.held });
         }
         // A call-off spares retired goods, so these buyers would get neither goods nor a refund.
-        if self.has_remedies() && !sku.is_sale() && sku.confirmed > 0 && self.is_called_off(id) && !planted::is(Planted::RetireUnrefunded) {
+        if self.level >= Level::CALL_OFF_STOPS_RETIRING
+            && !sku.is_sale()
+            && sku.confirmed > 0
+            && self.is_called_off(id)
+            && !planted::is(Planted::RetireUnrefunded)
+        {
             return Err(SkuRefusal::InUse { held: 0, confirmed: sku.confirmed });
         }
         self.validate_removal_by_sales(sku)?;

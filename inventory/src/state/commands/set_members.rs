@@ -19,7 +19,7 @@ impl Inventory {
             }
         }
         self.members = membership.members.as_slice().into();
-        if self.level >= Level::L2_MEMBERS {
+        if self.level >= Level::MEMBER_RECORDS {
             Arc::make_mut(&mut self.member_records).follow(membership);
             self.forget_sessions();
         }

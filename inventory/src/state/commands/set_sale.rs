@@ -8,7 +8,7 @@
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Fingerprint, SkuDone, SkuId, SkuRefusal};
+use crate::{Fingerprint, Level, SkuDone, SkuId, SkuRefusal};
 
 impl Inventory {
     pub(in crate::state) fn set_sale(&mut self, cx: &mut EntryContext, id: SkuId, open: bool) -> Result<SkuDone, SkuRefusal> {
@@ -21,7 +21,7 @@ impl Inventory {
         if sku.stopped.is_some() == open {
             self.touch(cx, id, |sku| (sku.stopped, sku.is_short) = (stopped, false));
         }
-        if is_halted && self.has_remedies() {
+        if is_halted && self.level >= Level::OPEN_KEEPS_HALT {
             self.touch(cx, id, |_| ());
             self.remedies.set_closed_later(id, !open);
         }
@@ -45,7 +45,7 @@ impl Inventory {
     pub(super) fn is_set_to(&self, id: SkuId, open: bool) -> bool {
         self.skus.get(id).is_some_and(|sku| match sku.halt {
             _ if open => !sku.is_stopped(),
-            Some(_) if self.has_remedies() => self.is_closed_since_halt(id),
+            Some(_) if self.level >= Level::OPEN_KEEPS_HALT => self.is_closed_since_halt(id),
             _ => sku.stopped.is_some(),
         })
     }

@@ -41,7 +41,7 @@ impl Inventory {
         if is_short && !planted::is(Planted::ShortfallStaysOpen) {
             self.set_sale(cx, *id, false)?;
         }
-        if self.level >= Level::L12_CHAINS {
+        if self.level >= Level::SHORTFALLS {
             self.touch(cx, *id, |sku| sku.is_short = is_short);
         }
         Ok(done)
@@ -64,7 +64,7 @@ impl Inventory {
             return Err(SkuRefusal::AdjustmentRefused { takeable: sku.available() });
         }
         let delta = set.stock.max(in_orders).checked_signed_diff(sku.stock).ok_or(SkuRefusal::OutOfBounds)?;
-        let (stops, marks) = (is_short && sku.stopped.is_none(), self.level >= Level::L12_CHAINS && is_short != sku.is_short);
+        let (stops, marks) = (is_short && sku.stopped.is_none(), self.level >= Level::SHORTFALLS && is_short != sku.is_short);
         Ok((delta != 0 || stops || marks).then_some((delta, is_short)))
     }
 }

@@ -60,7 +60,7 @@ impl Inventory {
         let named = self.claim(place).filter(|(buyer, _)| kept_receipt(buyer).is_none());
         let (line, (_, claim)) = self.lines.get(place.sku).zip(named).ok_or(Barring::Unchanged)?;
         let (fate, may_return) = (line.record.mark(place.ticket).fate, self.may_return(line, place.ticket));
-        if claim.status == PlaceStatus::Served && self.has_remedies() {
+        if claim.status == PlaceStatus::Served && self.level >= Level::WINNERS_CAN_BE_BARRED {
             let has_ended = matches!(fate, Some(Fate::Expired | Fate::Returned));
             let barring = match (undo, claim.is_barred_winner, has_ended) {
                 (false, false, true) => Barring::Barred,
@@ -94,7 +94,7 @@ impl Inventory {
     /// Refuses the join of a buyer whose latest place is barred, or was removed from the draw that a new ticket would enter.
     pub(super) fn validate_not_removed(&self, line: &WaitingLine, place: PlaceRef, claim: Claim) -> Result<(), Refusal> {
         let for_good = claim.bars_buyer();
-        let is_in_draw = self.level >= Level::L13_JOURNALS && line.head.freezes_at().is_some_and(|at| self.clock < at);
+        let is_in_draw = self.level >= Level::BARS && line.head.freezes_at().is_some_and(|at| self.clock < at);
         if for_good || is_in_draw && line.record.mark(place.ticket).fate == Some(Fate::Removed) {
             return Err(Refusal::Removed { place, for_good });
         }

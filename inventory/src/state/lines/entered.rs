@@ -11,11 +11,11 @@ use super::places::Claim;
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::{Hashes, Inventory};
-use crate::{Line, Mark, OrderRef, PlaceStatus, Ticket};
+use crate::{Level, Line, Mark, OrderRef, PlaceStatus, Ticket};
 
 impl Inventory {
     pub(in crate::state) fn settle_places(&mut self, cx: &mut EntryContext, order: OrderRef, buyer: &str, lines: &[Line], is_import: bool) {
-        if !self.has_remedies() || planted::is(Planted::EnteredKeepsPlace) {
+        if self.level < Level::ENTERED_SETTLES_PLACE || planted::is(Planted::EnteredKeepsPlace) {
             return;
         }
         for &Line { sku: goods, units } in lines {

@@ -161,7 +161,7 @@ impl Inventory {
         (order, lines): (OrderRef, &[Line]),
         options: &OrderOptions,
     ) {
-        let Some(place) = self.place_of_offer(old.0, old.1).filter(|_| self.level >= Level::L12_CHAINS) else { return };
+        let Some(place) = self.place_of_offer(old.0, old.1).filter(|_| self.level >= Level::PLACES_FOLLOW_EXCHANGES) else { return };
         let (had, has) = (self.with_implied(old.1), self.with_implied(lines));
         let goods = lines.iter().map(|line| line.sku).find(|sku| self.top(*sku) == place.sku);
         let Some(goods) = goods.filter(|_| units_of(&has, place.sku) >= units_of(&had, place.sku)) else { return };

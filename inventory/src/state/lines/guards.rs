@@ -10,7 +10,7 @@ impl Inventory {
     /// Whether the SKU's units are reserved for an upcoming draw. That applies even if nobody has joined yet.
     pub(in crate::state) fn is_kept_for_draw(&self, sku: SkuId) -> bool {
         let is_pending = self.lines.running(sku).is_some_and(|line| line.turns.is_none());
-        is_pending && self.level >= Level::L6_SAFEGUARDS && !planted::is(Planted::SellBeforeTheDraw)
+        is_pending && self.level >= Level::DRAW_KEEPS_UNITS && !planted::is(Planted::SellBeforeTheDraw)
     }
 
     /// Whether the SKU's waiting line has first claim to the free units: a draw is pending, or the line could serve somebody, now or later.
@@ -26,21 +26,22 @@ impl Inventory {
     /// before the opening time.
     pub(in crate::state) fn yields_to_presales(&self, sku: SkuId, clock: Stamp) -> bool {
         let has_presale = |Sku { settings, .. }: &Sku| settings.options.presales().iter().any(|it| clock < it.ends_at(settings.opens_at));
-        self.level >= Level::L12_CHAINS && self.skus.get(sku).is_some_and(has_presale)
+        self.level >= Level::PRESALES_BESIDE_LINES && self.skus.get(sku).is_some_and(has_presale)
     }
 
     /// Whether the SKU's waiting line forbids postponing the end of its presales. Buyers who have joined rely on how long presale orders
     /// may go ahead of them.
     pub(in crate::state) fn fixes_end_of_presales(&self, sku: SkuId) -> bool {
-        self.lines.running(sku).is_some_and(|line| self.level < Level::L12_CHAINS || line.head.joined > 0)
+        self.lines.running(sku).is_some_and(|line| self.level < Level::PRESALES_BESIDE_LINES || line.head.joined > 0)
     }
 
     /// Whether all places in a sale's waiting line wait only for goods that are past their closing time, such as this morning's time slot.
     /// From level 14 on, goods that are called off count too.
     pub(in crate::state) fn waits_only_for_closed_goods(&self, sale: SkuId, clock: Stamp) -> bool {
-        let is_off = |goods| self.has_remedies() && self.is_called_off(goods) && !planted::is(Planted::CalledOffBlocks);
+        let is_off =
+            |goods| self.level >= Level::CALLED_OFF_BLOCKS_NOBODY && self.is_called_off(goods) && !planted::is(Planted::CalledOffBlocks);
         let is_over = |goods| self.has_closed_by(goods, self.paused_since(goods).unwrap_or(clock)) || is_off(goods);
-        let line = self.lines.get(sale).filter(|line| self.level >= Level::L12_CHAINS && !line.choices.is_empty());
+        let line = self.lines.get(sale).filter(|line| self.level >= Level::ENDED_GOODS_BLOCK_NOBODY && !line.choices.is_empty());
         line.is_some_and(|line| line.numbered(sale).all(|(number, goods)| line.places.waiting_for(number) == 0 || is_over(goods)))
             && !self.waits_for_pause(sale)
     }
@@ -62,7 +63,7 @@ impl Inventory {
     /// Checks that a line's `terms` and its SKU's `settings` are compatible. Only changed values are refused, because an older level may
     /// have allowed the existing ones.
     pub(super) fn validate_together(&self, sku: &Sku, terms: &LineTerms, settings: &Settings) -> Result<(), SkuRefusal> {
-        if self.level < Level::L6_SAFEGUARDS {
+        if self.level < Level::LINE_GUARDS_SETTINGS {
             return Ok(());
         }
         let head = self.lines.running(sku.id).map(|line| &line.head).filter(|head| head.terms.order == terms.order);

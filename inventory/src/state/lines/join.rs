@@ -48,7 +48,7 @@ impl Inventory {
             JoinDecision::Append(claim) => {
                 self.freeze_if_due(cx, join.sku);
                 let receipt = Hashes::new(*self.secret()).receipt(place, &join.buyer);
-                let joined_at = self.has_remedies().then_some(cx.clock);
+                let joined_at = (self.level >= Level::JOIN_TAGS).then_some(cx.clock);
                 self.change_line(cx, join.sku, |line| {
                     let picks = line.pick(choices);
                     line.push(&join.buyer, Claim { picks, ..claim }, receipt);
@@ -79,7 +79,7 @@ impl Inventory {
         latest.map_or(Ok(()), |(place, claim)| self.validate_not_removed(line, place, claim))?;
         let claim = self.validate_claim(clock, line, join, if choices.is_empty() { std::slice::from_ref(&sku.id) } else { choices })?;
         let most = line.head.terms.ticket_share();
-        let has_share = self.level >= Level::L6_SAFEGUARDS && !planted::is(Planted::TicketsWithoutShare);
+        let has_share = self.level >= Level::TICKET_SHARES && !planted::is(Planted::TicketsWithoutShare);
         match latest {
             Some((place, left @ Claim { status: PlaceStatus::Left, .. })) => {
                 Ok((place.ticket, JoinDecision::Return(claim, !is_same(left))))

@@ -11,8 +11,8 @@ use super::line::WaitingLine;
 use crate::state::Inventory;
 use crate::state::requests::exchange::units_of;
 use crate::{
-    Fate, Former, Line, MAX_OFFER_LOOKS, Order, OrderOptions, OrderRef, OrderRequest, Party, PlaceRef, PlaceStatus, Rank, Refusal, Seated,
-    SkuId,
+    Fate, Former, Level, Line, MAX_OFFER_LOOKS, Order, OrderOptions, OrderRef, OrderRequest, Party, PlaceRef, PlaceStatus, Rank, Refusal,
+    Seated, SkuId,
 };
 
 impl Inventory {
@@ -24,7 +24,8 @@ impl Inventory {
         request: &OrderRequest<'_>,
         options: &OrderOptions,
     ) -> Result<(), Refusal> {
-        let sale = old.lines.first().map(|line| self.top(line.sku)).filter(|_| self.has_remedies()).ok_or(Refusal::Offered)?;
+        let sale =
+            old.lines.first().map(|line| self.top(line.sku)).filter(|_| self.level >= Level::OFFERS_CHANGE).ok_or(Refusal::Offered)?;
         let most = match self.place_of_offer(old.at, &old.lines).and_then(|place| self.place(place)) {
             Some(place) if place.mark.changed_by.is_none() => place.quantity,
             // The offer is older than the public record, so its rank is unknown.

@@ -16,7 +16,7 @@ use crate::{Level, MAX_BUYER_BYTES, MAX_NAME_BYTES, MAX_PLACE_UNITS, PlaceStatus
 
 /// Longest name of a place's buyer, in bytes.
 pub(super) fn longest_buyer(level: Level) -> usize {
-    if level >= Level::L6_SAFEGUARDS { MAX_BUYER_BYTES } else { MAX_NAME_BYTES }
+    if level >= Level::LONG_BUYER_NAMES { MAX_BUYER_BYTES } else { MAX_NAME_BYTES }
 }
 
 /// What a place asks for, and its status: all of a place except the buyer's name.
@@ -276,7 +276,7 @@ impl Places {
     /// Appends the places of a page from a snapshot. `picks` yields the chosen goods of each place. Returns false if a place is malformed.
     pub(super) fn push_page(&mut self, page: &Page, mut picks: impl Iterator<Item = Picks>, level: Level) -> bool {
         let is_allowed = |(buyer, claim): &(&str, Claim)| {
-            let bars_from = if claim.is_barred_winner { Level::L14_REMEDIES } else { Level::L13_JOURNALS };
+            let bars_from = if claim.is_barred_winner { Level::WINNERS_CAN_BE_BARRED } else { Level::BARS };
             buyer.len() <= longest_buyer(level) && (!claim.bars_buyer() || level >= bars_from)
         };
         let mut places = page.written_places().map(|place| place.filter(is_allowed));

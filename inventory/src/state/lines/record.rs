@@ -157,7 +157,7 @@ impl Inventory {
     /// Changes a place's `Mark`, the public record of what happened to its ticket. Has no effect below `Level::L6_SAFEGUARDS`. The entry
     /// must also mark the line's SKU as changed (`touch`), so that the digest covers the change.
     pub(super) fn change_mark(&mut self, place: PlaceRef, change: impl FnOnce(Mark) -> Mark) {
-        if self.level < Level::L6_SAFEGUARDS {
+        if self.level < Level::LINE_RECORD {
             return;
         }
         self.lines.change(place.sku, |line| {

@@ -109,7 +109,7 @@ impl Inventory {
     /// Refreshes the cache of the buyers whom the access policy refuses, if that policy has changed. Below `Level::L6_SAFEGUARDS` a waiting
     /// line serves them like all other buyers.
     fn learn_refused(&mut self) {
-        if self.level >= Level::L6_SAFEGUARDS && self.lines.refused.0 != self.policy.version {
+        if self.level >= Level::LINE_SKIPS_REFUSED && self.lines.refused.0 != self.policy.version {
             self.lines.refused = (self.policy.version, Arc::new(self.policy.refused_buyers()));
         }
     }
@@ -124,7 +124,7 @@ impl Inventory {
         let hold = line.and_then(|(line, sku)| line.head.terms.offer_time(&sku.settings));
         let order = self.order_for_place(cx, place, &buyer, units, hold);
         cx.record(EventKind::Served { place, order, buyer });
-        if self.level >= Level::L6_SAFEGUARDS {
+        if self.level >= Level::LINE_RECORD {
             self.lines.change(place.sku, |line| line.record.offer(order, place.ticket, hold));
         }
     }

@@ -12,7 +12,7 @@ use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::requests::exchange::units_of;
 use crate::state::{Inventory, Sku};
-use crate::{Author, DrawChange, Line, OrderOptions, Settings, SkuId, SkuOption, codec};
+use crate::{Author, DrawChange, Level, Line, OrderOptions, Settings, SkuId, SkuOption, codec};
 
 /// The kinds of terms, in the order of their hashes.
 const TERMS: [DrawChange; 7] = {
@@ -51,7 +51,9 @@ impl Inventory {
 
     /// If the SKU has a frozen draw, counts the terms that differ from the last call. The first call begins the counts.
     pub(super) fn watch_draw(&mut self, sku: SkuId) {
-        let Some(line) = self.lines.running(sku).filter(|line| line.head.frozen.is_some() && self.has_remedies()) else { return };
+        let Some(line) = self.lines.running(sku).filter(|line| line.head.frozen.is_some() && self.level >= Level::DRAWS_ARE_WATCHED) else {
+            return;
+        };
         let seen = self.hash_terms(sku, line);
         self.lines.change(sku, |line| {
             let watch = line.record.watch.get_or_insert_with(|| Watch { seen, counts: BTreeMap::new() });

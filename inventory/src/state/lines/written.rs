@@ -129,14 +129,15 @@ impl Inventory {
                 self.lines.change(sku, |line| line.choice(choice).is_some() && line.aside.push_chunk((choice, quantity), chunk))
                     == Some(true)
             }
-            LinePart::Marks(..) | LinePart::Offers(..) | LinePart::ShortestOffer(..) if level < Level::L6_SAFEGUARDS => false,
+            LinePart::Marks(..) | LinePart::Offers(..) | LinePart::ShortestOffer(..) if level < Level::LINE_RECORD => false,
             LinePart::Marks(sku, first, page) => {
                 self.lines.change(sku, |line| line.record.push_marks(first, &page, line.places.len())) == Some(true)
             }
             LinePart::Offers(sku, offers) => {
                 self.lines.change(sku, |line| line.record.push_offers(&offers, line.places.len())) == Some(true)
             }
-            LinePart::Arrivals(..) | LinePart::Notice(..) if level < Level::L14_REMEDIES => false,
+            LinePart::Arrivals(..) if level < Level::JOIN_TAGS => false,
+            LinePart::Notice(..) if level < Level::LINE_NOTICES => false,
             LinePart::Arrivals(sku, first, page) => {
                 let push =
                     |WaitingLine { places, .. }: &mut WaitingLine| places.arrivals.push_page(first, page, places.len(), places.only_counts);
@@ -146,13 +147,15 @@ impl Inventory {
                 is_notice_text(&notice.text) && self.lines.change(sku, |line| line.notice.replace(notice)) == Some(None)
             }
             LinePart::Exchanges(sku, part) => {
-                level >= Level::L12_CHAINS && self.lines.change(sku, |line| line.exchanges.push_part(part, line.places.len())) == Some(true)
+                level >= Level::PLACES_FOLLOW_EXCHANGES
+                    && self.lines.change(sku, |line| line.exchanges.push_part(part, line.places.len())) == Some(true)
             }
             LinePart::Changes(sku, watch) => {
-                level >= Level::L14_REMEDIES && self.lines.change(sku, |line| line.record.watch.replace(*watch)) == Some(None)
+                level >= Level::DRAWS_ARE_WATCHED && self.lines.change(sku, |line| line.record.watch.replace(*watch)) == Some(None)
             }
             LinePart::Passed(sku, units) => {
-                level >= Level::L13_JOURNALS && self.lines.change(sku, |line| std::mem::replace(&mut line.record.passed, units)) == Some(0)
+                level >= Level::ENTERED_ORDERS
+                    && self.lines.change(sku, |line| std::mem::replace(&mut line.record.passed, units)) == Some(0)
             }
             LinePart::ShortestOffer(sku, time) => self.lines.change(sku, |line| line.record.shortest_offer.replace(time)) == Some(None),
         }

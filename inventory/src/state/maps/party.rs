@@ -138,7 +138,7 @@ impl Inventory {
 
     /// Whether a party that accepts separate seats gets those closest together. Below `Level::L11_CHANGES` it gets the first free seats.
     fn sits_close(&self, party: &SeatParty) -> bool {
-        party.apart && self.level >= Level::L11_CHANGES
+        party.apart && self.level >= Level::APART_SITS_CLOSE
     }
 
     /// The seats that a party gets, ascending.

@@ -33,7 +33,7 @@ impl Map {
     pub(super) fn best(&self, journey: Journey, length: u32, level: Level) -> Option<SeatList> {
         let (at, starts) = if self.is_train { self.best_in_train(journey, length) } else { self.best_in_hall(length) }?;
         let word = self.plan.words()[at];
-        let is_wasteful = |start| level >= Level::L14_REMEDIES && strands_both_sides(pairs(self.free[at], word.joined), start, length);
+        let is_wasteful = |start| level >= Level::SEATS_STRAND_NONE && strands_both_sides(pairs(self.free[at], word.joined), start, length);
         let first = word.first + if self.is_train { starts.trailing_zeros() } else { middle(starts, word.joined, length, is_wasteful) };
         Some((first..first + length).map(Seat).collect())
     }

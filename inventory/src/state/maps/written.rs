@@ -65,12 +65,12 @@ impl Inventory {
     /// Loads a snapshot part into the state. Returns false if the part is invalid or out of order.
     pub(in crate::state) fn fill_seats(&mut self, part: SeatPart) -> bool {
         match part {
-            _ if self.level < Level::L10_SEATS => false,
+            _ if self.level < Level::SEATS => false,
             SeatPart::Plan(rows) => Plan::new(rows).is_ok_and(|plan| self.maps.add_plan(plan)),
             SeatPart::LabelledPlan(rows, labels) => {
-                self.level >= Level::L11_CHANGES && Plan::labelled(rows, labels).is_ok_and(|plan| self.maps.add_plan(plan))
+                self.level >= Level::PLAN_UPKEEP && Plan::labelled(rows, labels).is_ok_and(|plan| self.maps.add_plan(plan))
             }
-            SeatPart::RemovedPlan(id) => self.level >= Level::L11_CHANGES && self.maps.note_removed(id),
+            SeatPart::RemovedPlan(id) => self.level >= Level::PLAN_UPKEEP && self.maps.note_removed(id),
             SeatPart::Map { sku, free, blocked } => {
                 let is_new = self.maps.get(sku).is_none() && free.len() <= MAX_MAP_WORDS;
                 let options = self.skus.get(sku).map(|sku| &sku.settings.options).filter(|options| is_new && options.is_well_formed());

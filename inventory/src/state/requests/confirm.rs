@@ -93,7 +93,7 @@ impl Inventory {
     /// Confirms a live hold. One with goods that are called off is released instead, so that the shop refunds its payment at once.
     #[inline]
     fn confirm_hold(&mut self, cx: &mut EntryContext, found: &Found) -> Result<(), Refusal> {
-        if let Some(held) = found.held.as_ref().filter(|_| self.level >= Level::L13_JOURNALS) {
+        if let Some(held) = found.held.as_ref().filter(|_| self.level >= Level::HALTS) {
             if held.order.lines.iter().any(|line| self.is_called_off(line.sku)) {
                 self.end_hold(cx, found.at, Phase::Released);
                 return Err(Refusal::OrderState { status: Status::Released });

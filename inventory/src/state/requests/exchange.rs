@@ -79,7 +79,9 @@ impl Inventory {
         let house = units_of(&credit.house, sku.id).saturating_add(brought);
         validate_units(sku, session, added.saturating_sub(house).into()).map_err(|refusal| match (refusal, old.saturating_add(house)) {
             // Report as available both the free units and those that the order supplies itself.
-            (Refusal::SoldOut { .. } | Refusal::InsufficientStock { .. }, brought @ 1..) if self.level >= Level::L12_CHAINS => {
+            (Refusal::SoldOut { .. } | Refusal::InsufficientStock { .. }, brought @ 1..)
+                if self.level >= Level::REFUSALS_COUNT_OWN_UNITS =>
+            {
                 Refusal::InsufficientStock { sku: sku.id, available: sku.available().saturating_add(brought.into()) }
             }
             _ => refusal,
@@ -103,7 +105,7 @@ impl Inventory {
     fn may_enter(&self, credit: &Credit, sku: &Sku, clock: Stamp) -> bool {
         let top = self.top(sku.id);
         let has_ended = self.skus.get(top).and_then(|top| top.settings.closes_at).is_some_and(|at| at <= clock);
-        self.level < Level::L12_CHAINS || has_ended || credit.house.iter().any(|line| self.top(line.sku) == top)
+        self.level < Level::ENDED_GOODS_TAKE_NO_EXCHANGE || has_ended || credit.house.iter().any(|line| self.top(line.sku) == top)
     }
 }
 

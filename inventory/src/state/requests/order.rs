@@ -77,10 +77,10 @@ impl Inventory {
         if !options.is_empty() {
             // From level 12 on, history names the presale that admitted the order, because the presale's hours may change later.
             let runs = |line: &Line| self.skus.get(line.sku).is_some_and(|sku| running(sku, options.presale(), cx.clock).is_some());
-            let is_presold = self.level >= Level::L12_CHAINS && options.presale().is_some() && decision.all.iter().any(runs);
+            let is_presold = self.level >= Level::HISTORY_NAMES_PRESALE && options.presale().is_some() && decision.all.iter().any(runs);
             let is_noted = |option: &&OrderOption| option.is_noted() || is_presold && matches!(option, OrderOption::Presale(_));
             cx.annotate_with(order, options.iter().filter(is_noted));
-            if let Some(name) = options.presale().filter(|_| decision.hold.is_some() && self.level >= Level::L11_CHANGES) {
+            if let Some(name) = options.presale().filter(|_| decision.hold.is_some() && self.level >= Level::HOLDS_KEEP_PRESALE) {
                 self.presales.push(packed(order), Hashes::new(*self.secret()).presale(name));
             }
         }

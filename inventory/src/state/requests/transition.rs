@@ -73,7 +73,7 @@ impl Inventory {
         let record = *self.orders.get(at).ok_or(Refusal::UnknownOrder)?;
         let found = Found { at, record, held, seats: held_seats };
         let is_old = |content| !self.is_up_to_date(&found, content, seats) && !planted::is(Planted::TrustOldLines);
-        if self.level >= Level::L1_SHOPS && step.content.as_ref().is_some_and(is_old) {
+        if self.level >= Level::PARTIAL_RETURNS && step.content.as_ref().is_some_and(is_old) {
             return Err(Refusal::OrderChanged);
         }
         Ok(found)

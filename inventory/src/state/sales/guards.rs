@@ -44,7 +44,7 @@ impl Inventory {
         if self.count_under(sku.id) > MAX_LINE_SKUS {
             return Err(SaleRefusal::TooManySkus { most: MAX_LINE_SKUS });
         }
-        let end = self.presales_end(&sku.settings).filter(|_| self.level < Level::L12_CHAINS);
+        let end = self.presales_end(&sku.settings).filter(|_| self.level < Level::PRESALES_BESIDE_LINES);
         end.map_or(Ok(()), |until| Err(SaleRefusal::PresaleBeforeLine { until }))
     }
 

@@ -118,7 +118,7 @@ impl Inventory {
     pub(super) fn touch_sales(&mut self, cx: &mut EntryContext) {
         // Loop by index, because touching a sale appends to `cx.touched`.
         let mut at = 0;
-        while let Some(touched) = cx.touched.get(at).filter(|_| self.level >= crate::Level::L7_SALES) {
+        while let Some(touched) = cx.touched.get(at).filter(|_| self.level >= crate::Level::SALES) {
             if let Some(sale) = self.skus.record(touched.sku).and_then(Sku::sale).filter(|_| !planted::is(Planted::RestockWakesNobody)) {
                 self.touch(cx, sale, |_| ());
             }

@@ -44,7 +44,7 @@ impl Inventory {
     ) -> Result<(), Refusal> {
         let Some(opens_at) = sku.settings.opens_at.filter(|opening| self.clock < *opening) else { return Ok(()) };
         let presales = sku.settings.options.presales();
-        let takes_any = self.level < Level::L11_CHANGES || planted::is(Planted::LateConfirmInAnyPresale);
+        let takes_any = self.level < Level::HOLDS_KEEP_PRESALE || planted::is(Planted::LateConfirmInAnyPresale);
         let is_own = |presale: &&Presale| takes_any || own == Some(Hashes::new(*self.secret()).presale(&presale.name));
         let fits = |presale: &Presale| {
             presale.opens_at <= self.clock

@@ -112,10 +112,10 @@ impl SnapshotReader {
         if !placed || !has_parts || !state.imports.is_indexed() || state.buyer_cursor >= state.buyers.shards() {
             return Err(SnapshotError::Damaged("a key occurs twice, or the number of shards is impossible"));
         }
-        if state.level >= Level::L2_MEMBERS && state.member_records.is_empty() {
+        if state.level >= Level::MEMBER_RECORDS && state.member_records.is_empty() {
             return Err(SnapshotError::Damaged("the member records are missing"));
         }
-        if state.level >= Level::L9_YEARS && !state.slots.are_kept() {
+        if state.level >= Level::CANCEL_AT_ANY_AGE && !state.slots.are_kept() {
             return Err(SnapshotError::Damaged("the slots of cancels are missing"));
         }
         let may_have_units = |sku: &Sku| !sku.removed || sku.stock == 0 || sku.retired && sku.held == 0 && sku.slices.is_empty();
@@ -208,32 +208,32 @@ impl Inventory {
     fn fill(&mut self, part: Part) -> bool {
         match part {
             Part::MemberRecords(member_records)
-                if self.level >= Level::L2_MEMBERS && self.member_records.is_empty() && !member_records.is_empty() =>
+                if self.level >= Level::MEMBER_RECORDS && self.member_records.is_empty() && !member_records.is_empty() =>
             {
                 self.member_records = Arc::new(member_records);
                 true
             }
-            Part::Policy(policy) if self.level >= Level::L3_ACCESS && self.policy.version == 0 && policy.version > 0 => {
+            Part::Policy(policy) if self.level >= Level::ACCESS_POLICY && self.policy.version == 0 && policy.version > 0 => {
                 self.policy = policy;
                 true
             }
-            Part::Gaps(gaps) if self.level >= Level::L5_REPAIRS && self.gaps.is_empty() && !gaps.is_empty() => {
+            Part::Gaps(gaps) if self.level >= Level::ACCEPTED_GAPS && self.gaps.is_empty() && !gaps.is_empty() => {
                 self.gaps = Arc::new(gaps);
                 true
             }
-            Part::Years(slots, latest) if self.level >= Level::L9_YEARS && !self.slots.are_kept() => {
+            Part::Years(slots, latest) if self.level >= Level::CANCEL_AT_ANY_AGE && !self.slots.are_kept() => {
                 (self.slots, self.latest) = (slots, latest);
                 true
             }
             Part::MoreParams(more) => {
                 let before = std::mem::replace(&mut self.more_params, more);
-                self.level >= Level::L11_CHANGES && before.if_changed().is_none() && more.if_changed().is_some()
+                self.level >= Level::MORE_PARAMS && before.if_changed().is_none() && more.if_changed().is_some()
             }
-            Part::HistoryBegin(begin) if self.level >= Level::L12_CHAINS && self.erased.is_empty() => {
+            Part::HistoryBegin(begin) if self.level >= Level::DROP_HISTORY && self.erased.is_empty() => {
                 self.begin_history(begin);
                 true
             }
-            Part::Monitors(monitors) if self.level >= Level::L13_JOURNALS && self.monitors.is_empty() && !monitors.is_empty() => {
+            Part::Monitors(monitors) if self.level >= Level::MONITORS && self.monitors.is_empty() && !monitors.is_empty() => {
                 self.monitors = monitors.into();
                 Monitor::are_valid(&self.monitors)
             }
@@ -248,7 +248,7 @@ impl Inventory {
             | Part::Gaps(_) => false,
             Part::Raised(Raised { level, timeline, return_keys: _ }) => {
                 let timeline =
-                    Timeline::from_marks(timeline).filter(|_| self.level == Level::L0_FIRST_RELEASE && level > Level::L0_FIRST_RELEASE);
+                    Timeline::from_marks(timeline).filter(|_| self.level == Level::L0_FIRST_RELEASE && level >= Level::LEVEL_IS_STORED);
                 self.level = level;
                 self.parts = GradualMap::unfilled(*self.secret());
                 timeline.map(|timeline| self.timeline = timeline).is_some()
@@ -268,18 +268,21 @@ impl Inventory {
             Part::KeysDue(bucket, entries) => self.key_deadlines.push_chunk(bucket, entries),
             Part::OrdersDue(bucket, entries) => self.order_deadlines.push_chunk(bucket, entries),
             Part::AdjustmentsDue(bucket, entries) => self.adjustment_deadlines.push_chunk(bucket, entries),
-            Part::SkusWithMore(_) | Part::ReturnKeys(_) | Part::ReturnKeysDue(..) if self.level < Level::L1_SHOPS => false,
-            Part::SkusWithOptions(_) | Part::Payments(..) if self.level < Level::L6_SAFEGUARDS => false,
-            Part::Retired(_) | Part::Erased(..) if self.level < Level::L9_YEARS => false,
-            Part::ErasedBuyers(..) | Part::Presales(..) if self.level < Level::L11_CHANGES => false,
-            Part::Imports(_) | Part::ImportsEnd(_) if self.level < Level::L13_JOURNALS => false,
+            Part::SkusWithMore(_) | Part::ReturnKeys(_) | Part::ReturnKeysDue(..) if self.level < Level::LEVEL_IS_STORED => false,
+            Part::SkusWithOptions(_) if self.level < Level::OPTION_LISTS => false,
+            Part::Payments(..) if self.level < Level::PAYMENT_IDS => false,
+            Part::Retired(_) if self.level < Level::RETIRING => false,
+            Part::Erased(..) if self.level < Level::ERASURE => false,
+            Part::ErasedBuyers(..) if self.level < Level::ERASED_ORDERS_STAY => false,
+            Part::Presales(..) if self.level < Level::HOLDS_KEEP_PRESALE => false,
+            Part::Imports(_) | Part::ImportsEnd(_) if self.level < Level::ENTERED_ORDERS => false,
             Part::Imports(records) => self.imports.push_page(self.founding.secret, records),
             Part::ImportsEnd(end) => self.imports.finish(&end),
             Part::Halt(part) => self.fill_halt(part),
-            Part::Remedy(part) => self.has_remedies() && self.remedies.fill(part),
+            Part::Remedy(part) => self.level >= Level::REMEDIES_ARE_STORED && self.remedies.fill(part),
             Part::ErasedBuyers(first, records) => self.erased_buyers.push_page(first, records),
             Part::Presales(first, records) => self.presales.push_page(first, records),
-            Part::Short(skus) => self.level >= Level::L12_CHAINS && skus.into_iter().all(|sku| self.skus.mark_short(sku)),
+            Part::Short(skus) => self.level >= Level::SHORTFALLS && skus.into_iter().all(|sku| self.skus.mark_short(sku)),
             Part::Retired(skus) => skus.into_iter().all(|sku| self.skus.mark_retired(sku)),
             Part::Erased(first, orders) => self.erased.pages_mut().push_page(first, orders),
             Part::Payments(first, records) => self.payments.push_page(first, records),

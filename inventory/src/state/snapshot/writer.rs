@@ -75,7 +75,7 @@ impl Inventory {
     /// Like [`Inventory::snapshot`], but consumes the state.
     pub fn into_snapshot(mut self) -> SnapshotChunks {
         let mut buffer = MAGIC.to_vec();
-        let version = if self.level > Level::L0_FIRST_RELEASE { VERSION_WITH_LEVEL } else { VERSION };
+        let version = if self.level >= Level::LEVEL_IS_STORED { VERSION_WITH_LEVEL } else { VERSION };
         buffer.extend(version.to_le_bytes());
         let shards = Shards {
             keys: self.keys.give_up_places(),
@@ -90,11 +90,11 @@ impl Inventory {
 
     fn pending(&self) -> Vec<PendingPart> {
         let mut pending = vec![PendingPart::Head, PendingPart::Shards];
-        pending.extend((self.level > Level::L0_FIRST_RELEASE).then_some(PendingPart::Raised));
-        pending.extend((self.level >= Level::L2_MEMBERS).then_some(PendingPart::MemberRecords));
+        pending.extend((self.level >= Level::LEVEL_IS_STORED).then_some(PendingPart::Raised));
+        pending.extend((self.level >= Level::MEMBER_RECORDS).then_some(PendingPart::MemberRecords));
         pending.extend((self.policy.version > 0).then_some(PendingPart::Policy));
         pending.extend((!self.gaps.is_empty()).then_some(PendingPart::Gaps));
-        pending.extend((self.level >= Level::L9_YEARS).then_some(PendingPart::Years));
+        pending.extend((self.level >= Level::CANCEL_AT_ANY_AGE).then_some(PendingPart::Years));
         pending.extend(self.more_params.if_changed().map(|_| PendingPart::MoreParams));
         pending.extend(self.history_begin.map(PendingPart::HistoryBegin));
         pending.extend((!self.monitors.is_empty()).then_some(PendingPart::Monitors));
@@ -138,8 +138,8 @@ impl Inventory {
             PendingPart::MoreParams => parts.more_params(self.more_params),
             PendingPart::HistoryBegin(begin) => parts.history_begin(begin),
             PendingPart::Monitors => parts.monitors(&self.monitors),
-            PendingPart::Skus(at) if self.level >= Level::L6_SAFEGUARDS => parts.skus_with_options(all(self.skus.chunk(at))),
-            PendingPart::Skus(at) if self.level > Level::L0_FIRST_RELEASE => parts.skus_with_more(all(self.skus.chunk(at))),
+            PendingPart::Skus(at) if self.level >= Level::OPTION_LISTS => parts.skus_with_options(all(self.skus.chunk(at))),
+            PendingPart::Skus(at) if self.level >= Level::LEVEL_IS_STORED => parts.skus_with_more(all(self.skus.chunk(at))),
             PendingPart::Skus(at) => parts.skus(all(self.skus.chunk(at))),
             PendingPart::Keys(_) if planted::is(Planted::ForgetKeysInSnapshot) => parts.keys(&[]),
             PendingPart::Keys(at) => parts.keys(self.keys.page(at)),

@@ -51,7 +51,7 @@ impl Inventory {
 
     /// Records the current time and log index in the timeline, from which [`forget_buyers`](Self::forget_buyers) tells an order's age.
     pub(in crate::state) fn note_time(&mut self, cx: &EntryContext) {
-        if self.level >= Level::L1_SHOPS {
+        if self.level >= Level::FORGETS_QUIET_BUYERS {
             let span = self.quiet_for();
             self.timeline.note(cx.clock, cx.index, span);
         }

@@ -26,7 +26,7 @@ pub(crate) enum PeerTraffic {
 }
 
 pub(crate) fn peer_traffic(state: &ClusterState) -> PeerTraffic {
-    let is_below = state.cluster.level < Level::L9_YEARS.0;
+    let is_below = state.cluster.level < Level::PEERS_NEED_TLS.0;
     if state.facts().next().is_none() {
         return if is_below && state.is_older { PeerTraffic::Plain } else { PeerTraffic::Unknown };
     }
@@ -64,7 +64,7 @@ pub(super) fn access(state: &ClusterState) -> Vec<Finding> {
     // below level 3, the cluster is open, because authentication needs that level.
     match state.access.as_ref().map(|access| access.mode) {
         Some(AccessMode::Keys) => Vec::new(),
-        None if state.cluster.level >= Level::L3_ACCESS.0 => Finding::unknown(state),
+        None if state.cluster.level >= Level::ACCESS_POLICY.0 => Finding::unknown(state),
         _ => vec![Finding::fault(OPEN, FIX)],
     }
 }

@@ -43,14 +43,14 @@ impl fmt::Display for Unscrubbed {
 
 pub(super) fn scrub(state: &ClusterState) -> Vec<Finding> {
     // There is nothing to scrub if nothing was ever erased. Erasing is impossible below level 9.
-    if state.cluster.level < Level::L9_YEARS.0
+    if state.cluster.level < Level::ERASURE.0
         || state.health.as_ref().is_some_and(|health| health.last_erasure.is_none() && !state.is_older)
     {
         return Vec::new();
     }
     let finding = |dirty: Unscrubbed| {
         let node = dirty.node;
-        let fix = if dirty.orders && state.cluster.level < Level::L12_CHAINS.0 {
+        let fix = if dirty.orders && state.cluster.level < Level::LIVE_SCRUB.0 {
             "stop it, run `holdfast scrub --data DIR` on its data directory as its user, and start it: one node at a time".to_owned()
         } else {
             format!(
@@ -67,7 +67,7 @@ const AT_RISK: &str = "a power cut in a rush can destroy the history of acknowle
 
 pub(super) fn level(state: &ClusterState) -> Vec<Finding> {
     let (level, newest) = (state.cluster.level, state.facts().map(|(_, facts)| facts.newest_level).fold(Level::NEWEST.0, u16::max));
-    let has_journals = level >= Level::L13_JOURNALS.0;
+    let has_journals = level >= Level::JOURNALS.0;
     let all_know_it = state.unknown().is_empty() && state.with(|facts| facts.newest_level < newest).is_empty();
     let behind = (level < newest).then(|| {
         let risk = if has_journals { String::new() } else { format!("{AT_RISK}, and ") };
@@ -102,11 +102,11 @@ pub(super) fn settings(state: &ClusterState) -> Vec<Finding> {
 /// Checks the age of the last backup. It uses the later of local time and cluster time, so that a slow clock cannot hide an old backup.
 pub(super) fn backup(state: &ClusterState, now: Time) -> Vec<Finding> {
     let now = Time(state.health.as_ref().and_then(|health| health.now).map_or(now.0, |cluster| cluster.0.max(now.0)));
-    if state.cluster.level < Level::L9_YEARS.0 {
-        let problem = format!("below level {} the cluster does not note its backups", Level::L9_YEARS.0);
+    if state.cluster.level < Level::BACKUPS_ARE_NOTED.0 {
+        let problem = format!("below level {} the cluster does not note its backups", Level::BACKUPS_ARE_NOTED.0);
         return vec![Finding::unchecked(problem, "look at your backup files, or `holdfast level raise` and take one")];
     }
-    let most = if state.cluster.level < Level::L12_CHAINS.0 { DOCTOR_BASE_AGE } else { DOCTOR_BACKUP_AGE };
+    let most = if state.cluster.level < Level::CONTINUOUS_BACKUPS.0 { DOCTOR_BASE_AGE } else { DOCTOR_BACKUP_AGE };
     let problem = match state.facts().map(|(_, facts)| facts.last_backup_at.map(|at| at.0)).max() {
         None => return Finding::unknown(state),
         Some(None) => "the cluster knows of no backup, so losing its disks would lose every order".to_owned(),

@@ -3,6 +3,7 @@
 use clap::Args;
 use holdfast_client::api::{BeaconFormat, LineBoard, LineOrder, LineSettings, Problem, ProblemType, SkuKind, Time};
 use holdfast_client::{Client, ClientError};
+use holdfast_inventory::Level;
 use holdfast_node_access::drand::{self, Round};
 
 use crate::endpoints::Endpoints;
@@ -80,7 +81,7 @@ impl SetArgs {
             output::warning(&warning);
         }
         if is_draw {
-            crate::level::warn_below_remedies(&client, "nothing counts the changes of a frozen draw").await;
+            crate::level::warn_below(&client, Level::DRAWS_ARE_WATCHED, "nothing counts the changes of a frozen draw").await;
         }
         warn_without_limit(&client, &self.sku).await;
         Ok(board)

@@ -20,7 +20,7 @@ pub(super) enum NoPicture {
         "The file lacks the seats of {sku}, so the picture of {sale} stays as it is. For one picture of all seats, import a file that has them all."
     )]
     LacksSeats { sku: String, sale: String },
-    #[error("Below level {} {ALONE}. For one picture, have an operator run `holdfast level raise`, and repeat this.", Level::L11_CHANGES.0)]
+    #[error("Below level {} {ALONE}. For one picture, have an operator run `holdfast level raise`, and repeat this.", Level::PLAN_UPKEEP.0)]
     LevelTooLow,
 }
 
@@ -43,7 +43,7 @@ pub(super) async fn wanted<'a>(
     // Below level 11, storing a picture would raise the cluster's level, which rules out going back to an older release. An import must not
     // do that as a side effect, so skip the picture.
     let level = client.settings().await.ok().and_then(|settings| settings.level).unwrap_or(0);
-    if level < Level::L11_CHANGES.0 {
+    if level < Level::PLAN_UPKEEP.0 {
         return Err(NoPicture::LevelTooLow);
     }
     Ok(Some(picture))

@@ -3,11 +3,12 @@
 use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::{LineOrder, Postpone, SaleState, SkuInfo, Time};
+use holdfast_inventory::Level;
 
 use super::{hours, open, show};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::level::warn_below_remedies;
+use crate::level::warn_below;
 use crate::output::{self, word};
 use crate::values::read_time;
 
@@ -44,7 +45,7 @@ pub(super) async fn pause(client: &Client, name: &str, json: bool) -> Result<(),
         output::warning(&format!("note: while buyers wait for {name}, a line also holds back the goods of {sale} that compete with it"));
     }
     hours::note_next_end(client, sku).await;
-    warn_below_remedies(client, "any `open` ends the pause, and a line passes over paused goods").await;
+    warn_below(client, Level::OPEN_KEEPS_HALT, "any `open` ends the pause, and a line passes over paused goods").await;
     Ok(())
 }
 
@@ -90,7 +91,7 @@ impl PostponeArgs {
         let sku = client.postpone_sku(&self.sku, &asked).await.map_err(Failure::of_newer_call)?;
         show(&sku, self.endpoints.json)?;
         hours::note(if self.dry_run { "would move" } else { "moved" }, &sku.moved);
-        warn_below_remedies(client, "a sale that has opened is put off from its old opening").await;
+        warn_below(client, Level::POSTPONING_SPARES_PAST, "a sale that has opened is put off from its old opening").await;
         note_draw(client, &sku).await;
         if sku.stopped {
             output::warning(&format!(

@@ -2,6 +2,7 @@
 
 use holdfast_client::api::{HaltKind, SaleState, SkuInfo};
 use holdfast_client::{Client, ClientError};
+use holdfast_inventory::Level;
 
 use crate::output::{self, word};
 
@@ -15,7 +16,7 @@ pub(super) async fn open(client: &Client, name: &str) -> Result<SkuInfo, ClientE
     };
     if let Some(halt) = before.halt.as_ref().filter(|halt| halt.kind == HaltKind::CalledOff && halt.sku == before.sku) {
         let harm = format!("the list no longer marks the refunds of this call-off: they have an index above {}", halt.index);
-        crate::level::warn_below_remedies(client, &harm).await;
+        crate::level::warn_below(client, Level::CALL_OFFS_ARE_REMEMBERED, &harm).await;
     }
     let after = client.resume_sku(name).await?;
     match before.halt.as_ref().filter(|halt| halt.sku == before.sku).map(|halt| halt.kind) {

@@ -25,7 +25,7 @@ pub(super) struct Setter {
 impl Setter {
     /// Uses compare-and-set if the cluster's level supports it, or if a flag requires it.
     pub(super) async fn choose(client: &Client, close_if_short: bool, is_strict: bool) -> Self {
-        let sends_stock = close_if_short || is_strict || client.cluster().await.is_ok_and(|status| status.level >= Level::L11_CHANGES.0);
+        let sends_stock = close_if_short || is_strict || client.cluster().await.is_ok_and(|status| status.level >= Level::SET_STOCK.0);
         Self { sends_stock, close_if_short, is_strict }
     }
 

@@ -65,7 +65,7 @@ pub(super) fn send<P: Port>(
 /// Records in the cluster that a backup was taken at the log index `whole`. Does nothing if `whole` is `None` (an incomplete backup), or if
 /// the cluster's level is too low. A failure is only logged.
 async fn note<P: Port>(caller: Caller<P>, whole: Option<LogIndex>) {
-    let Some(index) = whole.filter(|_| caller.port.inventory().level() >= Level::L9_YEARS) else { return };
+    let Some(index) = whole.filter(|_| caller.port.inventory().level() >= Level::BACKUPS_ARE_NOTED) else { return };
     let command = Command::Operate(Box::new(OperatorCommand::NoteBackup { index })).by(caller.author());
     if !matches!(timeout(BACKUP_NOTED_WITHIN, caller.port.operate(command)).await, Ok(Ok(_))) {
         tracing::warn!(index = index.0, "a backup was sent, but the cluster may not have recorded it");

@@ -124,7 +124,7 @@ async fn take_webhook<P: Port>(caller: &Caller<P>, request: Request) -> Result<b
 /// Catches up with the cluster, and returns whether the cluster's level is high enough to store monitors.
 async fn has_monitors<P: Port>(caller: &Caller<P>) -> Result<bool, Reply> {
     caller.port.linearize().await.map_err(of_unavailable)?;
-    Ok(caller.port.inventory().level() >= Level::L13_JOURNALS)
+    Ok(caller.port.inventory().level() >= Level::MONITORS)
 }
 
 /// Stores the monitors in the replicated state. The command has no author, so that the frequent reports do not flood the audit log.

@@ -55,7 +55,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<HistoryDro
     if let Some(HistoryBegin { index, at, .. }) = answer.history_begin.filter(|_| answer.applied) {
         refuse_if_blocked(&answer.blocking_skus)?;
         let (index, at) = (LogIndex(index), Stamp(at.0));
-        let command = if caller.port.inventory().level() >= Level::L13_JOURNALS {
+        let command = if caller.port.inventory().level() >= Level::DROP_NAMES_SKUS {
             OperatorCommand::DropHistoryWith { index, at, agreed: (!asked.all_skus).then_some(agreed) }
         } else {
             OperatorCommand::DropHistory { index, at }

@@ -7,7 +7,7 @@ const AT_RISK: &str = "a power cut in a rush can destroy the history of acknowle
 
 /// The warnings that follow from the rest of `health`.
 pub(super) fn of(health: &ClusterHealth, level: Level) -> Vec<String> {
-    let (mut warnings, has_journals) = (Vec::new(), level >= Level::L13_JOURNALS);
+    let (mut warnings, has_journals) = (Vec::new(), level >= Level::JOURNALS);
     if !has_journals {
         warnings.push(format!("the cluster is at level {}, so {AT_RISK}: finish any upgrade, and run `holdfast level raise`", level.0));
     }

@@ -94,7 +94,7 @@ impl<P: Port> Caller<P> {
             Identity::Key { name, role: Role::Operator | Role::Merchant | Role::Door } => core::Author::Operator(core::Who::new(name)),
             Identity::Key { .. } | Identity::Nobody => return request,
         };
-        if self.port.inventory().level() < core::Level::L6_SAFEGUARDS {
+        if self.port.inventory().level() < core::Level::REQUEST_AUTHORS {
             return request;
         }
         let mut options = request.options().clone();
@@ -105,7 +105,7 @@ impl<P: Port> Caller<P> {
     /// The order option that makes the audit log record a sale of house seats or a write-off. `None` if `options` asks for neither, if the
     /// request has no author, or if the cluster's level is too low.
     pub(crate) fn audit_option(&self, options: &core::OrderOptions) -> Option<core::OrderOption> {
-        let is_recorded = (options.is_house() || options.writes_off()) && self.port.inventory().level() >= core::Level::L12_CHAINS;
+        let is_recorded = (options.is_house() || options.writes_off()) && self.port.inventory().level() >= core::Level::AUDITED_REQUESTS;
         is_recorded.then(|| self.author().map(core::OrderOption::Audited)).flatten()
     }
 

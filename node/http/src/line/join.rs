@@ -44,7 +44,7 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let mut options: OrderOptions = (!choices.is_empty()).then(|| OrderOption::Choices(choices.clone())).into_iter().collect();
     // The level cannot rise while a node is down. The buyer's turn matters more than her tag.
     if let Some(tag) = tag
-        && caller.try_level(Level::L14_REMEDIES).await
+        && caller.try_level(Level::JOIN_TAGS).await
     {
         options.set(OrderOption::Tag(tag));
     }

@@ -42,7 +42,7 @@ pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Re
         }
         let settings = caller.port.inventory().sku(sku).map(|sku| Arc::clone(&sku.settings));
         if settings.is_some_and(|settings| presales::any_to_end(&caller, settings.options.presales(), settings.opens_at)) {
-            caller.ensure_level(Level::L12_CHAINS).await?;
+            caller.ensure_level(Level::PRESALES_BESIDE_LINES).await?;
         }
         run(&caller, &name, &headers, LineCommand::Set { sku, terms, secret: holdfast_raft::draw_secret() }).await
     };

@@ -31,7 +31,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let sku = with_line(caller, name.text()?).await?;
     // Catch up first: a buyer may just have joined at another node.
     caller.port.linearize().await.map_err(of_unavailable)?;
-    let keeps_served_out = caller.port.inventory().level() >= Level::L14_REMEDIES;
+    let keeps_served_out = caller.port.inventory().level() >= Level::WINNERS_CAN_BE_BARRED;
     let mut planned = plan(&caller.port.inventory(), sku, &buyers, undo)?;
     let changes = |(_, barring): &(PlaceRef, Barring)| !matches!(barring, Barring::Unchanged | Barring::Served);
     let tickets: Vec<_> = planned.iter().flatten().filter(|it| changes(it)).map(|(place, _)| place.ticket).collect();

@@ -45,7 +45,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<TagGroups,
     };
     let counted = holdfast_raft::blocking_for_request(move || largest(line.iter(), COUNTED_TAGS)).await;
     let mut found = counted.map_err(|_| Reply::internal())?;
-    found.keeps_tags = level >= Level::L14_REMEDIES;
+    found.keeps_tags = level >= Level::JOIN_TAGS;
     Ok(found)
 }
 

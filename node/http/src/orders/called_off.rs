@@ -19,7 +19,7 @@ use crate::reply::Reply;
 pub(super) async fn is_listed<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>, refusal: &Reply) -> Result<bool, Reply> {
     let is_ruled_out = {
         let inventory = caller.port.inventory();
-        inventory.level() < Level::L14_REMEDIES || payment.is_some() && inventory.has_payment(order)
+        inventory.level() < Level::CALL_OFFS_ARE_REMEMBERED || payment.is_some() && inventory.has_payment(order)
     };
     if is_ruled_out || refusal.problem.order_status != Some(OrderStatus::Cancelled) {
         return Ok(false);

@@ -182,7 +182,7 @@ fn holds_in(inventory: &Inventory, orders: &[OrderRef]) -> (Vec<Option<Found>>, 
 pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
     let found = find(caller, order).await?;
     // Below this level, orders have neither options nor partial returns, so `found` is already complete.
-    if caller.port.inventory().level() < Level::L1_SHOPS {
+    if caller.port.inventory().level() < Level::ORDER_OPTIONS {
         return Ok(found);
     }
     let mut found = if found.history.is_some() { found } else { in_log(caller, order, Some(found.status)).await?.ok_or_else(behind)? };

@@ -75,7 +75,7 @@ pub(super) fn needs_chain<P: Port>(app: &App<P>, found: &Found, payment: &str) -
 /// Whether a confirm can still record a payment id for `order` although it was replaced. That needs level 12, and no earlier payment id.
 pub(super) fn takes_late_payment<P: Port>(app: &App<P>, order: OrderRef) -> bool {
     let inventory = app.port.inventory();
-    inventory.level() >= Level::L12_CHAINS
+    inventory.level() >= Level::REPLACED_TAKES_PAYMENT
         && inventory.is_replaced(order)
         && !inventory.has_payment(order)
         && !planted::is(Planted::ReplacedDropsPayment)

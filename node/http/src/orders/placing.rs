@@ -89,7 +89,7 @@ impl Prepared {
         if caller.at_box_office(terms.confirm, terms.entitlement.is_from_body())? || is_entered {
             // Mark the order as entered only if the cluster's level already supports that. Raising the level fails while a member is down,
             // and the box office must still work then.
-            if !is_entered && terms.options.replaces().is_none() && caller.port.inventory().level() >= Level::L13_JOURNALS {
+            if !is_entered && terms.options.replaces().is_none() && caller.port.inventory().level() >= Level::ENTERED_ORDERS {
                 self.content.purchase.terms.options.set(Entered::default().into());
             }
             let mut options = self.submitted.request.options().clone();

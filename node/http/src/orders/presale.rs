@@ -55,7 +55,7 @@ impl Entitlement {
             let Some(name) = of_token else { return };
             options.set(OrderOption::Presale(Arc::clone(name)));
         }
-        self.is_left_out = app.port.inventory().level() < Level::L7_SALES;
+        self.is_left_out = app.port.inventory().level() < Level::PRESALES;
         if self.is_left_out {
             *options = options.only(|option| !matches!(option, OrderOption::Presale(_)));
         }
@@ -64,7 +64,7 @@ impl Entitlement {
     /// Replaces `not-open` with `stale` if the order's presale was left out because the cluster's level was too low, and the level has
     /// risen since. A retry may then succeed.
     pub(super) fn explain<P: Port>(self, app: &App<P>, refusal: Reply) -> Reply {
-        if self.is_left_out && refusal.kind == ProblemType::NotOpen && app.port.inventory().level() >= Level::L7_SALES {
+        if self.is_left_out && refusal.kind == ProblemType::NotOpen && app.port.inventory().level() >= Level::PRESALES {
             return Reply::new(ProblemType::Stale, "A presale may have been set a moment ago. Repeat the request with the same key.");
         }
         refusal

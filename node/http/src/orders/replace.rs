@@ -95,7 +95,7 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
                     "A buyer who is earlier in the line waits for that. The offer is unchanged: keep it, or choose something else.";
                 return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
             }
-            Answer::Refused { refusal: Refusal::Offered, .. } if caller.port.inventory().level() < Level::L14_REMEDIES => {
+            Answer::Refused { refusal: Refusal::Offered, .. } if caller.port.inventory().level() < Level::OFFERS_CHANGE => {
                 let detail = "An offer can be changed only after `holdfast level raise`. Confirm it first, and then replace it.";
                 return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
             }
@@ -129,7 +129,7 @@ async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line],
     }
     let at = |refusal: Reply| refusal.at(found.index, found.stamp);
     check_units(&found, terms.if_units.map(Into::into)).and_then(|()| check_names(caller, &found, lines)).map_err(at)?;
-    if caller.port.inventory().level() >= Level::L12_CHAINS {
+    if caller.port.inventory().level() >= Level::CARTS_HOLD_LONGER {
         let Side { orders: earlier, is_whole } = Side::before(caller, &found).await?;
         if earlier.len() + 1 >= MAX_CHAIN_ORDERS {
             let advice = if found.order.node == BY_THE_LINE { "Keep this order as it is" } else { "End this order, and place a new one" };

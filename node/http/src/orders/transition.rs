@@ -159,7 +159,7 @@ async fn refused_confirm<P: Port>(caller: &Caller<P>, order: OrderRef, deadline:
 
 async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, body: &StepBody) -> Result<Stepped, Reply> {
     for _ in 0..if body.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
-        let had_chains = caller.port.inventory().level() >= Level::L12_CHAINS;
+        let had_chains = caller.port.inventory().level() >= Level::REPLACED_TAKES_PAYMENT;
         let (submitted, found, returned, body) = prepare(caller, (order, None), deadline, step, body).await?;
         caller.ensure_level(submitted.request.level()).await?;
         match caller.port.submit(submitted).await.answer {
@@ -373,7 +373,7 @@ fn may_be_replaced<P: Port>(app: &App<P>, found: &Found, answer: &Answer) -> boo
     };
     has_ended && {
         let inventory = app.port.inventory();
-        inventory.is_replaced(found.order.at) || inventory.level() >= Level::L11_CHANGES && inventory.order(found.order.at).is_none()
+        inventory.is_replaced(found.order.at) || inventory.level() >= Level::REPLACEMENTS && inventory.order(found.order.at).is_none()
     }
 }
 

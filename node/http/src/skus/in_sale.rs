@@ -65,10 +65,10 @@ pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId
     let wanted = presales.as_deref().unwrap_or_default();
     let opens_at = body.opens_at.unwrap_or(settings.opens_at.map(|stamp| Time(stamp.0)));
     let is_beside_line = joined == Some(0) && presales::any_to_end(caller, wanted, opens_at.map(|time| Stamp(time.0)));
-    if level < Level::L7_SALES && wanted.is_empty() {
+    if level < Level::PRESALES && wanted.is_empty() {
         return Ok(Vec::new());
     }
-    if level < Level::L7_SALES || is_beside_line {
+    if level < Level::PRESALES || is_beside_line {
         check_opening(name, wanted, opens_at)?;
         if joined.is_some() && !is_beside_line {
             return Err(sale_problems::presale_with_line(name));
@@ -76,7 +76,7 @@ pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId
     }
     presales::check_mode(caller, wanted, settings.options.presales(), body.any_name)?;
     if is_beside_line {
-        caller.ensure_level(Level::L12_CHAINS).await?;
+        caller.ensure_level(Level::PRESALES_BESIDE_LINES).await?;
     }
     Ok(sale.map(SkuOption::InSale).into_iter().chain(presales.map(SkuOption::Presales)).collect())
 }

@@ -73,7 +73,7 @@ pub(crate) fn any_to_end<P: Port>(caller: &Caller<P>, presales: &[core::Presale]
 /// and cannot be told from an older order. The presales' times may also have changed since.
 pub(crate) fn hours_to_guess_by(inventory: &core::Inventory, sku: core::SkuId) -> Option<&Arc<core::Settings>> {
     let settings = &super::upwards(inventory, sku).last()?.settings;
-    (inventory.level() < core::Level::L12_CHAINS && !settings.options.presales().is_empty()).then_some(settings)
+    (inventory.level() < core::Level::HISTORY_NAMES_PRESALE && !settings.options.presales().is_empty()).then_some(settings)
 }
 
 /// The names of the presales that run at `stamp`, joined by "or".

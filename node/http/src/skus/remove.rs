@@ -44,7 +44,7 @@ async fn run<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap) ->
 /// Below cluster level 6, refuses to remove a SKU for which buyers wait in line. This check can miss a buyer who joins at the same moment.
 /// From level 6 on it is skipped, because applying the command makes the same check atomically.
 async fn spare_line<P: Port>(app: &Caller<P>, name: &str, sku: SkuId) -> Result<(), Reply> {
-    if app.port.inventory().level() >= Level::L6_SAFEGUARDS {
+    if app.port.inventory().level() >= Level::LINE_GUARDS_REMOVAL {
         return Ok(());
     }
     app.wait_for_read_index().await?;

@@ -43,7 +43,7 @@ async fn opening<P: Port>(caller: &Caller<P>, sku: SkuId, headers: &HeaderMap) -
     if !is_halted {
         return Ok(Command::SetSale { sku, open: true });
     }
-    Ok(caller.audited(if level >= Level::L14_REMEDIES && headers.contains_key(IDEMPOTENCY_KEY) {
+    Ok(caller.audited(if level >= Level::OPEN_KEEPS_HALT && headers.contains_key(IDEMPOTENCY_KEY) {
         OperatorCommand::Open { sku, key: caller.id_codec()?.hashes.payment(&body::require_key(headers)?) }
     } else {
         OperatorCommand::SetSale { sku, open: true }

@@ -27,7 +27,7 @@ pub(super) async fn of_new<P: Port>(app: &App<P>, body: &NewSku) -> Result<Vec<S
 pub(super) async fn of_picture<P: Port>(app: &App<P>, id: Option<&str>) -> Result<Option<SkuOption>, Reply> {
     match id {
         Some(id) => Ok(Some(SkuOption::Picture(Some(known_plan(app, id, "/picture").await?.id())))),
-        None if app.port.inventory().level() >= Level::L11_CHANGES => Ok(Some(SkuOption::Picture(None))),
+        None if app.port.inventory().level() >= Level::PLAN_UPKEEP => Ok(Some(SkuOption::Picture(None))),
         None => Ok(None),
     }
 }

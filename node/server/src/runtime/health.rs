@@ -34,7 +34,7 @@ impl Runtime {
         if node == self.config.node {
             return HealthReply::Received(self.condition(raft).await);
         }
-        let knows_question = || raft.known_level(node) >= Some(Level::L5_REPAIRS);
+        let knows_question = || raft.known_level(node) >= Some(Level::PEERS_TELL_HEALTH);
         // If the member's build may be too old for `Health`, send `Status` first. Every build knows that message, and the handshake of
         // its connection reveals which build the member runs now.
         if !knows_question() && self.ask_node(raft, node, &Message::Status, HEALTH_TIMEOUT).await.is_err() {

@@ -173,7 +173,7 @@ impl Runtime {
             return Reply::NotLeader(None);
         }
         // A member that was put back to an older build would never report that it has memory again.
-        let is_older = self.consensus().and_then(|raft| raft.known_level(from)).is_some_and(|level| level < Level::L14_REMEDIES);
+        let is_older = self.consensus().and_then(|raft| raft.known_level(from)).is_some_and(|level| level < Level::PEERS_TELL_MEMORY);
         let mut space = locked(&self.space);
         if is_older {
             space.memories.note(from, false);

@@ -21,7 +21,7 @@ pub(super) fn note_at_start(folder: &Folder) -> Result<(), Failure> {
 
 /// Notes the entries between the folder's end and `next`, after which the log files go on. Below level 12 a folder has only bases.
 pub(super) fn note_skipped(folder: &Folder, next: LogIndex) -> Result<(), Failure> {
-    let has_logs = |end: &LogIndex| matches!(folder.state_at(*end), Ok(Some(state)) if state.level >= Level::L12_CHAINS);
+    let has_logs = |end: &LogIndex| matches!(folder.state_at(*end), Ok(Some(state)) if state.level >= Level::CONTINUOUS_BACKUPS);
     let has_base = |end: &LogIndex| folder.bases().first().is_some_and(|base| base <= end);
     let end = folder.last_logged().or(folder.newest_base()).filter(|end| *end < next && has_base(end) && has_logs(end));
     note(folder, end.map(|after| Span { after, through: next }), "no node can continue the folder any more")

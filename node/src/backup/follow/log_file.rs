@@ -62,7 +62,7 @@ pub(super) async fn copy(
         (Some(own), _) if repeated.is_some() && first_stamp()? != Some(own.clock) => return Ok(Copied::Unproven),
         _ if repeated.is_some() => {}
         (Some(own), Some(continues)) if own.digest != continues => return Ok(Copied::OtherHistory),
-        (Some(_), None) if head.level >= Level::L13_JOURNALS => {
+        (Some(_), None) if head.level >= Level::BACKUPS_NAME_STATE => {
             return Err(Failure::Failed(format!("node {} no longer knows its state at index {after}", head.node)));
         }
         _ if head.through == after => return Ok(Copied::Through(after, 0)),
@@ -74,7 +74,7 @@ pub(super) async fn copy(
     let (span, time) = (Span { after, through: head.through }, Time(head.clock.0).to_string());
     // A build before level 13 finds only the files at the top. The first file of that level lies there too, so that such a build refuses
     // the folder instead of restoring a part of it.
-    let is_filed = start.state.map_or(head.level, |state| state.level) >= Level::L13_JOURNALS;
+    let is_filed = start.state.map_or(head.level, |state| state.level) >= Level::BACKUPS_NAME_STATE;
     let path = match time.split_once('T').and_then(|(day, rest)| Some((day, rest.get(..2)?))) {
         Some((day, hour)) if is_filed => folder.filed_log(span, day, hour),
         _ => folder.log(span),

@@ -84,7 +84,7 @@ impl Nodes {
     pub(super) async fn source(&mut self, positions: &[LogIndex]) -> Result<Option<Source>, Failure> {
         for position in positions.iter().copied().map(Some).chain([None]) {
             let answers = self.hold(position).await?;
-            if answers.iter().all(|(_, source)| source.level < Level::L12_CHAINS.0) {
+            if answers.iter().all(|(_, source)| source.level < Level::CONTINUOUS_BACKUPS.0) {
                 break;
             }
             let newest = answers.iter().map(|(_, source)| LogIndex(source.applied)).max().unwrap_or_default();
@@ -152,7 +152,7 @@ impl Nodes {
                 Err(error) => silence = silence.or(Some(error.into())),
             }
         }
-        let monitored = answers.iter().filter(|(_, source)| source.level >= Level::L13_JOURNALS.0);
+        let monitored = answers.iter().filter(|(_, source)| source.level >= Level::MONITORS.0);
         self.monitored = monitored.map(|(client, _)| client.clone()).collect();
         self.have_answered = has_older || !answers.is_empty();
         refusal.or(silence).filter(|_| !self.have_answered).map_or(Ok(answers), Err)
@@ -179,7 +179,7 @@ pub(super) fn digest_of(source: &BackupSource) -> Option<u128> {
 
 /// Whether a node no longer knows its digest at `after`, as after a start from a later snapshot.
 pub(super) fn has_forgotten(source: &BackupSource, after: LogIndex) -> bool {
-    source.level >= Level::L13_JOURNALS.0 && source.digest.is_none() && after.0 < source.applied
+    source.level >= Level::BACKUPS_NAME_STATE.0 && source.digest.is_none() && after.0 < source.applied
 }
 
 /// A restored cluster is another one too. Its files would displace those of the old one, which may be the only good backup.

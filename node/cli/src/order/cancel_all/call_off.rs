@@ -8,6 +8,7 @@ use std::cell::Cell;
 use clap::Args;
 use holdfast_client::api::{Halt, HistoryBegin, HistoryGap, ProblemType, Refund, RefundQuery};
 use holdfast_client::{Client, ClientError};
+use holdfast_inventory::Level;
 use holdfast_node_export::refunds::{HEADINGS, in_call_off, is_of_earlier_call_off, rows};
 use serde::Serialize;
 
@@ -16,7 +17,7 @@ use super::{Job, broken_off, goods_of};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::history;
-use crate::level::warn_below_remedies;
+use crate::level::warn_below;
 use crate::order::show::marked_lines;
 use crate::output::{self, counted, or_dash, word};
 use crate::progress::Progress;
@@ -85,7 +86,12 @@ impl CallOffArgs {
         };
         if self.apply {
             client.call_off_sku(&sku.sku).await.map_err(|error| not_called_off(&sku.sku, error))?;
-            warn_below_remedies(client, "reopening the sale, or moving or retiring its goods, loses the list of refunds").await;
+            warn_below(
+                client,
+                Level::CALL_OFFS_ARE_REMEMBERED,
+                "reopening the sale, or moving or retiring its goods, loses the list of refunds",
+            )
+            .await;
         }
         let failed = |failure: Failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure };
         let goods = goods_of(client, &sku).await.map_err(failed)?;
