@@ -13,10 +13,10 @@ use std::process::ExitCode;
 
 use holdfast_inventory::{
     APART_SEATS, Attempt, Author, Batch, BatchApplied, BatchResult, Block, Bootstrap, Command, CommandOutcome, CreateSku, DiskId, Entry,
-    Event, EventKind, FirstMember, Former, Incarnation, Inventory, Journey, Level, Line, LogIndex, MAX_BLOCK_SEATS, MAX_CHANGES, MAX_PARTY,
-    MAX_PLAN_SEATS, MAX_SCAN_WORDS, Millis, NodeId, OpenSession, OperatorCommand, OrderOption, OrderOptions, OrderRequest, Outcome, Params,
-    Plan, Request, Row, Seat, SeatList, SeatPreference, Secret, Seq, SettingsPatch, SkuId, SkuName, SkuOption, SkuOptions, Stamp, Who,
-    seats_behind,
+    Event, EventKind, FirstMember, Former, Incarnation, Inventory, Journey, Level, LogIndex, MAX_BLOCK_SEATS, MAX_CHANGES, MAX_PARTY,
+    MAX_PLAN_SEATS, MAX_SCAN_WORDS, Millis, NodeId, OpenSession, OperatorCommand, OrderLine, OrderOption, OrderOptions, OrderRequest,
+    Outcome, Params, Plan, Request, Row, Seat, SeatList, SeatPreference, Secret, Seq, SettingsPatch, SkuId, SkuName, SkuOption, SkuOptions,
+    Stamp, Who, seats_behind,
 };
 use measure::{LONGEST, Times};
 
@@ -186,7 +186,7 @@ impl Venue {
         let request = |(preferences, mut options): (Vec<SeatPreference>, OrderOptions)| {
             self.buyers += 1;
             let (buyer, lines) =
-                (self.buyers.to_string().into(), preferences.iter().map(|preference| Line { sku: preference.sku, units }).collect());
+                (self.buyers.to_string().into(), preferences.iter().map(|preference| OrderLine { sku: preference.sku, units }).collect());
             options.set_seat_preferences(preferences);
             Request::Order(OrderRequest { caller: "".into(), key: "k".into(), buyer, lines, confirm: true, apply_before: Stamp(u64::MAX) })
                 .with(options)
@@ -249,7 +249,7 @@ impl Venue {
 
     fn order(&mut self, sku: SkuId, units: u32, journey: Option<Journey>) -> Request<'static> {
         self.buyers += 1;
-        let (buyer, lines, mut options) = (self.buyers.to_string().into(), [Line { sku, units }][..].into(), OrderOptions::NONE);
+        let (buyer, lines, mut options) = (self.buyers.to_string().into(), [OrderLine { sku, units }][..].into(), OrderOptions::NONE);
         options.set_seat_preferences(journey.map(|_| SeatPreference { sku, journey, seats: SeatList::new(), apart: false }));
         Request::Order(OrderRequest { caller: "".into(), key: "k".into(), buyer, lines, confirm: false, apply_before: Stamp(u64::MAX) })
             .with(options)

@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use crate::{Command, Event, Level, Stamp, plain_batch, plain_event};
+use crate::{Command, Event, Level, Stamp, fast_codec};
 
 /// Version of an encoded entry.
 pub const ENTRY_VERSION: u8 = 1;
@@ -85,12 +85,12 @@ pub fn encode_onto<T: Serialize + ?Sized>(value: &T, bytes: &mut Vec<u8>) {
 
 /// Appends the encoding of an event, faster than [`encode_onto`].
 pub fn encode_event_onto(event: &Event, bytes: &mut Vec<u8>) {
-    plain_event::write(event, bytes);
+    fast_codec::event::write(event, bytes);
 }
 
 /// Like [`decode`], but faster.
 pub fn decode_event(bytes: &[u8]) -> Result<Event, CodecError> {
-    plain_event::read(bytes).map_or_else(|| decode(bytes), Ok)
+    fast_codec::event::read(bytes).map_or_else(|| decode(bytes), Ok)
 }
 
 /// Encodes `value` at the start of the buffer `room`, and returns the number of bytes written.
@@ -188,7 +188,7 @@ pub fn read_entry(entry: &[u8]) -> Result<(Stamp, Command<'_>), CodecError> {
 
 /// Reads an encoded command. Borrows text from `bytes`.
 pub fn read_command(bytes: &[u8]) -> Result<Command<'_>, CodecError> {
-    let command = plain_batch::read(bytes).map_or_else(|| decode_borrowed(bytes), Ok)?;
+    let command = fast_codec::batch::read(bytes).map_or_else(|| decode_borrowed(bytes), Ok)?;
     match command.raises_to().filter(|to| !to.is_known()) {
         Some(newer) => Err(CodecError::Level(newer)),
         None => Ok(command),

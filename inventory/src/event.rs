@@ -8,7 +8,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    AuditEntry, Level, Lines, Optional, Order, OrderOption, OrderOptions, OrderRef, PlaceRef, SaleState, Seat, SkuId, Stamp, Status,
+    AuditEntry, Level, Optional, Order, OrderLines, OrderOption, OrderOptions, OrderRef, PlaceRef, SaleState, Seat, SkuId, Stamp, Status,
 };
 
 /// One of the events that applying a log entry has produced.
@@ -88,10 +88,10 @@ pub enum EventKind {
         order: OrderRef,
         /// The units that went back to the pool.
         #[serde(deserialize_with = "crate::cautious::list")]
-        returned: Lines,
+        returned: OrderLines,
         /// The order lines that remain.
         #[serde(deserialize_with = "crate::cautious::list")]
-        left: Lines,
+        left: OrderLines,
         /// The order's unchanged status: held or confirmed.
         status: Status,
         /// The order's data, such as its buyer and order lines, after the return, if the replicated state has it.

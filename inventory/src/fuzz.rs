@@ -9,11 +9,11 @@ pub use target::Target;
 
 use crate::{
     Addresses, AdjustStock, Admission, Attempt, AuditAction, Batch, Block, Bootstrap, Command, Content, CreateSku, DiskId, DrawSecret,
-    Entry, Epoch, Erasure, FirstMember, Incarnation, Inventory, Join, Journey, Level, Line, LineCommand, LineOrder, LineTerms, Lines,
-    LogIndex, MemberCommand, Millis, MoreSettings, NodeId, OpenSession, OperatorCommand, OrderOption, OrderOptions, OrderRef, OrderRequest,
-    Params, ParamsPatch, Part, PatchSku, PlaceRef, Plan, RecordChange, Request, Row, Seat, SeatPreference, Seated, Secret, Seq, SessionId,
-    SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SkuOption, SkuOptions, SnapshotCheck, SnapshotError, SnapshotReader, Stamp, Status,
-    TOKEN_CHARS, Ticket, Transition, Version, Who, codec, seal, unseal,
+    Entry, Epoch, Erasure, FirstMember, Incarnation, Inventory, Join, Journey, Level, LineCommand, LineOrder, LineTerms, LogIndex,
+    MemberCommand, Millis, MoreSettings, NodeId, OpenSession, OperatorCommand, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef,
+    OrderRequest, Params, ParamsPatch, Part, PatchSku, PlaceRef, Plan, RecordChange, Request, Row, Seat, SeatPreference, Seated, Secret,
+    Seq, SessionId, SetPolicy, SettingsPatch, Sku, SkuId, SkuName, SkuOption, SkuOptions, SnapshotCheck, SnapshotError, SnapshotReader,
+    Stamp, Status, TOKEN_CHARS, Ticket, Transition, Version, Who, codec, seal, unseal,
 };
 
 /// One fuzz target (a check and its seed inputs) for each format that this crate reads.
@@ -82,7 +82,7 @@ fn commands() -> [Command<'static>; 5] {
         caller: "".into(),
         key: "key".into(),
         buyer: "ann".into(),
-        lines: [Line { sku: SkuId(0), units: 2 }].into_iter().collect(),
+        lines: [OrderLine { sku: SkuId(0), units: 2 }].into_iter().collect(),
         confirm: false,
         apply_before: Stamp(u64::MAX),
     };
@@ -110,7 +110,7 @@ fn log_entries() -> Vec<Vec<u8>> {
 }
 
 fn requests_of_shops() -> Vec<Request<'static>> {
-    let lines = |units| [Line { sku: SkuId(0), units }].into_iter().collect::<Lines>();
+    let lines = |units| [OrderLine { sku: SkuId(0), units }].into_iter().collect::<OrderLines>();
     let order = OrderRequest {
         caller: "".into(),
         key: "other".into(),
@@ -235,7 +235,7 @@ fn lined() -> Inventory {
 /// forgotten, which `aged()` sets up.
 fn upkeep() -> [Command<'static>; 6] {
     let (sku, by) = (SkuId(0), |command| Command::Operate(Box::new(command)).by(Some(Who::anyone())));
-    let lines = |units| [Line { sku, units }].into_iter().collect::<Lines>();
+    let lines = |units| [OrderLine { sku, units }].into_iter().collect::<OrderLines>();
     let content = Content { buyer: "ann".into(), lines: lines(2), created: Stamp(1_000), node: NodeId(1) };
     let step = Transition { order: ORDER, content: Some(content), apply_before: Stamp(u64::MAX) };
     let part = Request::CancelPart(Box::new(Part { step: step.clone(), caller: "".into(), key: "late".into(), lines: lines(1) }));
@@ -279,7 +279,7 @@ fn seat_commands() -> [Command<'static>; 6] {
     let create = CreateSku { name: SkuName::new("train").expect("a name"), stock: 0, settings: SettingsPatch::default() };
     let options: SkuOptions = [SkuOption::Plan(plan.id()), SkuOption::Stops(["a", "b", "c"].map(Into::into).into())].into_iter().collect();
     let block = Block { sku, seats: vec![Seat(3)], blocked: true, reason: "guard".into(), reference: None, key: "block".into() };
-    let (lines, apply_before) = (|units| Lines::from_slice(&[Line { sku, units }]), Stamp(u64::MAX));
+    let (lines, apply_before) = (|units| OrderLines::from_slice(&[OrderLine { sku, units }]), Stamp(u64::MAX));
     let preference = |seats: &[Seat]| {
         OrderOption::SeatPreferences(vec![SeatPreference { sku, journey: Some(journey), seats: seats.into(), apart: false }])
     };

@@ -34,7 +34,7 @@
 //! | `reconcile` | the leader's decisions on stock: grants, returns, reclaims, switching SKUs between sliced and pooled |
 //! | `membership_reconciler` | the leader's membership reconciler: makes the membership follow the member records |
 //! | `codec` | encoding of everything that is written or sent |
-//! | `plain`, `plain_batch`, `plain_event` | hand-written codecs for the most frequent commands, events and records |
+//! | `fast_codec` | hand-written codecs for the most frequent commands, events and records |
 //! | `cautious` | reads lists without trusting their announced length |
 //! | `planted` | deliberate bugs that tests must catch; empty without its Cargo feature |
 //! | `fuzz` | properties that must hold for any input bytes, checked by the fuzzer and by tests |
@@ -46,6 +46,7 @@ pub mod codec;
 mod command;
 pub mod desk;
 mod event;
+mod fast_codec;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
 mod gaps;
@@ -60,9 +61,6 @@ mod options;
 mod order;
 mod outcome;
 mod params;
-mod plain;
-mod plain_batch;
-mod plain_event;
 pub mod planted;
 pub mod reconcile;
 mod refusal;

@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
 use crate::codec::written_as;
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::{BuyerName, KeyHash, NodeId, OrderRef, SkuId, Stamp};
 
 /// One line of an order: a SKU and its number of units. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Line {
+pub struct OrderLine {
     /// The SKU that is ordered.
     pub sku: SkuId,
     /// Number of units, 1 or more. Order lines with the same SKU have been merged earlier.
@@ -19,7 +19,7 @@ pub struct Line {
 }
 
 /// The lines of an order: each SKU once, in the order that the buyer sent. One or two lines need no allocation.
-pub type Lines = SmallVec<[Line; 2]>;
+pub type OrderLines = SmallVec<[OrderLine; 2]>;
 
 /// The content of an order, fixed at acceptance.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -29,7 +29,7 @@ pub struct Order {
     /// The buyer's name; empty if the buyer was erased.
     pub buyer: BuyerName,
     /// SKUs and units.
-    pub lines: Lines,
+    pub lines: OrderLines,
     /// Cluster time of the log entry that accepted the order.
     pub created: Stamp,
     /// The node that admitted the order, or the placeholder [`BY_THE_LINE`](crate::BY_THE_LINE) if a waiting line created the order.
@@ -54,7 +54,7 @@ struct OrderV1 {
     at: OrderRef,
     buyer: BuyerName,
     #[serde(deserialize_with = "crate::cautious::list")]
-    lines: Lines,
+    lines: OrderLines,
     created: Stamp,
     node: NodeId,
     key: KeyHash,

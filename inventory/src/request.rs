@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 
 use crate::name::RELEASED_NAME_BYTES;
-use crate::{ChangePlace, Join, Level, Lines, MAX_NAME_BYTES, NodeId, OrderRef, PlaceRef, Seq, SessionId, SkuId, Stamp, With};
+use crate::{ChangePlace, Join, Level, MAX_NAME_BYTES, NodeId, OrderLines, OrderRef, PlaceRef, Seq, SessionId, SkuId, Stamp, With};
 
 /// The requests of one session in one entry. `apply` decides them in order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -128,7 +128,7 @@ pub struct OrderRequest<'a> {
     pub buyer: Cow<'a, str>,
     /// SKUs and units; each SKU once.
     #[serde(deserialize_with = "crate::cautious::list")]
-    pub lines: Lines,
+    pub lines: OrderLines,
     /// Confirm the order at once instead of holding it.
     pub confirm: bool,
     /// The deadline: an entry with this stamp or a later one refuses the request without effect.
@@ -149,7 +149,7 @@ pub struct Part<'a> {
     pub key: Cow<'a, str>,
     /// The units to return; each SKU once.
     #[serde(deserialize_with = "crate::cautious::list")]
-    pub lines: Lines,
+    pub lines: OrderLines,
 }
 
 /// A request to change an order's status: a confirm, a release, a cancel or an extension.
@@ -174,7 +174,7 @@ pub struct Content<'a> {
     pub buyer: Cow<'a, str>,
     /// SKUs and units.
     #[serde(deserialize_with = "crate::cautious::list")]
-    pub lines: Lines,
+    pub lines: OrderLines,
     /// The cluster time at which the order was accepted.
     pub created: Stamp,
     /// The node that admitted the order.

@@ -115,11 +115,11 @@ impl<'de, V: VariantAccess<'de>> EnumAccess<'de> for Begun<V> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Author, Lines, OrderOption, OrderRequest, Stamp, codec};
+    use crate::{Author, OrderLines, OrderOption, OrderRequest, Stamp, codec};
 
     fn order() -> Request<'static> {
         let [caller, key, buyer] = ["", "k", "ann"].map(Into::into);
-        Request::Order(OrderRequest { caller, key, buyer, lines: Lines::new(), confirm: false, apply_before: Stamp(9) })
+        Request::Order(OrderRequest { caller, key, buyer, lines: OrderLines::new(), confirm: false, apply_before: Stamp(9) })
     }
 
     #[test]

@@ -60,7 +60,7 @@ fn many_orders(bytes: usize) -> Payload {
         caller: "".into(),
         key: name.as_str().into(),
         buyer: name.as_str().into(),
-        lines: [Line { sku: SkuId(0), units: 1 }].into_iter().collect(),
+        lines: [OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect(),
         confirm: false,
         apply_before: Stamp(u64::MAX),
     };

@@ -17,7 +17,7 @@ pub(crate) fn history() -> (Inventory, Vec<LogEntry>, Vec<Applied>) {
             caller: "".into(),
             key: key.into(),
             buyer: "ann".into(),
-            lines: [Line { sku: SkuId(0), units }].into_iter().collect(),
+            lines: [OrderLine { sku: SkuId(0), units }].into_iter().collect(),
             confirm: false,
             apply_before: Stamp(u64::MAX),
         })
@@ -158,6 +158,6 @@ impl Sold {
     }
 }
 
-fn lines_of(seats: &Seated) -> Lines {
-    [Line { sku: seats.sku, units: seats.seats.len().try_into().unwrap() }].into_iter().collect()
+fn lines_of(seats: &Seated) -> OrderLines {
+    [OrderLine { sku: seats.sku, units: seats.seats.len().try_into().unwrap() }].into_iter().collect()
 }

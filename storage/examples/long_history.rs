@@ -16,8 +16,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use holdfast_inventory::{
-    BuyerHash, ErasedOrders, Event, EventKind, KeyHash, Level, Line, LogIndex, NodeId, Order, OrderOption, OrderOptions, OrderRef, SkuId,
-    Stamp, Status, reference_hash,
+    BuyerHash, ErasedOrders, Event, EventKind, KeyHash, Level, LogIndex, NodeId, Order, OrderLine, OrderOption, OrderOptions, OrderRef,
+    SkuId, Stamp, Status, reference_hash,
 };
 use holdfast_storage::{BuyerChain, DataDir, OpenMode, OrderLog, PageBlock, Query};
 
@@ -72,7 +72,7 @@ impl Shop {
     }
 
     fn accepted(self, number: u64, stamp: Stamp) -> [EventKind; 2] {
-        let (at, lines) = (self.at(number), [Line { sku: SkuId(0), units: 1 }].into_iter().collect());
+        let (at, lines) = (self.at(number), [OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect());
         let key = KeyHash(u128::from(mixed(number, 7)) << 64);
         let order = Order { at, buyer: uuid(number, 1).as_str().into(), lines, created: stamp, node: NodeId(1), key, previous: None };
         let options = OrderOptions::of_order(None, Some(&reference(number)), Some(r#"{"channel":"web","price":12900}"#));

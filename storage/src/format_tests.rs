@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use holdfast_inventory::{
-    Addresses, AuditAction, AuditEntry, AuditResult, BuyerHash, Event, EventKind, FirstMember, Incarnation, KeyHash, Line, LogIndex,
-    MemberRecords, NodeId, Order, OrderRef, SkuId, Stamp, Status, Who, codec,
+    Addresses, AuditAction, AuditEntry, AuditResult, BuyerHash, Event, EventKind, FirstMember, Incarnation, KeyHash, LogIndex,
+    MemberRecords, NodeId, Order, OrderLine, OrderRef, SkuId, Stamp, Status, Who, codec,
 };
 
 use crate::directory::identity::IdentityV1;
@@ -70,7 +70,7 @@ fn events() -> Vec<Event> {
     let order = Order {
         at,
         buyer: "ann".into(),
-        lines: [Line { sku: SkuId(3), units: 2 }].into_iter().collect(),
+        lines: [OrderLine { sku: SkuId(3), units: 2 }].into_iter().collect(),
         created: Stamp(77),
         node: NodeId(1),
         key: KeyHash(9),
@@ -87,7 +87,7 @@ fn events() -> Vec<Event> {
 /// The additional events that only clusters at a raised level write.
 fn events_of_shops() -> Vec<Event> {
     let order = OrderRef { index: LogIndex(258), position: 0 };
-    let lines = |units| [Line { sku: SkuId(3), units }].into_iter().collect();
+    let lines = |units| [OrderLine { sku: SkuId(3), units }].into_iter().collect();
     vec![
         Event { position: 0, kind: EventKind::Noted { order, reference: Some("A-1".into()), metadata: Some("{}".into()) } },
         Event {

@@ -9,7 +9,7 @@ use crate::desk::pending::Pending;
 use crate::desk::route::Placement;
 use crate::desk::sales::certain_refusal;
 use crate::desk::{Answer, BuyerRequest, ClusterTime, Desk, Effect, Records};
-use crate::{BuyerHash, Line, MonotonicTime, Refusal, Request, SaleState, SkuView, Stamp};
+use crate::{BuyerHash, MonotonicTime, OrderLine, Refusal, Request, SaleState, SkuView, Stamp};
 
 impl<W> Desk<W> {
     /// Admits a buyer's request. `waiter` gets exactly one response, now or later.
@@ -103,7 +103,7 @@ fn sale_refusal(view: &SkuView, (earliest, latest): (Stamp, Stamp)) -> Option<Re
     }
 }
 
-fn limit_refusal(view: &SkuView, line: Line, buyer: Option<BuyerHash>, records: &impl Records) -> Option<Refusal> {
+fn limit_refusal(view: &SkuView, line: OrderLine, buyer: Option<BuyerHash>, records: &impl Records) -> Option<Refusal> {
     let (limit, bought) = (view.per_buyer_limit?, records.buyer_units(buyer?, line.sku));
     if bought.saturating_add(line.units) <= limit {
         return None;

@@ -7,13 +7,13 @@
 
 use crate::desk::Records;
 use crate::desk::sales::scan_words;
-use crate::{Line, Lines, Request};
+use crate::{OrderLine, OrderLines, Request};
 
 /// What the Desk computes on arrival for a replacement, an order for house seats, or a cancel that keeps units off sale.
 #[derive(Default)]
 pub(super) struct Change {
     /// The units that the new order needs in addition to those of the order that it replaces.
-    pub(super) added: Lines,
+    pub(super) added: OrderLines,
     /// The cost of the request's seat search, in 64-bit words of seat maps.
     pub(super) scan_words: usize,
 }
@@ -25,7 +25,7 @@ impl Change {
         let options = Some(request.options()).filter(|options| options.is_change())?;
         let Request::Order(order) = request.bare() else { return Some(Box::default()) };
         let old = |sku| options.former().and_then(|former| former.lines.iter().find(|line| line.sku == sku)).map_or(0, |line| line.units);
-        let added = order.lines.iter().map(|line| Line { units: line.units.saturating_sub(old(line.sku)), ..*line });
+        let added = order.lines.iter().map(|line| OrderLine { units: line.units.saturating_sub(old(line.sku)), ..*line });
         let scan_words = scan_words(&records.state().with_implied(&order.lines), request, records);
         Some(Box::new(Self { added: added.filter(|line| line.units > 0).collect(), scan_words }))
     }

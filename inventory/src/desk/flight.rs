@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use crate::desk::limits::ENTRY_HEADER_BYTES;
 use crate::desk::pending::Pending;
-use crate::{Batch, Command, Line, Millis, MonotonicTime, OrderRequest, Request, Seq, SessionId, Transition, codec, plain_batch};
+use crate::{Batch, Command, Millis, MonotonicTime, OrderLine, OrderRequest, Request, Seq, SessionId, Transition, codec, fast_codec};
 
 /// A batch that was proposed and that this node has not applied yet.
 pub(super) struct Flight<W> {
@@ -28,7 +28,7 @@ pub(super) fn encode<W>(session: SessionId, seq: Seq, items: &[Pending<W>]) -> B
     bytes.pop();
     codec::encode_onto(&(items.len() as u64), &mut bytes);
     for item in items {
-        plain_batch::write_request(&item.submitted.request, &mut bytes);
+        fast_codec::batch::write_request(&item.submitted.request, &mut bytes);
     }
     bytes.into()
 }
@@ -42,7 +42,7 @@ pub(super) fn most_bytes(request: &Request<'_>) -> usize {
     const ORDER_REF: usize = 12;
     const LINE: usize = 10;
     let text = |text: &str| 9 + text.len();
-    let lines = |lines: &[Line]| 9 + LINE * lines.len();
+    let lines = |lines: &[OrderLine]| 9 + LINE * lines.len();
     let order = |order: &OrderRequest<'_>| text(&order.caller) + text(&order.key) + text(&order.buyer) + lines(&order.lines) + 1 + STAMP;
     let step = |step: &Transition<'_>| {
         let content = step.content.as_ref().map_or(0, |content| text(&content.buyer) + lines(&content.lines) + STAMP + 9);
@@ -74,8 +74,8 @@ mod tests {
     use super::*;
     use crate::desk::{BuyerRequest, ClusterTime, Desk, DeskConfig};
     use crate::{
-        ChangePlace, Content, Incarnation, Join, Lines, LogIndex, MAX_BUYER_BYTES, MAX_KEY_BYTES, MAX_METADATA_BYTES, MAX_NAME_BYTES,
-        MAX_REFERENCE_CHARS, NodeId, OrderOptions, OrderRef, Part, PlaceChange, PlaceRef, SkuId, Stamp, Ticket,
+        ChangePlace, Content, Incarnation, Join, LogIndex, MAX_BUYER_BYTES, MAX_KEY_BYTES, MAX_METADATA_BYTES, MAX_NAME_BYTES,
+        MAX_REFERENCE_CHARS, NodeId, OrderLines, OrderOptions, OrderRef, Part, PlaceChange, PlaceRef, SkuId, Stamp, Ticket,
     };
 
     const HUGE: Stamp = Stamp(u64::MAX);
@@ -85,8 +85,8 @@ mod tests {
         Pending::new(MonotonicTime(0), ClusterTime { now: Stamp(0), error: Millis(0) }, Millis(1), submitted, None, ())
     }
 
-    fn lines(count: u32) -> Lines {
-        (0..count).map(|at| Line { sku: SkuId(u32::MAX - at), units: u32::MAX }).collect()
+    fn lines(count: u32) -> OrderLines {
+        (0..count).map(|at| OrderLine { sku: SkuId(u32::MAX - at), units: u32::MAX }).collect()
     }
 
     fn text(length: usize) -> Cow<'static, str> {

@@ -3,7 +3,7 @@
 use crate::desk::changes::Change;
 use crate::desk::sales::InSale;
 use crate::desk::{BuyerRequest, ClusterTime};
-use crate::{Line, Millis, MonotonicTime, OrderRequest, Request, SkuId};
+use crate::{Millis, MonotonicTime, OrderLine, OrderRequest, Request, SkuId};
 
 /// A request that has no final outcome yet, or a return of units that the Desk itself has created.
 pub(super) struct Pending<W> {
@@ -67,8 +67,8 @@ impl<W> Pending<W> {
 
     /// The order lines whose units the request takes from slice or pool. The implied lines, for the sales above its goods, come last.
     #[inline]
-    pub(super) fn lines(&self) -> impl Iterator<Item = &Line> {
-        let written: &[Line] = match self.submitted.request.bare() {
+    pub(super) fn lines(&self) -> impl Iterator<Item = &OrderLine> {
+        let written: &[OrderLine] = match self.submitted.request.bare() {
             _ if !self.draws => &[],
             Request::Order(order) => self.change.as_ref().map_or(&order.lines, |change| &change.added),
             Request::Confirm(step) => step.content.as_ref().map_or(&[], |content| &content.lines),

@@ -8,13 +8,13 @@ use crate::desk::pending::Pending;
 use crate::desk::route::Placement;
 use crate::desk::{ClusterTime, Desk, Records};
 use crate::planted::{self, Planted};
-use crate::{APART_SEATS, Line, Lines, MonotonicTime, Refusal, Request, SkuId, Stamp, sale};
+use crate::{APART_SEATS, MonotonicTime, OrderLine, OrderLines, Refusal, Request, SkuId, Stamp, sale};
 
 /// What the Desk computes on arrival for an order in a sale or a presale, or for seats.
 pub(super) struct InSale {
     /// One order line for each sale above the ordered goods. These lines change only while the order has no units reserved, so that it
     /// releases exactly the units that it reserved.
-    pub(super) implied: Lines,
+    pub(super) implied: OrderLines,
     /// The cost of the order's seat search, in 64-bit words of the seat maps of its goods and their sales.
     pub(super) scan_words: usize,
     /// The earliest and the latest time that the leader's clock may have shown when the order arrived.
@@ -60,7 +60,8 @@ impl<W> Desk<W> {
             Placement::WaitForReadIndex(_) | Placement::Refuse(Refusal::Capacity { .. }) => by_mirror,
             Placement::WaitForUnits(sku) => self.refusal(now, pending, sku, records).unwrap_or(by_mirror),
             Placement::Refuse(_) => {
-                let is_short = |line: &&Line| self.sku_cache.get(line.sku).is_some_and(|cached| cached.sellable(true) < line.units.into());
+                let is_short =
+                    |line: &&OrderLine| self.sku_cache.get(line.sku).is_some_and(|cached| cached.sellable(true) < line.units.into());
                 let admitted = || pending.lines().find(is_short).map_or(Placement::Fits, |line| Placement::WaitForUnits(line.sku));
                 certain_refusal(pending, records).map_or_else(admitted, Placement::Refuse)
             }
@@ -101,7 +102,7 @@ impl<W> Pending<W> {
     pub(super) fn follow_moves(&mut self, records: &impl Records) {
         let Some(order) = self.order().filter(|_| !planted::is(Planted::DeskForgetsSale)) else { return };
         let all = records.state().with_implied(&order.lines);
-        let (implied, scan_words) = (Lines::from_slice(&all[order.lines.len()..]), scan_words(&all, &self.submitted.request, records));
+        let (implied, scan_words) = (OrderLines::from_slice(&all[order.lines.len()..]), scan_words(&all, &self.submitted.request, records));
         match &mut self.in_sale {
             Some(in_sale) => (in_sale.implied, in_sale.scan_words) = (implied, scan_words),
             None if implied.is_empty() && scan_words == 0 => {}
@@ -119,7 +120,7 @@ pub(super) fn certain_refusal<W>(pending: &Pending<W>, records: &impl Records) -
 
 /// An upper bound of the cost that `apply` charges for the request's seat search, in 64-bit words of seat maps. `all` is the order's own
 /// lines plus the implied lines for the sales above its goods.
-pub(super) fn scan_words(all: &[Line], request: &Request<'_>, records: &impl Records) -> usize {
+pub(super) fn scan_words(all: &[OrderLine], request: &Request<'_>, records: &impl Records) -> usize {
     let words: usize = all.iter().map(|line| records.state().words_of_map(line.sku)).sum();
     let apart = request.options().seat_preferences().iter().filter(|preference| preference.apart && words > 0).count();
     words + apart * APART_SEATS

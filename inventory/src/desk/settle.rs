@@ -18,7 +18,7 @@ use crate::desk::limits::SETTLE_PAUSE;
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, Effect, Records};
 use crate::planted::{self, Planted};
-use crate::{BatchOutcomes, Line, LogIndex, MonotonicTime, Outcome, Refusal, SkuId, Stamp};
+use crate::{BatchOutcomes, LogIndex, MonotonicTime, OrderLine, Outcome, Refusal, SkuId, Stamp};
 
 /// An applied batch with requests that still need their responses. Their units are no longer provisional.
 pub(super) struct Settling<W> {
@@ -122,7 +122,7 @@ impl<W> Desk<W> {
     fn refused_for_units(&mut self, now: MonotonicTime, pending: Pending<W>, sku: SkuId, at: (LogIndex, Stamp), records: &impl Records) {
         let is_over = pending.deadline <= now || pending.waits_since.is_some_and(|since| now >= since.after(self.config.refill_wait));
         let has_key_now = super::route::recorded(&pending, records).is_some();
-        let asks_for_sku = pending.lines().any(|line: &Line| line.sku == sku);
+        let asks_for_sku = pending.lines().any(|line: &OrderLine| line.sku == sku);
         if is_over || has_key_now || !asks_for_sku {
             return self.refuse(pending, Refusal::Refilling { sku }, at, records);
         }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{OrderOption, OrderOptions};
-use crate::{Content, Lines, LogIndex, NodeId, Order, OrderRef, Seated, Seats, Stamp, Status, Who};
+use crate::{Content, LogIndex, NodeId, Order, OrderLines, OrderRef, Seated, Seats, Stamp, Status, Who};
 
 /// Maximum number of [changes](OrderOptions::is_change) that one entry processes. The limit exists because a change may write 71
 /// events, whereas any other request writes at most four.
@@ -17,7 +17,7 @@ pub struct Former {
     pub buyer: Box<str>,
     /// SKUs and units.
     #[serde(deserialize_with = "crate::cautious::list")]
-    pub lines: Lines,
+    pub lines: OrderLines,
     /// The seats of the order's lines.
     pub seats: Seats,
     /// Stamp of acceptance.

@@ -9,9 +9,9 @@
 
 mod change;
 mod entered;
+mod fast_codec;
 mod list;
 mod order;
-mod plain;
 mod sku;
 mod take_back;
 

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{OrderOption, OrderOptions};
-use crate::{KeyHash, Lines, MAX_PARTY, Seats};
+use crate::{KeyHash, MAX_PARTY, OrderLines, Seats};
 
 /// Most events that removing the stock of one order may write. That is as many as its import can have written.
 const MAX_STOCK_EVENTS: usize = 64;
@@ -15,7 +15,7 @@ pub struct TakeBack {
     pub import: KeyHash,
     /// The units that the order has brought to goods and sales, less those written off since. Each SKU appears once.
     #[serde(deserialize_with = "crate::cautious::list")]
-    pub units: Lines,
+    pub units: OrderLines,
     /// The seats that the order has unblocked. Each map appears once, with ascending seats.
     pub seats: Seats,
 }

@@ -27,7 +27,7 @@ pub use limits::*;
 pub use presale::*;
 pub use refusal::*;
 
-use crate::{Line, SkuId};
+use crate::{OrderLine, SkuId};
 
 /// A SKU, followed by the sales above it.
 pub type Path = SmallVec<[SkuId; MAX_PATH]>;
@@ -40,9 +40,9 @@ pub type Choices = SmallVec<[SkuId; MAX_CHOICES]>;
 ///
 /// If no SKU belongs to a sale, the lines are borrowed, not copied.
 #[inline]
-pub(crate) fn with_implied(written: &[Line], mut sale_of: impl FnMut(SkuId) -> Option<SkuId>) -> Cow<'_, [Line]> {
+pub(crate) fn with_implied(written: &[OrderLine], mut sale_of: impl FnMut(SkuId) -> Option<SkuId>) -> Cow<'_, [OrderLine]> {
     let mut all = Cow::Borrowed(written);
-    for &Line { mut sku, units } in written {
+    for &OrderLine { mut sku, units } in written {
         while let Some(sale) = sale_of(sku) {
             if matches!(all, Cow::Borrowed(_)) {
                 all = Cow::Owned(Vec::with_capacity(written.len() + MAX_PATH));
@@ -51,7 +51,7 @@ pub(crate) fn with_implied(written: &[Line], mut sale_of: impl FnMut(SkuId) -> O
             let all = all.to_mut();
             match all[written.len()..].iter_mut().find(|implied| implied.sku == sale) {
                 Some(implied) => implied.units = implied.units.saturating_add(units),
-                None => all.push(Line { sku: sale, units }),
+                None => all.push(OrderLine { sku: sale, units }),
             }
             sku = sale;
         }

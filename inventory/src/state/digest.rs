@@ -8,7 +8,7 @@ use super::Inventory;
 use super::entry::EntryContext;
 use super::hashing::{Domain, Keyed, StateHash};
 use super::limits::COMPARED_SKUS;
-use crate::{BatchResult, CommandOutcome, EventKind, Level, OrderOption, SkuId, codec, plain_event};
+use crate::{BatchResult, CommandOutcome, EventKind, Level, OrderOption, SkuId, codec, fast_codec};
 
 /// Typical encoded size of a batch's result, excluding its outcomes. Used to preallocate a buffer.
 const BATCH_BYTES: usize = 32;
@@ -141,7 +141,7 @@ fn hash_outcome(hash: &mut Keyed, outcome: &CommandOutcome) {
             match &batch.result {
                 BatchResult::Judged(outcomes) => {
                     let mut bytes = Vec::with_capacity(BATCH_BYTES + OUTCOME_BYTES * outcomes.outcomes.len());
-                    plain_event::write_outcomes(outcomes, &mut bytes);
+                    fast_codec::event::write_outcomes(outcomes, &mut bytes);
                     hash.u64(0).bytes(&bytes)
                 }
                 BatchResult::Repeated(_) => hash.u64(1),
@@ -188,6 +188,6 @@ fn hash_event(hash: &mut Keyed, kind: &EventKind, buffer: &mut Vec<u8>) {
 fn encoded<'a>(kind: &EventKind, buffer: &'a mut Vec<u8>) -> &'a [u8] {
     buffer.clear();
     buffer.reserve(EVENT_BYTES);
-    plain_event::write_kind(kind, buffer);
+    fast_codec::event::write_kind(kind, buffer);
     buffer
 }

@@ -2,7 +2,9 @@
 
 use super::hashing::{Domain, Keyed};
 use crate::planted::{self, Planted};
-use crate::{BuyerHash, Fingerprint, KeyHash, Line, Lines, OrderOption, OrderOptions, OrderRef, PlaceRef, Receipt, Secret, codec};
+use crate::{
+    BuyerHash, Fingerprint, KeyHash, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, PlaceRef, Receipt, Secret, codec,
+};
 
 /// Computes hashes keyed with a cluster's secret, which never changes after the bootstrap.
 #[derive(Clone, Copy, Debug)]
@@ -26,13 +28,13 @@ impl Hashes {
 
     /// Fingerprint of an order request: a hash that tells a retry from a different request with the same idempotency key. The sequence of
     /// the lines matters, because a retry sends the same body.
-    pub fn fingerprint(&self, buyer: &str, lines: &[Line], confirm: bool) -> Fingerprint {
+    pub fn fingerprint(&self, buyer: &str, lines: &[OrderLine], confirm: bool) -> Fingerprint {
         Fingerprint(self.request(buyer, lines, confirm).narrow())
     }
 
     /// Fingerprint of an order request with options. With no options it equals the fingerprint of the plain order.
     #[inline]
-    pub fn fingerprint_with(&self, buyer: &str, lines: &[Line], confirm: bool, options: &OrderOptions) -> Fingerprint {
+    pub fn fingerprint_with(&self, buyer: &str, lines: &[OrderLine], confirm: bool, options: &OrderOptions) -> Fingerprint {
         let mut hash = self.request(buyer, lines, confirm);
         for option in options.iter() {
             #[allow(clippy::match_wildcard_for_single_variants, reason = "a new option needs no arm")]
@@ -81,13 +83,13 @@ impl Hashes {
 
     /// Fingerprint of a partial return. `cancels` is true for a confirmed order and false for a held one. The sequence of the lines does
     /// not matter.
-    pub fn part_fingerprint(&self, order: OrderRef, cancels: bool, lines: &[Line]) -> Fingerprint {
+    pub fn part_fingerprint(&self, order: OrderRef, cancels: bool, lines: &[OrderLine]) -> Fingerprint {
         self.part_fingerprint_with(order, cancels, lines, &OrderOptions::NONE)
     }
 
     /// Fingerprint of a partial return with options. Only two options affect it: the named seats, and whether the units stay off sale.
-    pub fn part_fingerprint_with(&self, order: OrderRef, cancels: bool, lines: &[Line], options: &OrderOptions) -> Fingerprint {
-        let mut sorted = Lines::from(lines);
+    pub fn part_fingerprint_with(&self, order: OrderRef, cancels: bool, lines: &[OrderLine], options: &OrderOptions) -> Fingerprint {
+        let mut sorted = OrderLines::from(lines);
         sorted.sort_unstable();
         let mut hash = Keyed::new(&self.0, Domain::Part);
         hash.u64(order.index.0).u64(order.position.into()).u64(cancels.into()).lines(&sorted);
@@ -112,7 +114,7 @@ impl Hashes {
     }
 
     #[inline]
-    fn request(&self, buyer: &str, lines: &[Line], confirm: bool) -> Keyed {
+    fn request(&self, buyer: &str, lines: &[OrderLine], confirm: bool) -> Keyed {
         let mut hash = Keyed::new(&self.0, Domain::Request);
         hash.bytes(buyer.as_bytes()).lines(lines).u64(u64::from(confirm));
         hash
@@ -134,7 +136,7 @@ mod tests {
     fn they_are_the_hashes_of_the_state() {
         let state = Inventory::new();
         let hashes = Hashes::new(*state.secret());
-        let lines = [Line { sku: SkuId(3), units: 2 }];
+        let lines = [OrderLine { sku: SkuId(3), units: 2 }];
         assert_eq!(hashes.key("c", "b", "k"), state.key_hash("c", "b", "k"));
         assert_eq!(hashes.buyer("b"), state.buyer_hash("b"));
         assert_eq!(hashes.fingerprint("b", &lines, true), state.fingerprint("b", &lines, true));
@@ -142,7 +144,7 @@ mod tests {
 
     #[test]
     fn each_term_of_an_order_changes_its_fingerprint() {
-        let lines = [Line { sku: SkuId(3), units: 2 }];
+        let lines = [OrderLine { sku: SkuId(3), units: 2 }];
         let hashes = Hashes::new(Secret([3; 16]));
         let of =
             |ttl, reference, metadata| hashes.fingerprint_with("ann", &lines, false, &OrderOptions::of_order(ttl, reference, metadata));
@@ -163,7 +165,7 @@ mod tests {
     fn the_order_of_the_lines_of_a_partial_return_does_not_count() {
         let hashes = Hashes::new(Secret([3; 16]));
         let order = OrderRef { index: LogIndex(7), position: 1 };
-        let [one, two] = [(3, 2), (1, 4)].map(|(sku, units)| Line { sku: SkuId(sku), units });
+        let [one, two] = [(3, 2), (1, 4)].map(|(sku, units)| OrderLine { sku: SkuId(sku), units });
         assert_eq!(hashes.part_fingerprint(order, true, &[one, two]), hashes.part_fingerprint(order, true, &[two, one]));
         assert_ne!(hashes.part_fingerprint(order, true, &[one]), hashes.part_fingerprint(order, false, &[one]));
     }

@@ -6,7 +6,7 @@
 //! Numbers are hashed little-endian, texts with their length.
 
 use super::sip::Sip;
-use crate::{BuyerHash, Content, Fingerprint, Line, Order, Seated, Secret};
+use crate::{BuyerHash, Content, Fingerprint, Order, OrderLine, Seated, Secret};
 
 /// A value that replicas compare by hash.
 pub(super) trait StateHash {
@@ -81,7 +81,7 @@ impl Keyed {
     }
 
     #[inline]
-    pub(super) fn lines(&mut self, lines: &[Line]) -> &mut Self {
+    pub(super) fn lines(&mut self, lines: &[OrderLine]) -> &mut Self {
         self.u64(lines.len() as u64);
         for line in lines {
             self.u64(u64::from(line.sku.0) << 32 | u64::from(line.units));
@@ -133,7 +133,7 @@ pub(super) fn content_fingerprint(secret: &Secret, content: &Content<'_>, seats:
     content_hash(secret, content.buyer.as_bytes(), &content.lines, content.created.0, content.node.0, seats)
 }
 
-fn content_hash(secret: &Secret, buyer: &[u8], lines: &[Line], created: u64, node: u64, seats: &[Seated]) -> u64 {
+fn content_hash(secret: &Secret, buyer: &[u8], lines: &[OrderLine], created: u64, node: u64, seats: &[Seated]) -> u64 {
     Keyed::new(secret, Domain::Content).bytes(buyer).lines(lines).u64(created).u64(node).seats(seats).narrow()
 }
 

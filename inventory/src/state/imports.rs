@@ -12,8 +12,8 @@ use super::snapshot::bytes::SnapshotBytes;
 use super::tables::gradual_map::GradualMap;
 use super::tables::pages::Packed;
 use super::{Fill, Inventory};
-use crate::plain::{Onto, Rest};
-use crate::{KeyHash, Line, OrderRef, Secret, SkuId};
+use crate::fast_codec::{Onto, Rest};
+use crate::{KeyHash, OrderLine, OrderRef, Secret, SkuId};
 
 #[derive(Clone)]
 pub(super) struct Imports {
@@ -95,7 +95,7 @@ impl Inventory {
         Fill { used: self.imports.by_id.len() as u64, limit: MAX_IMPORTED }
     }
 
-    pub(super) fn note_import(&mut self, id: KeyHash, order: Packed, lines: &[Line]) {
+    pub(super) fn note_import(&mut self, id: KeyHash, order: Packed, lines: &[OrderLine]) {
         self.imports.by_id.insert(id, Imported { order, skus: lines.iter().map(|line| line.sku).collect() });
     }
 

@@ -15,7 +15,7 @@ use super::entry::EntryContext;
 use super::hashing::Keyed;
 use super::tables::records::HeldOrder;
 use super::{Inventory, Sku};
-use crate::{EntryAt, Halt, Level, Line, LogIndex, MAX_PAUSES, Millis, SkuId, Stamp, Status, codec};
+use crate::{EntryAt, Halt, Level, LogIndex, MAX_PAUSES, Millis, OrderLine, SkuId, Stamp, Status, codec};
 
 /// A pause that has ended. The serialized layout is frozen and hashed: never add a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,14 +84,14 @@ impl Inventory {
 
     /// The own deadline that a live hold needs so that it ends at the same time with only the lines in `left`. It would otherwise lose
     /// the pauses of the SKUs that it has returned.
-    pub(super) fn own_deadline_with(&self, held: &HeldOrder, left: &[Line]) -> Stamp {
+    pub(super) fn own_deadline_with(&self, held: &HeldOrder, left: &[OrderLine]) -> Stamp {
         let until = self.deadline(held).until;
         until.before(self.deadline_with(until, held.order.at.index, left).until - until)
     }
 
-    fn deadline_with(&self, own: Stamp, accepted: LogIndex, lines: &[Line]) -> Deadline {
+    fn deadline_with(&self, own: Stamp, accepted: LogIndex, lines: &[OrderLine]) -> Deadline {
         let mut pauses: SmallVec<[(Pause, Option<SkuId>); 4]> = SmallVec::new();
-        for Line { sku, .. } in self.with_implied(lines).iter() {
+        for OrderLine { sku, .. } in self.with_implied(lines).iter() {
             let Some(ended) = self.pauses.0.get(sku) else { continue };
             let running = self.skus.get(*sku).and_then(Sku::paused_at).map(|began| (Pause { began, ended: self.clock }, Some(*sku)));
             pauses.extend(ended.iter().map(|pause| (*pause, None)).chain(running).filter(|(pause, _)| accepted < pause.began.index));

@@ -7,8 +7,8 @@ use super::{Hashes, Inventory, Session, Sku};
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{HoldNotes, Phase};
 use crate::{
-    BuyerHash, Epoch, Fingerprint, KeyHash, KeyRecord, Level, Line, LogIndex, MemberRecords, Millis, MoreParams, NodeId, Order, OrderRef,
-    Params, Policy, Refusal, Seated, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
+    BuyerHash, Epoch, Fingerprint, KeyHash, KeyRecord, Level, LogIndex, MemberRecords, Millis, MoreParams, NodeId, Order, OrderLine,
+    OrderRef, Params, Policy, Refusal, Seated, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
 };
 
 /// An order as it is now.
@@ -188,7 +188,7 @@ impl Inventory {
     }
 
     /// Hashes what an order request asks for, so that its retries can be recognized. See [`Hashes::fingerprint`].
-    pub fn fingerprint(&self, buyer: &str, lines: &[Line], confirm: bool) -> Fingerprint {
+    pub fn fingerprint(&self, buyer: &str, lines: &[OrderLine], confirm: bool) -> Fingerprint {
         Hashes::new(*self.secret()).fingerprint(buyer, lines, confirm)
     }
 
@@ -208,7 +208,7 @@ impl Inventory {
     }
 
     /// How long an order with these lines is held if it requests no hold time. Zero means that it is confirmed at once.
-    pub fn usual_hold(&self, lines: &[Line]) -> Millis {
+    pub fn usual_hold(&self, lines: &[OrderLine]) -> Millis {
         self.shortest_hold(lines).unwrap_or(Millis(0))
     }
 

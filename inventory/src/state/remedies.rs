@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::hashing::Keyed;
 use super::{Inventory, Sku};
 use crate::planted::{self, Planted};
-use crate::{Fingerprint, Halt, Level, Line, LogIndex, MAX_CALL_OFFS, MAX_PATH, OrderOptions, SkuId, codec};
+use crate::{Fingerprint, Halt, Level, LogIndex, MAX_CALL_OFFS, MAX_PATH, OrderLine, OrderOptions, SkuId, codec};
 
 /// The entries that began and ended a call-off.
 type Span = (LogIndex, LogIndex);
@@ -157,7 +157,7 @@ impl Inventory {
 
     /// Notes whether a new order is an import or an ordinary one. `lines` must include the implied lines.
     #[inline]
-    pub(super) fn note_selling(&mut self, lines: &[Line], options: &OrderOptions) {
+    pub(super) fn note_selling(&mut self, lines: &[OrderLine], options: &OrderOptions) {
         let is_import = options.is_import() && self.level >= Level::IMPORTS_KEEP_COUNTS;
         if is_import || !self.remedies.unsold.is_empty() && options.entered().is_none() {
             for line in lines {

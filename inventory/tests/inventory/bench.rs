@@ -114,7 +114,7 @@ impl Bench {
     }
 
     fn ask_of(&self, key: &'static str, units: u32) -> BuyerRequest {
-        let lines: Lines = [Line { sku: SkuId(0), units }].into_iter().collect();
+        let lines: OrderLines = [OrderLine { sku: SkuId(0), units }].into_iter().collect();
         let (buyer, state) = ("ann", &self.inventory);
         BuyerRequest {
             key: Some(state.key_hash("", buyer, key)),

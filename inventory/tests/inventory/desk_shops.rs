@@ -16,7 +16,7 @@ fn raised(slice: u64) -> Bench {
 
 /// Builds a request that cancels `returned` units of `order`, which still has `had` units.
 fn cancel(bench: &Bench, order: OrderRef, had: u32, returned: u32) -> BuyerRequest {
-    let lines = |units| [Line { sku: SKU, units }].into_iter().collect::<Lines>();
+    let lines = |units| [OrderLine { sku: SKU, units }].into_iter().collect::<OrderLines>();
     let content = Content { buyer: "ann".into(), lines: lines(had), created: bench.stamp(), node: NodeId(1) };
     let step = Transition { order, content: Some(content), apply_before: Stamp(u64::MAX) };
     let part = Part { step, caller: "".into(), key: "return".into(), lines: lines(returned) };
@@ -77,7 +77,7 @@ fn an_order_in_flight_for_a_removed_sku_is_refused_by_apply_and_leaves_nothing_p
 fn an_order_with_an_unknown_sku_claims_no_more_units_of_another_than_there_are() {
     let mut bench = raised(50);
     bench.pass(5_000);
-    let lines = [Line { sku: SKU, units: 200 }, Line { sku: SkuId(7), units: 1 }].into_iter().collect();
+    let lines = [OrderLine { sku: SKU, units: 200 }, OrderLine { sku: SkuId(7), units: 1 }].into_iter().collect();
     let apply_before = bench.stamp() + Millis(2_000);
     let order = OrderRequest { caller: "".into(), key: "a".into(), buyer: "ann".into(), lines, confirm: false, apply_before };
     let ask = BuyerRequest::new(Request::Order(order), &Hashes::new(*bench.inventory.secret()));

@@ -104,7 +104,7 @@ fn busy(level: Level, began: u64) -> World {
     wait(&mut world, 12);
     world.request(1, Request::Order(order("bob", "held", &[(tee, 1)])));
     let Outcome::Accepted { order, .. } = world.request(1, confirmed("eve", &[(tee, 2)])) else { panic!("not accepted") };
-    let lines = [Line { sku: tee, units: 1 }].into_iter().collect();
+    let lines = [OrderLine { sku: tee, units: 1 }].into_iter().collect();
     world.request(1, Request::CancelPart(Box::new(Part { step: world.step(order, true), caller: "shop".into(), key: "r".into(), lines })));
     world.apply(Command::AdjustStock(AdjustStock { sku: tee, delta: 1, reason: "found".into(), reference: None, key: "a".into() }));
     world

@@ -15,8 +15,8 @@ fn world() -> (World, SkuId, SkuId) {
     (world, tee, mug)
 }
 
-fn lines(lines: &[(SkuId, u32)]) -> Lines {
-    lines.iter().map(|&(sku, units)| Line { sku, units }).collect()
+fn lines(lines: &[(SkuId, u32)]) -> OrderLines {
+    lines.iter().map(|&(sku, units)| OrderLine { sku, units }).collect()
 }
 
 fn accepted(outcome: Outcome) -> OrderRef {

@@ -29,7 +29,7 @@ fn confirmed(order: OrderRef, changed: bool) -> Outcome {
 }
 
 fn give_back(world: &World, order: OrderRef, sku: SkuId, by: Author) -> Request<'static> {
-    let (key, lines) = (world.state.last_index().to_string().into(), [Line { sku, units: 1 }].into_iter().collect());
+    let (key, lines) = (world.state.last_index().to_string().into(), [OrderLine { sku, units: 1 }].into_iter().collect());
     Request::ReleasePart(Box::new(Part { step: world.step(order, true), caller: "".into(), key, lines })).with(OrderOption::By(by).into())
 }
 

@@ -34,7 +34,7 @@ const CAUSES: [Cause; 11] = [
 ];
 
 fn line(ask: &mut OrderRequest<'static>, sku: SkuId, units: u32) {
-    ask.lines.insert(0, Line { sku, units });
+    ask.lines.insert(0, OrderLine { sku, units });
 }
 
 /// Creates a test cluster in which every reason in `CAUSES` can occur. The buyer `full` has as many idempotency keys as a buyer may have,

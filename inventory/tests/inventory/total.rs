@@ -26,8 +26,8 @@ fn number() -> impl Strategy<Value = u64> + Clone {
     prop_oneof![6 => 0_u64..8, 1 => Just(u64::MAX), 1 => Just(1 << 48), 1 => any::<u64>()]
 }
 
-fn line() -> impl Strategy<Value = Line> + Clone {
-    (number(), number()).prop_map(|(sku, units)| Line { sku: SkuId(sku as u32), units: units as u32 })
+fn line() -> impl Strategy<Value = OrderLine> + Clone {
+    (number(), number()).prop_map(|(sku, units)| OrderLine { sku: SkuId(sku as u32), units: units as u32 })
 }
 
 fn step() -> impl Strategy<Value = Transition<'static>> {
@@ -90,8 +90,8 @@ fn former() -> impl Strategy<Value = OrderOption> {
     })
 }
 
-fn good_lines() -> impl Strategy<Value = Vec<Line>> {
-    prop::collection::vec((0_u32..3, 1_u32..4).prop_map(|(sku, units)| Line { sku: SkuId(sku), units }), 1..3)
+fn good_lines() -> impl Strategy<Value = Vec<OrderLine>> {
+    prop::collection::vec((0_u32..3, 1_u32..4).prop_map(|(sku, units)| OrderLine { sku: SkuId(sku), units }), 1..3)
 }
 
 /// A well-formed order, which may replace another.
@@ -138,7 +138,7 @@ fn plain_request() -> impl Strategy<Value = Request<'static>> {
     let own = (order(), prop::option::of(number()), prop::option::of(".{0,9}"), prop::option::of(".{0,9}"));
     let part = || (step(), ".{0,3}", prop::collection::vec(line(), 0..20));
     let part_of =
-        |(step, key, lines): (_, String, Vec<Line>)| Box::new(Part { step, caller: "".into(), key: key.into(), lines: lines.into() });
+        |(step, key, lines): (_, String, Vec<OrderLine>)| Box::new(Part { step, caller: "".into(), key: key.into(), lines: lines.into() });
     prop_oneof![
         4 => order().prop_map(Request::Order),
         2 => own.prop_map(|(order, ttl, reference, metadata)| {

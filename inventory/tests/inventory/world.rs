@@ -89,7 +89,7 @@ pub(crate) fn order(buyer: &str, key: &str, lines: &[(SkuId, u32)]) -> OrderRequ
         caller: "shop".into(),
         key: key.to_owned().into(),
         buyer: buyer.to_owned().into(),
-        lines: lines.iter().map(|&(sku, units)| Line { sku, units }).collect(),
+        lines: lines.iter().map(|&(sku, units)| OrderLine { sku, units }).collect(),
         confirm: false,
         apply_before: Stamp(u64::MAX),
     }

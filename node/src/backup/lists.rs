@@ -5,7 +5,7 @@ use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
 use holdfast_api::{Channel, LineInfo, OrderFacts, OrderInfo, OrderPage, OrderStatus, Refund, Time, parse_metadata};
-use holdfast_inventory::{Inventory, Line, OrderRef, Seated, SkuId, Stamp, seal};
+use holdfast_inventory::{Inventory, OrderLine, OrderRef, Seated, SkuId, Stamp, seal};
 use holdfast_node_cli::output::{counted, word};
 use holdfast_node_cli::whole_file::WholeFile;
 use holdfast_node_export::orders::Export;
@@ -171,8 +171,8 @@ fn id(state: &Inventory, order: OrderRef) -> String {
     seal(state.secret(), state.epoch(), order)
 }
 
-fn named(state: &Inventory, lines: &[Line], seats: &[Seated]) -> Vec<LineInfo> {
-    let named = |line: &Line| {
+fn named(state: &Inventory, lines: &[OrderLine], seats: &[Seated]) -> Vec<LineInfo> {
+    let named = |line: &OrderLine| {
         let mut shown = LineInfo::new(state.sku_or_removed(line.sku).map_or("?", |sku| sku.name.as_str()), line.units);
         let seated = seats.iter().find(|seated| seated.sku == line.sku);
         if let Some((seated, seating)) = seated.and_then(|seated| Some((seated, state.seating(seated.map)?))) {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::iter::successors;
 use std::sync::Arc;
 
-use holdfast_inventory::{Applied, EntryAt, EventKind, Inventory, Lines, Order, OrderOptions, OrderRef, Seated, Stamp, Status};
+use holdfast_inventory::{Applied, EntryAt, EventKind, Inventory, Order, OrderLines, OrderOptions, OrderRef, Seated, Stamp, Status};
 
 use super::LaterStock;
 
@@ -41,7 +41,7 @@ pub struct LostCancel {
     /// Its entry.
     pub at: EntryAt,
     /// The cancelled units.
-    pub lines: Lines,
+    pub lines: OrderLines,
     /// Their seats.
     pub seats: Vec<Seated>,
     /// Whether the order went on with other units.
@@ -55,7 +55,7 @@ pub enum LaterChange<'a> {
     /// It was paid, with this payment if the shop named one.
     Paid(Option<&'a str>),
     /// These units and seats of it were returned.
-    Reduced(&'a Lines, &'a [Seated]),
+    Reduced(&'a OrderLines, &'a [Seated]),
     /// It was held at the point, and was released unpaid.
     Released,
     /// It was cancelled, and no lost order takes its place.
@@ -77,7 +77,7 @@ struct Lost {
 struct Kept {
     confirmed_at: Option<Stamp>,
     payment: Option<(Stamp, Arc<str>)>,
-    returns: Vec<(Stamp, Lines, Vec<Seated>)>,
+    returns: Vec<(Stamp, OrderLines, Vec<Seated>)>,
     ended: Option<(Stamp, Status)>,
     replaced_by: Option<OrderRef>,
     taken_back_at: Option<Stamp>,
@@ -136,7 +136,7 @@ impl LaterOrders {
     pub(super) fn take(&mut self, applied @ Applied { index, stamp, events, .. }: &Applied, state: &Inventory) {
         self.stock.take(applied);
         let mut ended = Vec::new();
-        let cancel = |lines: &Lines, seats: &[Seated], is_partial| LostCancel {
+        let cancel = |lines: &OrderLines, seats: &[Seated], is_partial| LostCancel {
             at: EntryAt { index: *index, stamp: *stamp },
             lines: lines.clone(),
             seats: seats.to_vec(),

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use holdfast_inventory::{Board, EventKind, Inventory, Line, LogIndex, MAX_PATH, Order, Sku, SkuId, Status};
+use holdfast_inventory::{Board, EventKind, Inventory, LogIndex, MAX_PATH, Order, OrderLine, Sku, SkuId, Status};
 use holdfast_storage::OrderLog;
 
 use super::links::Links;
@@ -113,7 +113,7 @@ impl Ledger {
 
     /// Subtracts the `returned` units of a partial return, because `count` has added the whole order. Returns `None` if more units are
     /// returned than were counted.
-    fn subtract(&mut self, inventory: &Inventory, returned: &[Line], status: Status) -> Option<()> {
+    fn subtract(&mut self, inventory: &Inventory, returned: &[OrderLine], status: Status) -> Option<()> {
         for (id, back) in units_by_sku(inventory, returned) {
             if let Some(units) = self.skus.get_mut(&id)?.units(status) {
                 *units = units.checked_sub(back)?;
@@ -138,7 +138,7 @@ impl Ledger {
 }
 
 /// The units of these lines for each of their SKUs and each sale above them.
-fn units_by_sku(inventory: &Inventory, lines: &[Line]) -> BTreeMap<SkuId, u64> {
+fn units_by_sku(inventory: &Inventory, lines: &[OrderLine]) -> BTreeMap<SkuId, u64> {
     let mut units = BTreeMap::new();
     for line in lines {
         let above = |sku: &SkuId| inventory.sku_or_removed(*sku)?.sale();
@@ -197,7 +197,7 @@ impl SkuLedger {
 pub(super) mod tests {
     use holdfast_inventory::{
         Applied, Batch, Command, Content, CreateSku, DiskId, DrawSecret, Entry, FirstMember, Join, Level, LineCommand, LineOrder,
-        LineTerms, Lines, NodeId, OrderRef, OrderRequest, Part, Request, Seq, SessionId, SettingsPatch, SkuName, SkuOption, Stamp,
+        LineTerms, NodeId, OrderLines, OrderRef, OrderRequest, Part, Request, Seq, SessionId, SettingsPatch, SkuName, SkuOption, Stamp,
         Transition,
     };
     use holdfast_storage::{DataDir, OpenMode};
@@ -237,7 +237,7 @@ pub(super) mod tests {
     fn returned_parts_and_removed_skus_are_part_of_the_sums() {
         let (mut state, _, mut events) = history();
         let part = |position, units, left: u32| {
-            let lines = |units| -> Lines { [Line { sku: SkuId(0), units }].into_iter().collect() };
+            let lines = |units| -> OrderLines { [OrderLine { sku: SkuId(0), units }].into_iter().collect() };
             let content = Content { buyer: "ann".into(), lines: lines(left), created: Stamp(1_000), node: NodeId(1) };
             let order = OrderRef { index: LogIndex(5), position };
             let step = Transition { order, content: Some(content), apply_before: Stamp(u64::MAX) };
@@ -269,7 +269,7 @@ pub(super) mod tests {
         let returns = events.iter_mut().flat_map(|applied| &mut applied.events);
         let wrong =
             returns.filter_map(|event| if let EventKind::Reduced { returned, .. } = &mut event.kind { Some(returned) } else { None });
-        wrong.take(1).for_each(Lines::clear);
+        wrong.take(1).for_each(OrderLines::clear);
         let error = ledger_of(&events, &state).and_then(|ledger| ledger.agrees_with(&state)).unwrap_err();
         assert!(error.contains("2 confirmed"), "{error}");
     }
@@ -308,7 +308,7 @@ pub(super) mod tests {
             Command::create_sku(create, options.iter().cloned().collect::<holdfast_inventory::SkuOptions>())
         };
         let [tour, floor, adult, seat] = [1, 2, 3, 4].map(SkuId);
-        let lines = [Line { sku: adult, units: 2 }, Line { sku: seat, units: 1 }].into_iter().collect();
+        let lines = [OrderLine { sku: adult, units: 2 }, OrderLine { sku: seat, units: 1 }].into_iter().collect();
         let order = OrderRequest {
             caller: "".into(),
             key: "sale".into(),

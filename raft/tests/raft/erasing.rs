@@ -48,7 +48,7 @@ async fn tick(cluster: &Cluster, times: u32) {
 async fn buy_and_erase(cluster: &Cluster) -> OrderRef {
     let open = OpenSession { node: NodeId(1), incarnation: Incarnation(1), attempt: Attempt(1) };
     let (session, _) = propose(cluster, Command::OpenSession(open)).await;
-    let (lines, apply_before) = ([Line { sku: SkuId(0), units: 1 }].into_iter().collect(), Stamp(u64::MAX));
+    let (lines, apply_before) = ([OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect(), Stamp(u64::MAX));
     let order =
         OrderRequest { caller: "".into(), key: "key-secret".into(), buyer: "ann-secret".into(), lines, confirm: true, apply_before };
     let requests = vec![Request::Order(order).with(OrderOption::Reference("ref-secret".into()).into())];

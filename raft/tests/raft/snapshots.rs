@@ -204,7 +204,7 @@ async fn holds_from_a_snapshot_get_their_notes_back() {
     let session = propose(Command::OpenSession(OpenSession { node: NodeId(1), incarnation: Incarnation(1), attempt: Attempt(1) })).await;
     let reference = |number: usize| (!number.is_multiple_of(3)).then(|| OrderOption::Reference(format!("WEB-{number}").into()));
     let hold = |number: usize| {
-        let (lines, buyer) = ([Line { sku: SkuId(0), units: 1 }].into_iter().collect(), number.to_string().into());
+        let (lines, buyer) = ([OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect(), number.to_string().into());
         let order = OrderRequest { caller: "".into(), key: "k".into(), buyer, lines, confirm: false, apply_before: Stamp(u64::MAX) };
         Request::Order(order).with(reference(number).into_iter().collect())
     };

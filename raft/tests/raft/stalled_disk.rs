@@ -43,7 +43,7 @@ fn orders(session: SessionId, seq: u64) -> Bytes {
     let order = |n: usize| {
         let key = format!("{seq}-{n}");
         let buyer = format!("{key:-<BUYER_BYTES$}");
-        let lines = [Line { sku: SkuId(0), units: 1 }].into_iter().collect();
+        let lines = [OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect();
         let (key, buyer) = (Cow::Owned(key), Cow::Owned(buyer));
         Request::Order(OrderRequest { caller: "".into(), key, buyer, lines, confirm: true, apply_before: Stamp(u64::MAX) })
     };

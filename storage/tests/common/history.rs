@@ -1,8 +1,8 @@
 //! A history of orders for tests of the order log.
 
 use holdfast_inventory::{
-    AuditAction, AuditEntry, AuditResult, BuyerHash, Event, EventKind, KeyHash, Level, Line, Lines, LogIndex, NodeId, Order, OrderRef,
-    SkuId, Stamp, Status, Who,
+    AuditAction, AuditEntry, AuditResult, BuyerHash, Event, EventKind, KeyHash, Level, LogIndex, NodeId, Order, OrderLine, OrderLines,
+    OrderRef, SkuId, Stamp, Status, Who,
 };
 use holdfast_storage::OrderLog;
 
@@ -25,7 +25,7 @@ pub fn stamp(index: u64) -> Stamp {
 }
 
 pub fn order(at: OrderRef, buyer: &str, skus: &[u32], previous: Option<OrderRef>) -> Order {
-    let lines = skus.iter().map(|sku| Line { sku: SkuId(*sku), units: 1 }).collect();
+    let lines = skus.iter().map(|sku| OrderLine { sku: SkuId(*sku), units: 1 }).collect();
     let created = stamp(at.index.0);
     Order { at, buyer: buyer.into(), lines, created, node: NodeId(1), key: KeyHash(7), previous }
 }
@@ -51,8 +51,8 @@ pub fn noted(order: OrderRef, reference: &str) -> Event {
 /// The event of a partial return that leaves a confirmed order with the lines `left`, as pairs of SKU and units. The returned lines stay
 /// empty, because no test here reads them.
 pub fn reduced(position: u16, order: OrderRef, left: &[(u32, u32)]) -> Event {
-    let left = left.iter().map(|(sku, units)| Line { sku: SkuId(*sku), units: *units }).collect();
-    Event { position, kind: EventKind::Reduced { order, returned: Lines::new(), left, status: Status::Confirmed, content: None } }
+    let left = left.iter().map(|(sku, units)| OrderLine { sku: SkuId(*sku), units: *units }).collect();
+    Event { position, kind: EventKind::Reduced { order, returned: OrderLines::new(), left, status: Status::Confirmed, content: None } }
 }
 
 /// An entry that accepts three orders and confirms those of the previous entry.

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 use holdfast_inventory::{
-    Attempt, Batch, Bootstrap, Command, Content, CreateSku, DiskId, Entry, EventKind, FirstMember, Incarnation, Inventory, Level, Line,
-    LogIndex, NodeId, OpenSession, Order, OrderOption, OrderOptions, OrderRequest, Params, Request, Secret, Seq, SessionId, SettingsPatch,
+    Attempt, Batch, Bootstrap, Command, Content, CreateSku, DiskId, Entry, EventKind, FirstMember, Incarnation, Inventory, Level, LogIndex,
+    NodeId, OpenSession, Order, OrderLine, OrderOption, OrderOptions, OrderRequest, Params, Request, Secret, Seq, SessionId, SettingsPatch,
     SkuId, SkuName, Stamp, Transition, codec,
 };
 
@@ -62,7 +62,7 @@ impl Shop {
     fn hold(&mut self) -> Request<'static> {
         let (key, buyer) = (self.uuid(), self.uuid());
         let options = OrderOptions::of_order(None, Some(&format!("WEB-{}", &key[..13])), Some(r#"{"channel":"web","price":12900}"#));
-        let lines = [Line { sku: SkuId(0), units: 1 }].into_iter().collect();
+        let lines = [OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect();
         let order =
             OrderRequest { caller: "".into(), key: key.into(), buyer: buyer.into(), lines, confirm: false, apply_before: Stamp(2 * STAMP) };
         Request::Order(order).with(options)

@@ -37,7 +37,7 @@ pub const QUICK: Definition = Definition {
                 "holdfast_inventory::line::shuffle::tests::each_tenth_of_a_million",
                 "holdfast_inventory::state::tables::gradual_map::tests::clones_and_what",
                 "holdfast_inventory::membership_reconciler::way_out_tests::",
-                "holdfast_inventory::plain_event::tests::so_it_does_for_outcomes",
+                "holdfast_inventory::fast_codec::event::tests::so_it_does_for_outcomes",
                 "holdfast_raft::backup::tests::at_every_level",
                 "holdfast_raft::suite::",
                 "holdfast_storage::log::damage_tests::",

@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use holdfast_inventory::{
-    AdjustStock, Answer, ClusterTime, Command, Content, LateConfirm, Level, Line, Lines, LogIndex, Millis, MonotonicTime, OrderOption,
-    OrderOptions, OrderRef, PatchSku, SettingsPatch, SkuId, Stamp, codec,
+    AdjustStock, Answer, ClusterTime, Command, Content, LateConfirm, Level, LogIndex, Millis, MonotonicTime, OrderLine, OrderLines,
+    OrderOption, OrderOptions, OrderRef, PatchSku, SettingsPatch, SkuId, Stamp, codec,
 };
 
 use super::World;
@@ -108,13 +108,13 @@ impl World {
         }
     }
 
-    pub(super) fn some_lines(&mut self) -> Lines {
+    pub(super) fn some_lines(&mut self) -> OrderLines {
         let first = self.any_goods();
         let units = |world: &mut Self| u32::try_from(world.random.between(1, world.plan.most_units)).unwrap_or(1);
-        let mut lines = Lines::from_slice(&[Line { sku: first, units: units(self) }]);
+        let mut lines = OrderLines::from_slice(&[OrderLine { sku: first, units: units(self) }]);
         let second = self.any_goods();
         if second != first && self.random.chance(400) {
-            lines.push(Line { sku: second, units: units(self) });
+            lines.push(OrderLine { sku: second, units: units(self) });
         }
         lines
     }
@@ -271,7 +271,7 @@ impl World {
 
     /// One buyer, one unit, one order.
     pub(super) fn ask_one(&mut self, at: usize, sku: SkuId, key: &str) -> Option<usize> {
-        let lines = Lines::from_slice(&[Line { sku, units: 1 }]);
+        let lines = OrderLines::from_slice(&[OrderLine { sku, units: 1 }]);
         self.ask(at, Wish::Order { key: key.into(), buyer: format!("buyer-of-{key}"), lines, terms: Terms::at_once() })
     }
 

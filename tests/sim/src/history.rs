@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Author, BuyerRequest, ChangePlace, Choices, Content, Former, Hashes, Join, KeyHash, Level, Lines, LogIndex, Millis,
-    MonotonicTime, OrderOption, OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SeatPreference, SkuId,
+    Answer, Author, BuyerRequest, ChangePlace, Choices, Content, Former, Hashes, Join, KeyHash, Level, LogIndex, Millis, MonotonicTime,
+    OrderLines, OrderOption, OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SeatPreference, SkuId,
     Stamp, Transition,
 };
 
@@ -15,11 +15,11 @@ use super::tally::Operation;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Wish {
     /// An order under a key.
-    Order { key: String, buyer: String, lines: Lines, terms: Terms },
+    Order { key: String, buyer: String, lines: OrderLines, terms: Terms },
     /// A step in the life of an order that a buyer knows of.
     Step { step: Operation, order: OrderRef },
     /// Some units of an order go back, under a key of their own. The lines are sorted, so that equal returns are equal wishes.
-    Part { key: String, order: OrderRef, cancels: bool, lines: Lines, seats: Vec<SeatPreference>, writes_off: bool },
+    Part { key: String, order: OrderRef, cancels: bool, lines: OrderLines, seats: Vec<SeatPreference>, writes_off: bool },
     /// A place in a line, or no longer.
     Line(LineWish),
 }

@@ -1,6 +1,6 @@
 //! The allowed status changes of an order.
 
-use holdfast_inventory::{BY_THE_LINE, Event, EventKind, Inventory, LateConfirm, Line, Millis, OrderRef, Stamp, Status};
+use holdfast_inventory::{BY_THE_LINE, Event, EventKind, Inventory, LateConfirm, Millis, OrderLine, OrderRef, Stamp, Status};
 
 use super::history::{Attempt, History, LineWish, Wish};
 use super::sold::Sold;
@@ -10,7 +10,7 @@ use super::violation::{Checked, hold};
 /// Whether an order is what the attempt that made it asked for, at its node. `lowered`: the quantity to which its place was lowered since.
 pub(super) fn is_as_asked(sold: &Sold, status: Status, attempt: &Attempt, lowered: Option<u32>, history: &History) -> Checked {
     if let Wish::Line(wish @ LineWish::Join { buyer, quantity, confirm, .. }) = &attempt.wish {
-        let is_chosen = wish.goods().iter().any(|&sku| *sold.lines == [Line { sku, units: lowered.unwrap_or(*quantity) }]);
+        let is_chosen = wish.goods().iter().any(|&sku| *sold.lines == [OrderLine { sku, units: lowered.unwrap_or(*quantity) }]);
         let same = sold.buyer == *buyer && is_chosen && sold.node == BY_THE_LINE;
         hold!(Acknowledged, same && status.is_live() && (!confirm || status == Status::Confirmed), "{:?} became {sold:?}", attempt.wish);
         return Ok(());

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use holdfast_inventory::{Halt, Inventory, Line, LogIndex, MAX_PATH, Presale, SaleState, Settings, SkuId, Stamp};
+use holdfast_inventory::{Halt, Inventory, LogIndex, MAX_PATH, OrderLine, Presale, SaleState, Settings, SkuId, Stamp};
 
 /// What operators have set for one SKU.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -182,13 +182,13 @@ impl<'a> Shop<'a> {
     }
 
     /// The lines, and one for each sale above them.
-    pub(super) fn implied(self, lines: &[Line]) -> Vec<Line> {
-        let mut all: Vec<Line> = Vec::new();
+    pub(super) fn implied(self, lines: &[OrderLine]) -> Vec<OrderLine> {
+        let mut all: Vec<OrderLine> = Vec::new();
         for line in lines {
             for sku in self.path(line.sku) {
                 match all.iter_mut().find(|known| known.sku == sku) {
                     Some(known) => known.units += line.units,
-                    None => all.push(Line { sku, units: line.units }),
+                    None => all.push(OrderLine { sku, units: line.units }),
                 }
             }
         }

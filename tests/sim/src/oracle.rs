@@ -9,7 +9,7 @@ use holdfast_client::api::{OrderStatus, ProblemType};
 use holdfast_client::oracle::{
     Asked, Call, Change, Entry, Heard, History, Judgement, Ledger, LedgerOrder, Line, Name, Names, Step, Terms, judge,
 };
-use holdfast_inventory::{Answer, Event, EventKind, Lines, LogIndex, MonotonicTime, Order, OrderRef, Refusal, SkuId, Stamp, Status};
+use holdfast_inventory::{Answer, Event, EventKind, LogIndex, MonotonicTime, Order, OrderLines, OrderRef, Refusal, SkuId, Stamp, Status};
 
 use super::World;
 use super::history::{Attempt, Wish};
@@ -258,6 +258,6 @@ fn order_name(order: OrderRef, names: &mut Names) -> Name {
     names.number(&format!("order {order}"))
 }
 
-fn lines_of(lines: &Lines, names: &mut Names) -> Vec<Line> {
+fn lines_of(lines: &OrderLines, names: &mut Names) -> Vec<Line> {
     lines.iter().map(|line| Line { sku: sku_name(line.sku, names), units: line.units }).collect()
 }

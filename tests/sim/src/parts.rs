@@ -1,6 +1,6 @@
 //! Checks partial returns. A unit that goes back twice is sold twice.
 
-use holdfast_inventory::{Applied, EventKind, Inventory, Lines, LogIndex, Millis, OrderRef, SkuId, Stamp, Status, Transitioned};
+use holdfast_inventory::{Applied, EventKind, Inventory, LogIndex, Millis, OrderLines, OrderRef, SkuId, Stamp, Status, Transitioned};
 
 use super::changes::Credit;
 use super::history::{Attempt, History, Wish};
@@ -127,7 +127,7 @@ impl Court<'_> {
         Ok(())
     }
 
-    fn lines_at(&self, attempt: &Attempt, index: LogIndex) -> &[(LogIndex, Lines)] {
+    fn lines_at(&self, attempt: &Attempt, index: LogIndex) -> &[(LogIndex, OrderLines)] {
         let sold = attempt.wish.order().and_then(|order| self.ledger.orders.get(&order));
         sold.map(|sold| sold.lines_at(index)).unwrap_or_default()
     }
@@ -143,12 +143,12 @@ impl Court<'_> {
 }
 
 /// The lines that an attempt returns.
-fn lines_of(attempt: &Attempt) -> Option<&Lines> {
+fn lines_of(attempt: &Attempt) -> Option<&OrderLines> {
     if let Wish::Part { lines, .. } = &attempt.wish { Some(lines) } else { None }
 }
 
 /// Lines without the returned units; none if they have fewer.
-fn without(lines: &Lines, returned: &Lines) -> Option<Lines> {
+fn without(lines: &OrderLines, returned: &OrderLines) -> Option<OrderLines> {
     let mut left = lines.clone();
     for line in returned {
         let kept = left.iter_mut().find(|kept| kept.sku == line.sku)?;
@@ -158,6 +158,6 @@ fn without(lines: &Lines, returned: &Lines) -> Option<Lines> {
     Some(left)
 }
 
-fn units(lines: &Lines, sku: SkuId) -> u32 {
+fn units(lines: &OrderLines, sku: SkuId) -> u32 {
     lines.iter().find(|line| line.sku == sku).map_or(0, |line| line.units)
 }

@@ -1,8 +1,8 @@
 //! The end of a run: faults are over, every request gets an answer, and all remaining units can be sold at any node.
 
 use holdfast_inventory::{
-    Answer, Command, Line, Lines, MAX_PARTY, Millis, MonotonicTime, PatchSku, Refusal, SeatList, SeatPreference, SettingsPatch, Sku, SkuId,
-    SkuOption, SkuOptions, codec,
+    Answer, Command, MAX_PARTY, Millis, MonotonicTime, OrderLine, OrderLines, PatchSku, Refusal, SeatList, SeatPreference, SettingsPatch,
+    Sku, SkuId, SkuOption, SkuOptions, codec,
 };
 
 use super::World;
@@ -225,7 +225,7 @@ impl World {
         terms.options.set_seat_preferences(leg.map(|leg| SeatPreference { sku, journey: Some(leg), seats: SeatList::new(), apart: true }));
         let most = if leg.is_some() { MAX_PARTY } else { self.plan.params.max_line_units };
         let units = u32::try_from(units.min(u64::from(most))).unwrap_or(u32::MAX);
-        let lines = Lines::from_slice(&[Line { sku, units }]);
+        let lines = OrderLines::from_slice(&[OrderLine { sku, units }]);
         let attempt = self.ask(at, Wish::Order { key: key.into(), buyer: format!("buyer-of-{key}"), lines, terms })?;
         self.await_answer(attempt)
     }

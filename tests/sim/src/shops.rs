@@ -1,7 +1,7 @@
 //! What [`Level::L1_SHOPS`](holdfast_inventory::Level::L1_SHOPS) lets buyers and operators do: orders on terms of their own, partial
 //! returns, longer holds, removed SKUs.
 
-use holdfast_inventory::{Command, Line, Lines, Millis, MoreSettings, OrderOptions, OrderRef, PatchSku, SettingsPatch, Status};
+use holdfast_inventory::{Command, Millis, MoreSettings, OrderLine, OrderLines, OrderOptions, OrderRef, PatchSku, SettingsPatch, Status};
 
 use super::World;
 use super::buyers::Intent;
@@ -30,19 +30,19 @@ impl World {
         let sale = self.shop().path(had[0].sku).nth(1);
         let cancels = is_sold != self.random.chance(50);
         for _ in 0..self.random.one([1, 1, 2]) {
-            let mut lines = Lines::new();
+            let mut lines = OrderLines::new();
             for line in &had {
                 // Now and then one unit more than there is.
                 let most = u64::from(line.units) + u64::from(self.random.chance(100));
                 let units = u32::try_from(self.random.between(0, most)).unwrap_or_default();
                 if units > 0 {
-                    lines.push(Line { units, ..*line });
+                    lines.push(OrderLine { units, ..*line });
                 }
             }
             // A return that names the sale must not lower the buyer's count there.
             if let Some(sale) = sale.filter(|_| self.random.chance(200)) {
                 lines.truncate(self.random.place(2));
-                lines.push(Line { sku: sale, units: 1 });
+                lines.push(OrderLine { sku: sale, units: 1 });
             }
             lines.sort_unstable();
             if !lines.is_empty() {
@@ -52,7 +52,7 @@ impl World {
     }
 
     /// Sometimes the same request goes to two nodes.
-    fn return_lines(&mut self, order: OrderRef, cancels: bool, lines: Lines) {
+    fn return_lines(&mut self, order: OrderRef, cancels: bool, lines: OrderLines) {
         let key = format!("part-{}", self.intents.len());
         let seats = self.seats_to_return(order, &lines);
         let writes_off = cancels && self.writes_off(0);

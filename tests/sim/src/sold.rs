@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use holdfast_inventory::{Content, KeyHash, Lines, LogIndex, NodeId, Order, OrderRef, Params, Stamp, Status};
+use holdfast_inventory::{Content, KeyHash, LogIndex, NodeId, Order, OrderLines, OrderRef, Params, Stamp, Status};
 
 /// An order as history tells it.
 #[derive(Clone, Debug)]
@@ -11,9 +11,9 @@ pub(super) struct Sold {
     pub(super) key: KeyHash,
     pub(super) buyer: String,
     /// The lines that were accepted.
-    pub(super) lines: Lines,
+    pub(super) lines: OrderLines,
     /// The lines from each entry on that changed them.
-    pub(super) left: Vec<(LogIndex, Lines)>,
+    pub(super) left: Vec<(LogIndex, OrderLines)>,
     pub(super) created: Stamp,
     pub(super) node: NodeId,
     /// Every status it had, with the entry that gave it.
@@ -69,12 +69,12 @@ impl Sold {
     }
 
     /// The lines that are left of it.
-    pub(super) fn lines_now(&self) -> &Lines {
+    pub(super) fn lines_now(&self) -> &OrderLines {
         &self.left[self.left.len() - 1].1
     }
 
     /// All lines that the order had at an entry, before, in and after it.
-    pub(super) fn lines_at(&self, index: LogIndex) -> &[(LogIndex, Lines)] {
+    pub(super) fn lines_at(&self, index: LogIndex) -> &[(LogIndex, OrderLines)] {
         values_at(&self.left, index, |(at, _)| *at)
     }
 

@@ -1,6 +1,6 @@
 //! Counts the units of SKUs and of buyers in the ledger, and checks both against their bounds.
 
-use holdfast_inventory::{Applied, Inventory, Line, LogIndex, Status};
+use holdfast_inventory::{Applied, Inventory, LogIndex, OrderLine, Status};
 
 use super::changes::Credit;
 use super::ledger::Ledger;
@@ -14,7 +14,7 @@ impl Ledger {
         head: &Inventory,
         (from, to): (Option<Status>, Status),
         buyer: &str,
-        (lines, credit): (&[Line], &Credit),
+        (lines, credit): (&[OrderLine], &Credit),
     ) -> Checked {
         // Holds expire before the command of their entry, which may move their goods.
         let was_live = from.is_some_and(Status::is_live);

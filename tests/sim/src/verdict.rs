@@ -3,7 +3,7 @@
 //! The ledger checks later that acknowledged orders stay in the log, and that refused ones never enter it.
 
 use holdfast_inventory::{
-    Answer, Line, LogIndex, Millis, MonotonicTime, OrderRef, Outcome, Params, Refusal, SaleState, SkuId, Stamp, Status,
+    Answer, LogIndex, Millis, MonotonicTime, OrderLine, OrderRef, Outcome, Params, Refusal, SaleState, SkuId, Stamp, Status,
 };
 
 use super::history::{Attempt, History, LineWish, Terms, Wish};
@@ -229,7 +229,7 @@ impl Court<'_> {
             Wish::Order { lines, .. } => shop.implied(lines),
             Wish::Line(wish @ LineWish::Join { quantity, .. }) => {
                 let skus = wish.goods().iter().flat_map(|goods| shop.path(*goods)).chain([wish.sku()]);
-                skus.map(|sku| Line { sku, units: *quantity }).collect()
+                skus.map(|sku| OrderLine { sku, units: *quantity }).collect()
             }
             Wish::Line(_) => Vec::new(),
             Wish::Step { .. } | Wish::Part { .. } => attempt.content.iter().flat_map(|content| shop.implied(&content.lines)).collect(),

@@ -11,14 +11,21 @@ use super::places::Claim;
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::{Hashes, Inventory};
-use crate::{Level, Line, Mark, OrderRef, PlaceStatus, Ticket};
+use crate::{Level, Mark, OrderLine, OrderRef, PlaceStatus, Ticket};
 
 impl Inventory {
-    pub(in crate::state) fn settle_places(&mut self, cx: &mut EntryContext, order: OrderRef, buyer: &str, lines: &[Line], is_import: bool) {
+    pub(in crate::state) fn settle_places(
+        &mut self,
+        cx: &mut EntryContext,
+        order: OrderRef,
+        buyer: &str,
+        lines: &[OrderLine],
+        is_import: bool,
+    ) {
         if self.level < Level::ENTERED_SETTLES_PLACE || planted::is(Planted::EnteredKeepsPlace) {
             return;
         }
-        for &Line { sku: goods, units } in lines {
+        for &OrderLine { sku: goods, units } in lines {
             let Some(place) = self.place_of(self.top(goods), buyer) else { continue };
             let Some((_, claim)) = self.claim(place).filter(|(_, claim)| claim.status.is_waiting()) else { continue };
             self.change_line(cx, place.sku, |line| {
@@ -37,7 +44,7 @@ impl Inventory {
     }
 
     /// Lets the places that an imported order has settled wait again with their ranks, when that order is taken back.
-    pub(in crate::state) fn unsettle_places(&mut self, cx: &mut EntryContext, order: OrderRef, lines: &[Line]) {
+    pub(in crate::state) fn unsettle_places(&mut self, cx: &mut EntryContext, order: OrderRef, lines: &[OrderLine]) {
         for goods in lines.chunks(1) {
             let Some(place) = self.place_of_offer(order, goods) else { continue };
             // A buyer who has joined again keeps only her new place.

@@ -16,7 +16,7 @@ use crate::state::Inventory;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::PAGE_PLACES;
 use crate::state::requests::exchange::units_of;
-use crate::{Fate, Level, Line, OrderOptions, OrderRef, Party, PlaceRef, Rank, Secret, SkuId, Ticket, codec};
+use crate::{Fate, Level, OrderLine, OrderOptions, OrderRef, Party, PlaceRef, Rank, Secret, SkuId, Ticket, codec};
 
 /// The latest exchange by one winner of a waiting line: the order that replaced the winner's previous order, for example in another size.
 /// The serialized layout is frozen and hashed: never add a field.
@@ -157,23 +157,23 @@ impl Inventory {
     /// new order has at least as many units under the line's SKU. The caller has checked that both orders have the same buyer.
     pub(in crate::state) fn follow_exchange(
         &mut self,
-        old: (OrderRef, &[Line]),
-        (order, lines): (OrderRef, &[Line]),
+        old: (OrderRef, &[OrderLine]),
+        (order, lines): (OrderRef, &[OrderLine]),
         options: &OrderOptions,
     ) {
         let Some(place) = self.place_of_offer(old.0, old.1).filter(|_| self.level >= Level::PLACES_FOLLOW_EXCHANGES) else { return };
         let (had, has) = (self.with_implied(old.1), self.with_implied(lines));
         let goods = lines.iter().map(|line| line.sku).find(|sku| self.top(*sku) == place.sku);
         let Some(goods) = goods.filter(|_| units_of(&has, place.sku) >= units_of(&had, place.sku)) else { return };
-        let freed = had.iter().map(|line| Line { units: line.units.saturating_sub(units_of(&has, line.sku)), ..*line });
-        let freed: Vec<Line> = freed.filter(|line| self.top(line.sku) == place.sku && !options.writes_off()).collect();
+        let freed = had.iter().map(|line| OrderLine { units: line.units.saturating_sub(units_of(&has, line.sku)), ..*line });
+        let freed: Vec<OrderLine> = freed.filter(|line| self.top(line.sku) == place.sku && !options.writes_off()).collect();
         let pools: Vec<_> = has.iter().filter_map(|line| Some((line.sku, self.skus.get(line.sku)?.pool))).collect();
 
         self.change_mark(place, |mark| mark.with(Some(Fate::Paid), None));
         self.lines.change(place.sku, |line| {
             line.record.push_offer(order, place.ticket);
             line.exchanges.follow(place.ticket, order, goods, Party::from(options.author()).max(Party::Shop));
-            for Line { sku, units } in freed {
+            for OrderLine { sku, units } in freed {
                 (0..units).for_each(|_| line.exchanges.free(sku, place.ticket));
             }
             // The new order may have taken units that another exchange had freed, so drop those from the list.
@@ -185,7 +185,7 @@ impl Inventory {
 
     /// Called before the place at `rank` gets the units `served`. If an earlier winner freed some of them by exchanging an order, names the
     /// author of that exchange in the public record (the `Mark`) of that winner's ticket.
-    pub(super) fn pass_on_freed(&mut self, sale: SkuId, rank: Rank, served: Line) {
+    pub(super) fn pass_on_freed(&mut self, sale: SkuId, rank: Rank, served: OrderLine) {
         if self.lines.get(sale).is_none_or(|line| line.exchanges.latest.is_empty()) {
             return;
         }

@@ -11,8 +11,8 @@ use super::line::WaitingLine;
 use crate::state::Inventory;
 use crate::state::requests::exchange::units_of;
 use crate::{
-    Fate, Former, Level, Line, MAX_OFFER_LOOKS, Order, OrderOptions, OrderRef, OrderRequest, Party, PlaceRef, PlaceStatus, Rank, Refusal,
-    Seated, SkuId,
+    Fate, Former, Level, MAX_OFFER_LOOKS, Order, OrderLine, OrderOptions, OrderRef, OrderRequest, Party, PlaceRef, PlaceStatus, Rank,
+    Refusal, Seated, SkuId,
 };
 
 impl Inventory {
@@ -43,7 +43,7 @@ impl Inventory {
     pub(in crate::state) fn validate_turn(
         &self,
         (old, former): (OrderRef, &Former),
-        all: &[Line],
+        all: &[OrderLine],
         seats: &[Seated],
     ) -> Result<(), Refusal> {
         let Some(place) = self.place_of_offer(old, &former.lines) else { return Ok(()) };
@@ -72,7 +72,12 @@ impl Inventory {
     ///
     /// A shop's server sends its buyers' own changes. So the public record calls a change an intervention only if an operator made it, or
     /// if the shop took units away, as with a partial release.
-    pub(in crate::state) fn follow_offer(&mut self, (old, had): (OrderRef, &[Line]), (order, lines): (OrderRef, &[Line]), by: Party) {
+    pub(in crate::state) fn follow_offer(
+        &mut self,
+        (old, had): (OrderRef, &[OrderLine]),
+        (order, lines): (OrderRef, &[OrderLine]),
+        by: Party,
+    ) {
         let Some((place, first)) = self.place_of_offer(old, had).zip(lines.first()) else { return };
         let changer = (by == Party::Operator || total(lines) < total(had)).then_some(by);
         self.change_mark(place, |mark| mark.with(Some(Fate::Held), None).changed(changer));
@@ -83,11 +88,11 @@ impl Inventory {
     }
 
     /// Called before the offer `old` becomes `lines`. Like a new offer, it may take units that the exchange of an earlier winner has freed.
-    pub(in crate::state) fn pass_on_to_offer(&mut self, (old, had): (OrderRef, &[Line]), lines: &[Line]) {
+    pub(in crate::state) fn pass_on_to_offer(&mut self, (old, had): (OrderRef, &[OrderLine]), lines: &[OrderLine]) {
         let Some(place) = self.place_of_offer(old, had) else { return };
         let Some(rank) = self.lines.get(place.sku).and_then(|line| line.rank_of(place)) else { return };
         for line in lines.iter().filter(|line| line.units > units_of(had, line.sku)) {
-            self.pass_on_freed(place.sku, rank, Line { units: line.units - units_of(had, line.sku), ..*line });
+            self.pass_on_freed(place.sku, rank, OrderLine { units: line.units - units_of(had, line.sku), ..*line });
         }
     }
 }
@@ -108,6 +113,6 @@ impl WaitingLine {
     }
 }
 
-fn total(lines: &[Line]) -> u32 {
+fn total(lines: &[OrderLine]) -> u32 {
     lines.iter().fold(0, |sum, line| sum.saturating_add(line.units))
 }

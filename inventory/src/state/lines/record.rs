@@ -14,7 +14,7 @@ use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::PAGE_PLACES;
 use crate::state::tables::records::Phase;
-use crate::{Author, Fate, Level, Line, Mark, Millis, OrderRef, Party, PlaceRef, Secret, SkuId, Ticket, codec};
+use crate::{Author, Fate, Level, Mark, Millis, OrderLine, OrderRef, Party, PlaceRef, Secret, SkuId, Ticket, codec};
 
 /// A chunk of orders with their tickets, sorted by order and never empty. Clones of the state share it.
 pub(super) type Offers = Arc<Vec<(OrderRef, Ticket)>>;
@@ -128,7 +128,7 @@ impl Record {
 impl Inventory {
     /// If a waiting line created the order, records its new status (`phase`) in the public record of its ticket. The entry must also mark
     /// the line's SKU as changed (`touch`), so that the digest covers the record.
-    pub(in crate::state) fn note_phase_of_offer(&mut self, order: OrderRef, lines: &[Line], phase: Phase) {
+    pub(in crate::state) fn note_phase_of_offer(&mut self, order: OrderRef, lines: &[OrderLine], phase: Phase) {
         let Some(place) = self.place_of_offer(order, lines) else { return };
         let fate = match phase {
             Phase::Held => Fate::Held,
@@ -140,7 +140,7 @@ impl Inventory {
     }
 
     /// If a waiting line created the order, notes in the public record of its ticket who has just returned the order or a part of it.
-    pub(in crate::state) fn note_return_of_offer(&mut self, order: OrderRef, lines: &[Line], by: &Author) {
+    pub(in crate::state) fn note_return_of_offer(&mut self, order: OrderRef, lines: &[OrderLine], by: &Author) {
         let place = self.place_of_offer(order, lines);
         self.watch_returned(lines, place.map(|place| place.sku), by);
         if let Some(place) = place {
@@ -169,7 +169,7 @@ impl Inventory {
         });
     }
 
-    pub(super) fn place_of_offer(&self, order: OrderRef, lines: &[Line]) -> Option<PlaceRef> {
+    pub(super) fn place_of_offer(&self, order: OrderRef, lines: &[OrderLine]) -> Option<PlaceRef> {
         lines.iter().find_map(|line| {
             let sku = self.top(line.sku);
             Some(PlaceRef { sku, ticket: self.lines.get(sku)?.record.ticket_of(order)? })

@@ -15,7 +15,7 @@ use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::limits::LINE_PAUSE;
 use crate::state::requests::basket::validate_limit;
-use crate::{EventKind, Fate, Level, Line, MAX_LOOKS, MAX_PLAN_WORDS, MAX_SCAN_WORDS, PlaceRef, PlaceStatus, SkuId, Stamp};
+use crate::{EventKind, Fate, Level, MAX_LOOKS, MAX_PLAN_WORDS, MAX_SCAN_WORDS, OrderLine, PlaceRef, PlaceStatus, SkuId, Stamp};
 
 impl Inventory {
     pub(in crate::state) fn serve_lines(&mut self, cx: &mut EntryContext) {
@@ -70,7 +70,7 @@ impl Inventory {
         let is_refused = claim.status.is_waiting() && self.lines.refused.1.contains(buyer);
         let choice = rooms.best(claim.picks, claim.quantity);
         let goods = choice.and_then(|choice| self.lines.get(sku)?.choice(choice)).map_or(sku, |choice| choice.sku);
-        let units = Line { sku: goods, units: claim.quantity.into() };
+        let units = OrderLine { sku: goods, units: claim.quantity.into() };
         let mut status = match claim.status {
             PlaceStatus::Served if planted::is(Planted::ServeEachChoice) && goods != sku => PlaceStatus::Served,
             PlaceStatus::Left if !planted::is(Planted::ServeLeftPlace) => PlaceStatus::Gone,
@@ -114,12 +114,12 @@ impl Inventory {
         }
     }
 
-    fn is_over_limit(&self, buyer: &str, Line { sku, units }: Line) -> bool {
+    fn is_over_limit(&self, buyer: &str, OrderLine { sku, units }: OrderLine) -> bool {
         let buyer = self.buyers.get(self.buyer_hash(buyer));
         self.validate_capacity(buyer).is_err() || self.upwards(sku).any(|sku| validate_limit(sku, buyer, units).is_err())
     }
 
-    fn serve(&mut self, cx: &mut EntryContext, place: PlaceRef, buyer: Box<str>, units: Line, confirm: bool) {
+    fn serve(&mut self, cx: &mut EntryContext, place: PlaceRef, buyer: Box<str>, units: OrderLine, confirm: bool) {
         let line = self.lines.get(place.sku).zip(self.skus.get(units.sku)).filter(|_| !confirm);
         let hold = line.and_then(|(line, sku)| line.head.terms.offer_time(&sku.settings));
         let order = self.order_for_place(cx, place, &buyer, units, hold);

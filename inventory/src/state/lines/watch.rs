@@ -12,7 +12,7 @@ use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::requests::exchange::units_of;
 use crate::state::{Inventory, Sku};
-use crate::{Author, DrawChange, Level, Line, OrderOptions, Settings, SkuId, SkuOption, codec};
+use crate::{Author, DrawChange, Level, OrderLine, OrderOptions, Settings, SkuId, SkuOption, codec};
 
 /// The kinds of terms, in the order of their hashes.
 const TERMS: [DrawChange; 7] = {
@@ -68,7 +68,7 @@ impl Inventory {
     ///
     /// A winner's exchange keeps what she has won. One by staff counts: it can take the size or part the seats that another buyer waits for.
     #[cold]
-    pub(in crate::state) fn watch_taken(&mut self, Line { sku, units }: Line, new: Option<(&str, &OrderOptions)>) {
+    pub(in crate::state) fn watch_taken(&mut self, OrderLine { sku, units }: OrderLine, new: Option<(&str, &OrderOptions)>) {
         let won = new.and_then(|(buyer, options)| {
             let (old, former) = options.replaces().zip(options.former())?;
             let is_hers = *former.buyer == *buyer && !matches!(options.author(), Author::Operator(_));
@@ -79,7 +79,7 @@ impl Inventory {
 
     /// Counts returned units that no line had offered. Staff could keep some back, and free them if a friend is next. `offered_by` is the
     /// line whose record shows the return anyway.
-    pub(super) fn watch_returned(&mut self, lines: &[Line], offered_by: Option<SkuId>, by: &Author) {
+    pub(super) fn watch_returned(&mut self, lines: &[OrderLine], offered_by: Option<SkuId>, by: &Author) {
         if *by != Author::Buyer && !self.lines.by_sku.is_empty() {
             for line in self.with_implied(lines).iter().filter(|line| Some(line.sku) != offered_by) {
                 self.count_if_awaited(line.sku, DrawChange::Returns, line.units);

@@ -4,7 +4,7 @@ use super::SeatParty;
 use super::map::Use;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{EventKind, IMPORTED_UNITS, Line, OrderOptions, Refusal, SeatList, SeatRefusal, Seated};
+use crate::{EventKind, IMPORTED_UNITS, OrderLine, OrderOptions, Refusal, SeatList, SeatRefusal, Seated};
 
 /// The reason recorded in the adjustment that unblocks house seats. All replicas must write the same text, so changing it requires a new
 /// level.
@@ -13,7 +13,12 @@ const REASON: &str = "house seats sold";
 impl Inventory {
     /// Validates an order for house seats, and returns the blocked seats that it names, grouped by map. Every other named seat must be in
     /// `own`, the seats of the order that it replaces.
-    pub(in crate::state) fn validate_house(&self, lines: &[Line], options: &OrderOptions, own: &[Seated]) -> Result<Vec<Seated>, Refusal> {
+    pub(in crate::state) fn validate_house(
+        &self,
+        lines: &[OrderLine],
+        options: &OrderOptions,
+        own: &[Seated],
+    ) -> Result<Vec<Seated>, Refusal> {
         if let Some(unknown) = lines.iter().find(|line| self.skus.get(line.sku).is_none()) {
             return Err(Refusal::UnknownSku { sku: unknown.sku });
         }

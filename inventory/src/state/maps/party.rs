@@ -16,7 +16,7 @@ use crate::seat::repeated;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{
-    APART_SEATS, Journey, Level, Line, MAX_PARTY, MAX_SCAN_WORDS, Refusal, SeatList, SeatPreference, SeatRefusal, Seated, Seats, SkuId,
+    APART_SEATS, Journey, Level, MAX_PARTY, MAX_SCAN_WORDS, OrderLine, Refusal, SeatList, SeatPreference, SeatRefusal, Seated, Seats, SkuId,
 };
 
 /// What an order asks of one seat map: the combined request of all its lines that share the map.
@@ -36,9 +36,9 @@ impl Inventory {
     pub(in crate::state) fn validate_seats<'a>(
         &self,
         scanned: &mut usize,
-        (lines, preferences): (&[Line], &[SeatPreference]),
-        by_lines: Result<Cow<'a, [Line]>, Refusal>,
-    ) -> Result<(Cow<'a, [Line]>, Option<Seats>), Refusal> {
+        (lines, preferences): (&[OrderLine], &[SeatPreference]),
+        by_lines: Result<Cow<'a, [OrderLine]>, Refusal>,
+    ) -> Result<(Cow<'a, [OrderLine]>, Option<Seats>), Refusal> {
         let parties = self
             .parties(lines, preferences)
             .map_err(|wrong| by_lines.as_ref().err().map_or(wrong, |first| self.stricter(*first, [wrong])))?;
@@ -79,7 +79,7 @@ impl Inventory {
     /// # Panics
     /// If there are not enough adjacent free seats. The waiting line has already checked that there are.
     #[allow(clippy::expect_used)]
-    pub(in crate::state) fn seats_for_place(&self, cx: &mut EntryContext, Line { sku, units }: Line) -> Option<Seats> {
+    pub(in crate::state) fn seats_for_place(&self, cx: &mut EntryContext, OrderLine { sku, units }: OrderLine) -> Option<Seats> {
         let (id, map) = self.map_of(sku)?;
         cx.scanned += map.words();
         let seats = map.best(map.route, units, self.level).expect("a place is served only if its seats are free side by side");
@@ -87,7 +87,7 @@ impl Inventory {
     }
 
     /// Validates an order's seat preferences, and groups its lines into one party per seat map.
-    pub(crate) fn parties(&self, lines: &[Line], preferences: &[SeatPreference]) -> Result<Parties, Refusal> {
+    pub(crate) fn parties(&self, lines: &[OrderLine], preferences: &[SeatPreference]) -> Result<Parties, Refusal> {
         validate_named(lines, preferences)?;
         let mut parties = Parties::new();
         for line in lines {
@@ -156,8 +156,14 @@ impl Inventory {
     }
 
     /// Distributes each party's seats over its order lines. A line gets the seats that it named, or else the party's next seats.
-    fn hand_out(&self, lines: &[Line], preferences: &[SeatPreference], parties: &[SeatParty], mut seats: SmallVec<[SeatList; 1]>) -> Seats {
-        let seated = lines.iter().filter_map(|&Line { sku, units }| {
+    fn hand_out(
+        &self,
+        lines: &[OrderLine],
+        preferences: &[SeatPreference],
+        parties: &[SeatParty],
+        mut seats: SmallVec<[SeatList; 1]>,
+    ) -> Seats {
+        let seated = lines.iter().filter_map(|&OrderLine { sku, units }| {
             let map = self.with_plan(sku)?.id;
             let (party, left) = parties.iter().zip(&mut seats).find(|(party, _)| party.map == map)?;
             let seats = match preferences.iter().find(|preference| preference.sku == sku && !preference.seats.is_empty()) {
@@ -171,7 +177,7 @@ impl Inventory {
 }
 
 impl SeatParty {
-    fn of(sku: SkuId, map: &Map, Line { units, .. }: Line, preference: Option<&SeatPreference>) -> Result<Self, SeatRefusal> {
+    fn of(sku: SkuId, map: &Map, OrderLine { units, .. }: OrderLine, preference: Option<&SeatPreference>) -> Result<Self, SeatRefusal> {
         let Some(preference) = preference else {
             return Ok(Self { map: sku, journey: map.route, units, apart: false, chosen: SeatList::new() });
         };
@@ -204,7 +210,7 @@ impl SeatParty {
 }
 
 /// Checks that each seat preference refers to a line of the order, and that no line has two seat preferences.
-pub(super) fn validate_named(lines: &[Line], preferences: &[SeatPreference]) -> Result<(), Refusal> {
+pub(super) fn validate_named(lines: &[OrderLine], preferences: &[SeatPreference]) -> Result<(), Refusal> {
     let is_stray = |at: usize, sku| lines.iter().all(|line| line.sku != sku) || preferences[..at].iter().any(|earlier| earlier.sku == sku);
     preferences
         .iter()

@@ -9,7 +9,7 @@ use super::map::Use;
 use super::party::validate_named;
 use crate::seat::repeated;
 use crate::state::Inventory;
-use crate::{Line, Refusal, SeatList, SeatPreference, SeatRefusal, Seated};
+use crate::{OrderLine, Refusal, SeatList, SeatPreference, SeatRefusal, Seated};
 
 /// The seats of an order after a partial return: those that it keeps, and those that it gives back.
 #[derive(Default)]
@@ -33,7 +33,7 @@ impl Inventory {
     /// Whether an order with these lines could have these seats: one seat for each unit of each line whose SKU has a seating plan, and no
     /// seat twice.
     #[inline]
-    pub(in crate::state) fn could_have(&self, lines: &[Line], seats: &[Seated]) -> bool {
+    pub(in crate::state) fn could_have(&self, lines: &[OrderLine], seats: &[Seated]) -> bool {
         if self.maps.is_empty() {
             return seats.is_empty();
         }
@@ -59,7 +59,7 @@ impl Inventory {
 
 /// Splits an order's seats into those that it keeps and those that go back with the `returned` units. The caller has checked that the seats
 /// are valid, and that the order has those units.
-pub(in crate::state) fn divide(seats: &[Seated], returned: &[Line], preferences: &[SeatPreference]) -> Result<Divided, Refusal> {
+pub(in crate::state) fn divide(seats: &[Seated], returned: &[OrderLine], preferences: &[SeatPreference]) -> Result<Divided, Refusal> {
     validate_named(returned, preferences)?;
     if let Some(preference) = preferences.iter().find(|preference| seats.iter().all(|seated| seated.sku != preference.sku)) {
         return Err(Refusal::Seats { sku: preference.sku, why: SeatRefusal::NoPlan });

@@ -14,7 +14,7 @@ use crate::planted::{self, Planted};
 use crate::state::sales::presales;
 use crate::state::tables::records::Buyer;
 use crate::state::{Inventory, Sku};
-use crate::{BuyerHash, Fingerprint, Line, Presale, Refusal, SaleState, SessionId, SkuId, Stamp};
+use crate::{BuyerHash, Fingerprint, OrderLine, Presale, Refusal, SaleState, SessionId, SkuId, Stamp};
 
 /// The context in which an order's lines are validated: the time, the session and the buyer.
 #[derive(Clone, Copy)]
@@ -42,12 +42,16 @@ pub(in crate::state) enum Hours<'a> {
 impl Inventory {
     /// Validates the lines in the request (`written`), and the lines that they imply for the sales above their SKUs. Returns both.
     #[inline]
-    pub(in crate::state) fn validate_lines<'a>(&self, basket: Basket<'_>, written: &'a [Line]) -> Result<Cow<'a, [Line]>, Refusal> {
+    pub(in crate::state) fn validate_lines<'a>(
+        &self,
+        basket: Basket<'_>,
+        written: &'a [OrderLine],
+    ) -> Result<Cow<'a, [OrderLine]>, Refusal> {
         let all = self.with_implied(written);
         if planted::is(Planted::JudgeLinesApart) && all.len() > written.len() && written.len() > 1 {
             return written.chunks(1).try_for_each(|line| self.validate_lines(basket, line).map(drop)).map(|()| all);
         }
-        let judged = |(at, line): (usize, &Line)| self.validate_line(basket, *line, at < written.len()).err();
+        let judged = |(at, line): (usize, &OrderLine)| self.validate_line(basket, *line, at < written.len()).err();
         let refusals = all.iter().enumerate().filter_map(judged);
         let decides = |refusal: &Refusal| all.len() == written.len() || !refusals.clone().any(|other| self.is_stricter(&other, refusal));
         let first = refusals.clone().filter(decides).min_by_key(Refusal::precedence);
@@ -57,7 +61,7 @@ impl Inventory {
     /// The refusal that these lines are certain to get, on any node and at every stamp from `earliest` to `latest`, if there is one.
     pub(crate) fn certain_refusal(
         &self,
-        lines: &[Line],
+        lines: &[OrderLine],
         presale: Option<&str>,
         buyer: Option<BuyerHash>,
         (earliest, latest): (Stamp, Stamp),
@@ -71,7 +75,7 @@ impl Inventory {
     }
 
     #[inline]
-    fn validate_line(&self, basket: Basket<'_>, line: Line, is_written: bool) -> Result<(), Refusal> {
+    fn validate_line(&self, basket: Basket<'_>, line: OrderLine, is_written: bool) -> Result<(), Refusal> {
         let Basket { hours, session, buyer, credit } = basket;
         let Some(sku) = self.skus.get(line.sku) else { return Err(Refusal::UnknownSku { sku: line.sku }) };
         if is_written && sku.is_sale() {

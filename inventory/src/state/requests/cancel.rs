@@ -15,7 +15,7 @@ use crate::state::maps::Use;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
 use crate::state::tables::sku::Taken;
-use crate::{EventKind, Line, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
+use crate::{EventKind, OrderLine, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
 
 impl Inventory {
     pub(in crate::state) fn cancel(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
@@ -55,13 +55,14 @@ impl Inventory {
 
     /// A planted bug, which the tests must detect: a repeated cancel writes off the units again.
     fn write_off_again(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
-        let is_free = |line: &&Line| options.seats().is_empty() && self.skus.get(line.sku).is_some_and(|sku| sku.pool >= line.units.into());
-        let free: Vec<Line> = step.content.iter().flat_map(|content| &content.lines).filter(is_free).copied().collect();
+        let is_free =
+            |line: &&OrderLine| options.seats().is_empty() && self.skus.get(line.sku).is_some_and(|sku| sku.pool >= line.units.into());
+        let free: Vec<OrderLine> = step.content.iter().flat_map(|content| &content.lines).filter(is_free).copied().collect();
         self.write_off(cx, step.order, self.validate_write_off(&free, &[]).unwrap_or_default(), options);
         transitioned(step.order, Status::Cancelled, false)
     }
 
-    pub(super) fn validate_cancel(&self, lines: &[Line], seats: &[Seated]) -> Result<(), Refusal> {
+    pub(super) fn validate_cancel(&self, lines: &[OrderLine], seats: &[Seated]) -> Result<(), Refusal> {
         self.validate_confirmed(lines)?;
         if self.could_have(lines, seats) { self.validate_use(seats, Use::Confirmed) } else { Err(Refusal::OrderChanged) }
     }

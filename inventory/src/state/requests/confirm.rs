@@ -28,7 +28,9 @@ use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory};
-use crate::{EventKind, Fingerprint, LateConfirm, Level, Line, OrderOption, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
+use crate::{
+    EventKind, Fingerprint, LateConfirm, Level, OrderLine, OrderOption, OrderOptions, Outcome, Refusal, Seated, Status, Transition,
+};
 
 const EXPIRED: Refusal = Refusal::HoldExpired { refund_required: true };
 
@@ -164,7 +166,7 @@ impl Inventory {
 
     /// Validates a late confirm. Returns the order's own lines and the implied lines of the sales above them. If the units are in other
     /// nodes' slices, the caller may retry. Every other refusal requires a refund.
-    fn validate_late<'a>(&self, proposer: Proposer, found: &Found, order: Ended<'a>) -> Result<Cow<'a, [Line]>, Refusal> {
+    fn validate_late<'a>(&self, proposer: Proposer, found: &Found, order: Ended<'a>) -> Result<Cow<'a, [OrderLine]>, Refusal> {
         let allowed = |sku: &crate::state::Sku| sku.settings.late_confirm == LateConfirm::Reacquire;
         if !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {
             return Err(EXPIRED);

@@ -8,13 +8,13 @@ use super::exchange::units_of;
 use super::order::packed;
 use crate::state::entry::EntryContext;
 use crate::state::{Hashes, Inventory, Sku};
-use crate::{IMPORTED_UNITS, Line, OrderOptions, OrderRef, Passes, Stamp, Who};
+use crate::{IMPORTED_UNITS, OrderLine, OrderOptions, OrderRef, Passes, Stamp, Who};
 
 impl Inventory {
     /// The units that an imported order adds before it takes them: those of its own and implied lines, except where seats or nothing
     /// limit the stock.
-    pub(super) fn brought_units(&self, lines: &[Line], options: &OrderOptions) -> Vec<Line> {
-        let grows = |line: &Line| {
+    pub(super) fn brought_units(&self, lines: &[OrderLine], options: &OrderOptions) -> Vec<OrderLine> {
+        let grows = |line: &OrderLine| {
             let has_room = |sku: &Sku| sku.stock.saturating_add(line.units.into()) <= self.params().max_stock;
             self.skus.get(line.sku).is_some_and(|sku| !sku.has_plan() && has_room(sku))
         };
@@ -24,7 +24,7 @@ impl Inventory {
         self.with_implied(lines).iter().copied().filter(grows).collect()
     }
 
-    pub(super) fn add_brought_units(&mut self, cx: &mut EntryContext, brought: &[Line]) {
+    pub(super) fn add_brought_units(&mut self, cx: &mut EntryContext, brought: &[OrderLine]) {
         for line in brought {
             self.move_stock(cx, line.sku, line.units.into(), IMPORTED_UNITS, None);
         }
@@ -40,7 +40,7 @@ impl Inventory {
         &mut self,
         cx: &mut EntryContext,
         order: OrderRef,
-        (lines, old): (&[Line], &[Line]),
+        (lines, old): (&[OrderLine], &[OrderLine]),
         options: &OrderOptions,
         what: &str,
     ) {

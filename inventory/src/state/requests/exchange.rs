@@ -15,18 +15,18 @@ use super::entered::passes_hours;
 use crate::planted::{self, Planted};
 use crate::state::sales::presales;
 use crate::state::{Inventory, Sku};
-use crate::{Level, Line, OrderOptions, Passes, Refusal, Seated, SkuId, Stamp};
+use crate::{Level, OrderLine, OrderOptions, Passes, Refusal, Seated, SkuId, Stamp};
 
 /// The units that an order supplies itself, from the replaced order and from house seats. `old` includes the implied lines.
 pub(in crate::state) struct Credit {
-    old: Vec<Line>,
+    old: Vec<OrderLine>,
     is_same_buyer: bool,
     /// The house seats, as units of the SKUs that own the seating plans. Unblocking them increases the stock of those SKUs only.
-    house: Vec<Line>,
+    house: Vec<OrderLine>,
     /// The top-level SKUs for which the order is an exchange: it takes no additional units from them.
     exchanged: Vec<SkuId>,
     /// The units that an imported order adds to the stock, with those for the sales above its SKUs.
-    pub(super) brought: Vec<Line>,
+    pub(super) brought: Vec<OrderLine>,
     passes: Passes,
 }
 
@@ -38,9 +38,16 @@ impl Credit {
 }
 
 impl Inventory {
-    pub(super) fn credit(&self, new: &[Line], old: &[Line], house: &[Seated], is_same_buyer: bool, options: &OrderOptions) -> Credit {
+    pub(super) fn credit(
+        &self,
+        new: &[OrderLine],
+        old: &[OrderLine],
+        house: &[Seated],
+        is_same_buyer: bool,
+        options: &OrderOptions,
+    ) -> Credit {
         let old = self.with_implied(old).into_owned();
-        let house: Vec<Line> = house.iter().map(line_of).collect();
+        let house: Vec<OrderLine> = house.iter().map(line_of).collect();
         let house_under = |top| house.iter().filter(|line| self.top(line.sku) == top).map(|line| line.units).sum::<u32>();
         let all = self.with_implied(new);
         let tops = all.iter().filter(|line| self.top(line.sku) == line.sku);
@@ -110,11 +117,11 @@ impl Inventory {
 }
 
 /// The total number of units of `sku` in these order lines.
-pub(in crate::state) fn units_of(lines: &[Line], sku: SkuId) -> u32 {
+pub(in crate::state) fn units_of(lines: &[OrderLine], sku: SkuId) -> u32 {
     lines.iter().filter(|line| line.sku == sku).fold(0, |sum, line| sum.saturating_add(line.units))
 }
 
 /// Converts seats to an order line for the SKU that owns the seating plan.
-pub(super) fn line_of(seated: &Seated) -> Line {
-    Line { sku: seated.map, units: u32::try_from(seated.seats.len()).unwrap_or(u32::MAX) }
+pub(super) fn line_of(seated: &Seated) -> OrderLine {
+    OrderLine { sku: seated.map, units: u32::try_from(seated.seats.len()).unwrap_or(u32::MAX) }
 }

@@ -13,7 +13,7 @@ use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{OrderRecord, Phase};
 use crate::state::tables::slots::slot;
 use crate::state::{Inventory, hashing};
-use crate::{Line, LogIndex, OrderOptions, OrderRef, Refusal, Seated, Status, Transition};
+use crate::{LogIndex, OrderLine, OrderOptions, OrderRef, Refusal, Seated, Status, Transition};
 
 impl Inventory {
     /// A log index after which the order has returned no units. If the state has forgotten the order, an order log that has reached this
@@ -50,8 +50,8 @@ impl Inventory {
     /// Checks that the SKUs have at least these units confirmed. This fails only if a node has sent wrong lines for a forgotten order. Such
     /// a request must not crash the cluster: neither in its own entry, nor later, when the order that really owned the returned units is
     /// cancelled.
-    pub(in crate::state) fn validate_confirmed(&self, lines: &[Line]) -> Result<(), Refusal> {
-        lines.iter().try_for_each(|&Line { sku, units }| {
+    pub(in crate::state) fn validate_confirmed(&self, lines: &[OrderLine]) -> Result<(), Refusal> {
+        lines.iter().try_for_each(|&OrderLine { sku, units }| {
             let confirmed = self.skus.record(sku).map_or(0, |sku| sku.confirmed);
             u32::try_from(confirmed).ok().filter(|left| *left < units).map_or(Ok(()), |left| Err(Refusal::MoreThanLeft { sku, left }))
         })
@@ -73,7 +73,7 @@ impl Inventory {
         status: Status,
     ) -> Result<Found, Refusal> {
         let at = Packed::try_new(step.order).filter(|_| (step.order.index..cx.index).contains(&read_at));
-        let is_goods = |line: &Line| self.skus.record(line.sku).is_some_and(|sku| !sku.is_sale());
+        let is_goods = |line: &OrderLine| self.skus.record(line.sku).is_some_and(|sku| !sku.is_sale());
         let content =
             step.content.as_ref().filter(|content| self.validate_shape(&content.lines).is_ok() && content.lines.iter().all(is_goods));
         let (at, content) = at.zip(content).ok_or(Refusal::UnknownOrder)?;

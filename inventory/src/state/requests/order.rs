@@ -21,14 +21,14 @@ use crate::state::tables::records::{Buyer, HeldOrder, Hold, HoldNotes, KeyEntry,
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
-    BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Level, Line, Lines, Millis, Order, OrderOption, OrderOptions, OrderRef,
-    OrderRequest, Outcome, Passes, PlaceRef, Refusal, Seats, SessionId, SkuId, Stamp, Status,
+    BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Level, Millis, Order, OrderLine, OrderLines, OrderOption, OrderOptions,
+    OrderRef, OrderRequest, Outcome, Passes, PlaceRef, Refusal, Seats, SessionId, SkuId, Stamp, Status,
 };
 
 /// A validated order: everything needed to write its records.
 pub(super) struct OrderDecision<'a> {
     /// The lines of the request, and the lines that they imply for the sales above their SKUs.
-    pub(super) all: Cow<'a, [Line]>,
+    pub(super) all: Cow<'a, [OrderLine]>,
     pub(super) key: KeyHash,
     pub(super) fingerprint: Fingerprint,
     pub(super) buyer: BuyerHash,
@@ -76,7 +76,7 @@ impl Inventory {
         let (order, status) = self.carry_out_order(cx, proposer, &request.buyer, &request.lines, decision);
         if !options.is_empty() {
             // From level 12 on, history names the presale that admitted the order, because the presale's hours may change later.
-            let runs = |line: &Line| self.skus.get(line.sku).is_some_and(|sku| running(sku, options.presale(), cx.clock).is_some());
+            let runs = |line: &OrderLine| self.skus.get(line.sku).is_some_and(|sku| running(sku, options.presale(), cx.clock).is_some());
             let is_presold = self.level >= Level::HISTORY_NAMES_PRESALE && options.presale().is_some() && decision.all.iter().any(runs);
             let is_noted = |option: &&OrderOption| option.is_noted() || is_presold && matches!(option, OrderOption::Presale(_));
             cx.annotate_with(order, options.iter().filter(is_noted));
@@ -93,10 +93,10 @@ impl Inventory {
         cx: &mut EntryContext,
         place: PlaceRef,
         name: &str,
-        units: Line,
+        units: OrderLine,
         hold: Option<Millis>,
     ) -> OrderRef {
-        let (hashes, lines) = (Hashes::new(*self.secret()), Lines::from_slice(&[units]));
+        let (hashes, lines) = (Hashes::new(*self.secret()), OrderLines::from_slice(&[units]));
         let buyer = hashes.buyer(name);
         let previous = self.buyers.get(buyer).map(|buyer| buyer.latest.order());
         let (mut key, fingerprint) = (hashes.place_key(place), hashes.fingerprint(name, &lines, hold.is_none()));
@@ -186,12 +186,12 @@ impl Inventory {
         Ok(())
     }
 
-    pub(in crate::state) fn validate_shape(&self, lines: &[Line]) -> Result<(), Refusal> {
+    pub(in crate::state) fn validate_shape(&self, lines: &[OrderLine]) -> Result<(), Refusal> {
         if lines.is_empty() || lines.len() > usize::from(self.params().max_lines) {
             return Err(Refusal::UnknownSku { sku: NO_SKU });
         }
         let most = self.params().max_line_units;
-        let misshapen = |(at, line): (usize, &Line)| {
+        let misshapen = |(at, line): (usize, &OrderLine)| {
             let repeated = lines[..at].iter().any(|earlier| earlier.sku == line.sku);
             (repeated || line.units == 0 || line.units > most).then_some(line.sku)
         };
@@ -202,7 +202,7 @@ impl Inventory {
     }
 
     /// Checks that every SKU allows the requested hold time, and returns it. Returns None for zero, which confirms the order at once.
-    pub(super) fn validate_hold(&self, lines: &[Line], ttl: Millis) -> Result<Option<Millis>, Refusal> {
+    pub(super) fn validate_hold(&self, lines: &[OrderLine], ttl: Millis) -> Result<Option<Millis>, Refusal> {
         match self.longest_hold(lines) {
             Some((most, sku)) if ttl > most => Err(Refusal::HoldTooLong { sku, most }),
             _ => Ok(Some(ttl).filter(|&ttl| ttl > Millis(0))),
@@ -210,13 +210,13 @@ impl Inventory {
     }
 
     /// The longest hold that all SKUs of the lines allow, and the SKU that limits it.
-    pub(super) fn longest_hold(&self, lines: &[Line]) -> Option<(Millis, SkuId)> {
+    pub(super) fn longest_hold(&self, lines: &[OrderLine]) -> Option<(Millis, SkuId)> {
         let skus = lines.iter().filter_map(|line| self.skus.get(line.sku));
         skus.map(|sku| (sku.settings.longest_hold(), sku.id)).min_by_key(|(most, _)| *most)
     }
 
     /// The shortest non-zero hold time of the lines' SKUs.
-    pub(in crate::state) fn shortest_hold(&self, lines: &[Line]) -> Option<Millis> {
+    pub(in crate::state) fn shortest_hold(&self, lines: &[OrderLine]) -> Option<Millis> {
         let holds = lines.iter().filter_map(|line| self.skus.get(line.sku)).map(|sku| sku.settings.hold_ttl);
         holds.filter(|&ttl| ttl > Millis(0)).min()
     }
@@ -226,14 +226,14 @@ impl Inventory {
         cx: &mut EntryContext,
         proposer: Proposer,
         buyer: &str,
-        lines: &Lines,
+        lines: &OrderLines,
         decision: &OrderDecision<'_>,
     ) -> (OrderRef, Status) {
         let index = if planted::is(Planted::IdOfTheEntryBefore) { self.last_index } else { cx.index };
         let order = Order {
             at: OrderRef { index, position: cx.next_position() },
             buyer: buyer.into(),
-            lines: Lines::from_slice(lines),
+            lines: OrderLines::from_slice(lines),
             created: cx.clock,
             node: proposer.node,
             key: decision.key,
@@ -258,7 +258,7 @@ impl Inventory {
         &mut self,
         cx: &mut EntryContext,
         Proposer { session, node }: Proposer,
-        lines: &[Line],
+        lines: &[OrderLine],
         taken: Taken,
         new: Option<(&str, &OrderOptions)>,
     ) {

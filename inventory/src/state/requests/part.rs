@@ -29,8 +29,8 @@ use crate::state::tables::records::{HeldOrder, Hold, PartEntry, Phase};
 use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory, hashing};
 use crate::{
-    Author, Content, EventKind, Fingerprint, KeyHash, Line, Lines, Order, OrderOption, OrderOptions, Outcome, Part, Refusal, Seated, Seats,
-    Status,
+    Author, Content, EventKind, Fingerprint, KeyHash, Order, OrderLine, OrderLines, OrderOption, OrderOptions, Outcome, Part, Refusal,
+    Seated, Seats, Status,
 };
 
 /// A validated partial return: the changes to make.
@@ -42,7 +42,7 @@ struct ReturnDecision<'a> {
     found: Found,
     /// The order's buyer, lines, creation time and node, as they were before the return.
     content: &'a Content<'a>,
-    left: Lines,
+    left: OrderLines,
     seats: Divided,
     off: WriteOff,
 }
@@ -123,7 +123,7 @@ impl Inventory {
         content: &Content<'_>,
         phase: Phase,
         options: &OrderOptions,
-    ) -> Result<(Found, Lines), Refusal> {
+    ) -> Result<(Found, OrderLines), Refusal> {
         if cx.clock >= part.step.apply_before {
             return Err(Refusal::TooLate);
         }
@@ -152,7 +152,7 @@ impl Inventory {
     }
 
     /// Splits the order's seats into those that are returned and those that it keeps. `lines` are the order's lines before the return.
-    fn validate_seats_back(&self, part: &Part<'_>, lines: &[Line], phase: Phase, options: &OrderOptions) -> Result<Divided, Refusal> {
+    fn validate_seats_back(&self, part: &Part<'_>, lines: &[OrderLine], phase: Phase, options: &OrderOptions) -> Result<Divided, Refusal> {
         if !self.could_have(lines, options.seats()) {
             return Err(Refusal::OrderChanged);
         }
@@ -185,7 +185,7 @@ impl Inventory {
     }
 
     /// Gives a hold the lines that are left, and returns its order. The hold ends when it would have before.
-    fn reduce_hold(&mut self, at: Packed, held: &HeldOrder, left: &Lines) -> Arc<Order> {
+    fn reduce_hold(&mut self, at: Packed, held: &HeldOrder, left: &OrderLines) -> Arc<Order> {
         let (order, until) = (Arc::new(Order { lines: left.clone(), ..Order::clone(&held.order) }), self.own_deadline_with(held, left));
         // A hold that has returned a paused SKU may be parked under it.
         if until != held.until || self.deadline(held).paused_by.is_some() {
@@ -216,14 +216,14 @@ fn first_seats(had: &[Seated], back: &[Seated]) -> Vec<Seated> {
 }
 
 /// The lines of an order without the returned units.
-fn rest(lines: &[Line], returned: &[Line]) -> Result<Lines, Refusal> {
-    let units = |lines: &[Line], sku| lines.iter().find(|line| line.sku == sku).map_or(0, |line| line.units);
-    for &Line { sku, units: wanted } in returned {
+fn rest(lines: &[OrderLine], returned: &[OrderLine]) -> Result<OrderLines, Refusal> {
+    let units = |lines: &[OrderLine], sku| lines.iter().find(|line| line.sku == sku).map_or(0, |line| line.units);
+    for &OrderLine { sku, units: wanted } in returned {
         let left = units(lines, sku);
         if left < wanted {
             return Err(Refusal::MoreThanLeft { sku, left });
         }
     }
-    let kept = lines.iter().map(|line| Line { units: line.units - units(returned, line.sku), ..*line });
+    let kept = lines.iter().map(|line| OrderLine { units: line.units - units(returned, line.sku), ..*line });
     Ok(kept.filter(|line| line.units > 0).collect())
 }

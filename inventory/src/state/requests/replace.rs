@@ -24,7 +24,7 @@ use crate::state::entry::EntryContext;
 use crate::state::maps::Use;
 use crate::state::tables::records::Phase;
 use crate::{
-    Author, BY_THE_LINE, EventKind, Former, Line, Millis, OrderOption, OrderOptions, OrderRef, OrderRequest, Outcome, Refusal, Seated,
+    Author, BY_THE_LINE, EventKind, Former, Millis, OrderLine, OrderOption, OrderOptions, OrderRef, OrderRequest, Outcome, Refusal, Seated,
     Seats, Stamp, Transition,
 };
 
@@ -45,7 +45,7 @@ impl<'a> Old<'a> {
 struct Change<'a> {
     old: Option<Old<'a>>,
     house: Vec<Seated>,
-    brought: Vec<Line>,
+    brought: Vec<OrderLine>,
     new: OrderDecision<'a>,
     write_off: WriteOff,
 }
@@ -195,8 +195,8 @@ impl Inventory {
         freed: [(&[Seated], Use); 2],
         request: &OrderRequest<'_>,
         options: &OrderOptions,
-        by_lines: Result<Cow<'a, [Line]>, Refusal>,
-    ) -> Result<(Cow<'a, [Line]>, Option<Seats>), Refusal> {
+        by_lines: Result<Cow<'a, [OrderLine]>, Refusal>,
+    ) -> Result<(Cow<'a, [OrderLine]>, Option<Seats>), Refusal> {
         for (seats, used) in freed {
             self.flip_seats(seats, used, Use::Free);
         }
@@ -212,8 +212,8 @@ impl Inventory {
     /// provided that the cart stays within the longest allowed hold, counted from the cart's first order.
     fn validate_rest_of_hold(
         &self,
-        new: &[Line],
-        old: &[Line],
+        new: &[OrderLine],
+        old: &[OrderLine],
         options: &OrderOptions,
         now: Stamp,
         until: Stamp,
@@ -224,7 +224,8 @@ impl Inventory {
             let most = Millis(longest.0.saturating_sub(used)).max(left.min(longest));
             return if ttl <= most { Ok(ttl) } else { Err(Refusal::HoldTooLong { sku, most }) };
         }
-        let added: Vec<Line> = new.iter().copied().filter(|line| units_of(old, line.sku) == 0 || planted::is(Planted::RenewHold)).collect();
+        let added: Vec<OrderLine> =
+            new.iter().copied().filter(|line| units_of(old, line.sku) == 0 || planted::is(Planted::RenewHold)).collect();
         let own = options.hold_ttl().map_or_else(|| Ok(self.shortest_hold(&added)), |ttl| self.validate_hold(new, ttl))?;
         Ok(own.map_or(left, |own| if planted::is(Planted::RenewHold) { own } else { own.min(left) }))
     }

@@ -12,8 +12,8 @@ use crate::state::maps::Use;
 use crate::state::tables::records::Phase;
 use crate::state::{Inventory, Sku};
 use crate::{
-    EventKind, IMPORTED_UNITS, Journey, Line, OrderOption, OrderOptions, Outcome, Refusal, SeatList, SeatRefusal, Seated, Status, TakeBack,
-    Transition, Who,
+    EventKind, IMPORTED_UNITS, Journey, OrderLine, OrderOption, OrderOptions, Outcome, Refusal, SeatList, SeatRefusal, Seated, Status,
+    TakeBack, Transition, Who,
 };
 
 impl Inventory {
@@ -53,7 +53,7 @@ impl Inventory {
         self.unsettle_places(cx, step.order, order.lines);
         let who = options.audited().cloned().unwrap_or_else(Who::anyone);
         self.write_audit_entry(cx, &who, "order take-back", step.order, (order.lines, ""));
-        for Line { sku, units } in units.into_iter().filter(|_| !planted::is(Planted::TakeBackKeepsUnits)) {
+        for OrderLine { sku, units } in units.into_iter().filter(|_| !planted::is(Planted::TakeBackKeepsUnits)) {
             if self.skus.get(sku).is_some_and(|sku| sku.pool < u64::from(units)) {
                 self.pool_slices(cx, sku);
             }
@@ -66,7 +66,11 @@ impl Inventory {
 
     /// The units that a take-back removes, and the seats that it blocks. `own` has the order's lines and seats if it is still confirmed.
     /// Leaves out SKUs that were retired or have lost their limit since, and seats that are blocked already.
-    pub fn stock_to_take_back(&self, back: &TakeBack, own: Option<(&[Line], &[Seated])>) -> Result<(Vec<Line>, Vec<Seated>), Refusal> {
+    pub fn stock_to_take_back(
+        &self,
+        back: &TakeBack,
+        own: Option<(&[OrderLine], &[Seated])>,
+    ) -> Result<(Vec<OrderLine>, Vec<Seated>), Refusal> {
         let (lines, seats) = own.unwrap_or_default();
         let (lines, mut units, mut blocked) = (self.with_implied(lines), Vec::new(), Vec::new());
         let is_counted = |sku: &&Sku| !sku.has_plan() && sku.stock < self.params().max_stock;

@@ -13,8 +13,8 @@ use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, Hold, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::{
-    AuditAction, AuditEntry, AuditResult, Author, Content, EventKind, Level, Line, Order, OrderOptions, OrderRef, Outcome, Refusal, Seated,
-    Seats, Stamp, Status, Transition, Transitioned, Who, seal,
+    AuditAction, AuditEntry, AuditResult, Author, Content, EventKind, Level, Order, OrderLine, OrderOptions, OrderRef, Outcome, Refusal,
+    Seated, Seats, Stamp, Status, Transition, Transitioned, Who, seal,
 };
 
 /// The order that a request refers to, as found in the state.
@@ -31,7 +31,7 @@ pub(in crate::state) struct Found {
 #[derive(Clone, Copy)]
 pub(in crate::state) struct Ended<'a> {
     pub(in crate::state) buyer: &'a str,
-    pub(in crate::state) lines: &'a [Line],
+    pub(in crate::state) lines: &'a [OrderLine],
     pub(in crate::state) created: Stamp,
 }
 
@@ -132,7 +132,7 @@ impl Inventory {
         cx: &EntryContext,
         at: Packed,
         phase: Phase,
-        lines: &[Line],
+        lines: &[OrderLine],
         created: Stamp,
     ) -> Option<OrderRecord> {
         let (key_until, mut changed) = (key_kept_until(self.params(), phase, created, cx.clock), None);
@@ -159,7 +159,7 @@ impl Inventory {
 
     /// Returns the units of an order's lines to the pools of their SKUs and of the sales above them. They then no longer count towards the
     /// buyer's limits. Every unit that an order gives back goes through this function.
-    pub(in crate::state) fn put_back(&mut self, cx: &mut EntryContext, at: Packed, buyer: &str, written: &[Line], from: Taken) {
+    pub(in crate::state) fn put_back(&mut self, cx: &mut EntryContext, at: Packed, buyer: &str, written: &[OrderLine], from: Taken) {
         if from == Taken::Confirmed {
             self.note_cancel(cx, at);
         }
@@ -183,7 +183,7 @@ impl Inventory {
     }
 
     /// Counts an order's units towards its buyer's limits. `lines` must include the implied lines.
-    pub(in crate::state) fn count(&mut self, buyer: &str, order: Packed, lines: &[Line]) {
+    pub(in crate::state) fn count(&mut self, buyer: &str, order: Packed, lines: &[OrderLine]) {
         let hash = self.buyer_hash(buyer);
         let mut buyer = self.buyers.get(hash).cloned().unwrap_or_else(|| Buyer::new(order));
         for line in lines {
@@ -202,12 +202,19 @@ impl Inventory {
     /// Records who returned these units of an order whose status was `from`. A waiting line that created the order shows this in its public
     /// record, and a return by an operator gets an audit entry. All replicas must write the same text into that entry, so changing the text
     /// requires a new level.
-    pub(in crate::state) fn record_return(&mut self, cx: &mut EntryContext, by: &Author, from: Phase, order: OrderRef, lines: &[Line]) {
+    pub(in crate::state) fn record_return(
+        &mut self,
+        cx: &mut EntryContext,
+        by: &Author,
+        from: Phase,
+        order: OrderRef,
+        lines: &[OrderLine],
+    ) {
         self.record_audit_entry(cx, by, if from == Phase::Held { "order release" } else { "order cancel" }, order, lines);
     }
 
     /// Like [`record_return`](Self::record_return), but `what` names the action in the audit entry.
-    pub(super) fn record_audit_entry(&mut self, cx: &mut EntryContext, by: &Author, what: &str, order: OrderRef, lines: &[Line]) {
+    pub(super) fn record_audit_entry(&mut self, cx: &mut EntryContext, by: &Author, what: &str, order: OrderRef, lines: &[OrderLine]) {
         self.note_return_of_offer(order, lines, by);
         if let Author::Operator(who) = by {
             self.write_audit_entry(cx, who, what, order, (lines, ""));
@@ -222,16 +229,23 @@ impl Inventory {
         options: &OrderOptions,
         what: &str,
         order: OrderRef,
-        units: impl Iterator<Item = Line>,
+        units: impl Iterator<Item = OrderLine>,
     ) {
-        let units: Vec<Line> = units.collect();
+        let units: Vec<OrderLine> = units.collect();
         if let Some(who) = options.audited().filter(|_| !units.is_empty()) {
             self.write_audit_entry(cx, who, what, order, (&units, ""));
         }
     }
 
     /// `note` comes before the units, so that a long list of them cannot cut it off.
-    pub(super) fn write_audit_entry(&self, cx: &mut EntryContext, who: &Who, what: &str, order: OrderRef, (lines, note): (&[Line], &str)) {
+    pub(super) fn write_audit_entry(
+        &self,
+        cx: &mut EntryContext,
+        who: &Who,
+        what: &str,
+        order: OrderRef,
+        (lines, note): (&[OrderLine], &str),
+    ) {
         let units: Vec<String> = lines.iter().map(|line| format!("{}:{}", self.name_of(line.sku), line.units)).collect();
         let action = AuditAction::new(what, &seal(self.secret(), self.epoch, order), &[note, &units.join(", ")].concat());
         cx.record(EventKind::Acted(Box::new(AuditEntry { who: who.clone(), action, result: AuditResult::Done })));

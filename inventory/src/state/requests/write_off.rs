@@ -8,7 +8,7 @@ use super::exchange::{line_of, units_of};
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{Line, OrderOptions, OrderRef, Refusal, Seated, seal};
+use crate::{OrderLine, OrderOptions, OrderRef, Refusal, Seated, seal};
 
 /// The reason recorded in a write-off's adjustments. All replicas must write the same text, so changing it requires a new level.
 const REASON: &str = "returned and not restocked";
@@ -16,13 +16,13 @@ const REASON: &str = "returned and not restocked";
 /// The units and the seats to keep off sale. Each unit is in exactly one of the two lists.
 #[derive(Default)]
 pub(super) struct WriteOff {
-    units: Vec<Line>,
+    units: Vec<OrderLine>,
     seats: Vec<Seated>,
 }
 
 impl Inventory {
     /// Validates the write-off of returned `lines` with their `seats`, and splits it into units to remove and seats to block.
-    pub(super) fn validate_write_off(&self, lines: &[Line], seats: &[Seated]) -> Result<WriteOff, Refusal> {
+    pub(super) fn validate_write_off(&self, lines: &[OrderLine], seats: &[Seated]) -> Result<WriteOff, Refusal> {
         let mut off = WriteOff::default();
         for &line in lines {
             let refusal = Err(Refusal::NoWriteOff { sku: line.sku });
@@ -42,17 +42,18 @@ impl Inventory {
     }
 
     /// Validates the write-off for a replacement: the units and seats that the `old` order has and the `new` one does not.
-    pub(super) fn validate_given_up(&self, old: (&[Line], &[Seated]), new: (&[Line], &[Seated])) -> Result<WriteOff, Refusal> {
+    pub(super) fn validate_given_up(&self, old: (&[OrderLine], &[Seated]), new: (&[OrderLine], &[Seated])) -> Result<WriteOff, Refusal> {
         let given_up = |seated: &Seated| {
             let same = || new.1.iter().filter(|kept| (kept.map, kept.journey) == (seated.map, seated.journey));
             Seated { seats: seated.seats.iter().copied().filter(|seat| same().all(|kept| !kept.seats.contains(seat))).collect(), ..*seated }
         };
         let seats: Vec<Seated> = old.1.iter().map(given_up).collect();
-        let units = |line: &Line| match seats.iter().find(|seated| seated.sku == line.sku) {
+        let units = |line: &OrderLine| match seats.iter().find(|seated| seated.sku == line.sku) {
             Some(seated) => u32::try_from(seated.seats.len()).unwrap_or(u32::MAX),
             None => line.units.saturating_sub(units_of(new.0, line.sku)),
         };
-        let lines: Vec<Line> = old.0.iter().map(|line| Line { units: units(line), ..*line }).filter(|line| line.units > 0).collect();
+        let lines: Vec<OrderLine> =
+            old.0.iter().map(|line| OrderLine { units: units(line), ..*line }).filter(|line| line.units > 0).collect();
         if lines.is_empty() { Err(Refusal::NothingGivenUp) } else { self.validate_write_off(&lines, &seats) }
     }
 
@@ -68,7 +69,7 @@ impl Inventory {
             return;
         }
         let id = seal(self.secret(), self.epoch, order);
-        for &Line { sku, units } in &units {
+        for &OrderLine { sku, units } in &units {
             self.move_stock(cx, sku, -i64::from(units), REASON, Some(&id));
         }
         self.set_blocked(cx, &seats, true, REASON, Some(&id));

@@ -25,7 +25,7 @@ use std::sync::Arc;
 use super::entry::EntryContext;
 use super::{Inventory, Sku};
 use crate::planted::{self, Planted};
-use crate::{Line, MAX_PATH, Mode, Path, SkuId};
+use crate::{MAX_PATH, Mode, OrderLine, Path, SkuId};
 
 /// An index of the SKUs under each sale. It is derived from the SKUs, so snapshots do not store it.
 #[derive(Clone, Default)]
@@ -57,7 +57,7 @@ impl Inventory {
     /// Returns an order's own lines, followed by one *implied* line for each sale above their SKUs. A retired SKU still belongs to its
     /// sale.
     #[inline]
-    pub fn with_implied<'a>(&self, lines: &'a [Line]) -> Cow<'a, [Line]> {
+    pub fn with_implied<'a>(&self, lines: &'a [OrderLine]) -> Cow<'a, [OrderLine]> {
         if self.sales.under.is_empty() && self.sales.retired.is_empty() {
             return Cow::Borrowed(lines);
         }

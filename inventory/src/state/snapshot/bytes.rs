@@ -1,6 +1,6 @@
 //! Serialization of the records that a snapshot has millions of. It is hand-written, which is several times faster than serde.
 
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::state::limits::DENSE_PAGE_RECORDS;
 use crate::state::tables::pages::Packed;
 use crate::{BuyerHash, Fingerprint, KeyHash};
@@ -78,7 +78,7 @@ pub(in crate::state) mod testing {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::plain::testing::number;
+    use crate::fast_codec::testing::number;
 
     pub(in crate::state) fn packed() -> impl Strategy<Value = Packed> {
         number().prop_map(Packed)

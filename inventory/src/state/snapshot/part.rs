@@ -19,7 +19,7 @@ pub(in crate::state) use self::onto::PartsOnto;
 use super::bytes::{SnapshotBytes, read_all};
 use super::singles::{Head, Latest, Raised, Shards, Sums};
 use crate::codec::{self, CodecError};
-use crate::plain::Rest;
+use crate::fast_codec::Rest;
 use crate::state::Sku;
 use crate::state::imports::{Imported, ImportsEnd};
 use crate::state::lines::written::LinePart;

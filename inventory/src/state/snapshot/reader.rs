@@ -16,7 +16,7 @@ use crate::state::tables::gradual_map::GradualMap;
 use crate::state::tables::sku_table::SkuTable;
 use crate::state::tables::timeline::Timeline;
 use crate::state::{Founding, Inventory, Sku};
-use crate::{Level, Line, Monitor, SkuId};
+use crate::{Level, Monitor, OrderLine, SkuId};
 
 /// Why a snapshot could not be loaded.
 #[derive(Debug, Error)]
@@ -307,7 +307,7 @@ impl Inventory {
     /// does not count as held. `removed` has the units of further holds.
     fn holds_add_up(&self, removed: &BTreeMap<SkuId, u64>) -> bool {
         let mut held = BTreeMap::<SkuId, u64>::new();
-        let mut add = |lines: &[Line], times: u64| {
+        let mut add = |lines: &[OrderLine], times: u64| {
             for line in self.with_implied(lines).iter() {
                 let units = held.entry(line.sku).or_default();
                 *units = units.saturating_add(times.saturating_mul(line.units.into()));
@@ -315,7 +315,7 @@ impl Inventory {
         };
         self.held.values().for_each(|hold| add(&hold.order.lines, 1));
         for (&sku, &units) in removed {
-            add(&[Line { sku, units: 1 }], units);
+            add(&[OrderLine { sku, units: 1 }], units);
         }
         self.skus.iter().all(|sku| sku.held == held.remove(&sku.id).unwrap_or(0)) && held.is_empty()
     }

@@ -14,7 +14,7 @@ use crate::state::tables::gradual_map::{HashedKey, hash_record};
 use crate::state::tables::pages::{Packed, Pages};
 use crate::state::tables::records::{Buyer, Hold};
 use crate::state::{Inventory, Sku};
-use crate::{Line, MAX_PATH, Secret, SkuId};
+use crate::{MAX_PATH, OrderLine, Secret, SkuId};
 
 /// The sums of what was removed.
 #[derive(Default)]
@@ -135,7 +135,7 @@ fn thin_chunk<T: Copy>(entries: &mut Vec<T>) -> u64 {
 
 fn count_if_unseated(hold: &Hold, state: &Inventory, units: &mut BTreeMap<SkuId, u64>) -> bool {
     // The sales are not validated yet, and may form a cycle.
-    let path = |line: &Line| successors(state.skus.record(line.sku), |sku| state.skus.record(sku.sale()?)).take(MAX_PATH + 1);
+    let path = |line: &OrderLine| successors(state.skus.record(line.sku), |sku| state.skus.record(sku.sale()?)).take(MAX_PATH + 1);
     if hold.order.lines.iter().flat_map(path).any(Sku::has_plan) {
         return false;
     }

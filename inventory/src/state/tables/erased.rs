@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::pages::{Packed, Pages};
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::{LogIndex, OrderRef, Secret};

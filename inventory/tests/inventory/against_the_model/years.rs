@@ -35,7 +35,7 @@ impl Run {
         let request = match part {
             None => Request::Cancel(step),
             Some((key, units)) => {
-                let lines = [Line { units: units.into(), ..order.lines[0] }].into_iter().collect();
+                let lines = [OrderLine { units: units.into(), ..order.lines[0] }].into_iter().collect();
                 Request::CancelPart(Box::new(Part { step, caller: "shop".into(), key: format!("late-{key}").into(), lines }))
             }
         };

@@ -80,7 +80,7 @@ fn a_false_content_of_a_forgotten_order_frees_only_what_is_sold() {
     venue.forget_all();
     let (order, seated_as) = (venue.world.contents[&old].clone(), venue.seats[&old][0].clone());
     let mut told = |units, seats: &[u32]| {
-        let order = Order { lines: [Line { sku: hall, units }][..].into(), ..order.clone() };
+        let order = Order { lines: [OrderLine { sku: hall, units }][..].into(), ..order.clone() };
         let seats = [Seated { seats: seats.iter().copied().map(Seat).collect(), ..seated_as }];
         let former = Former::option(&order, &seats, Some((venue.state().last_index(), Status::Confirmed)));
         venue.attempt(adding(venue.replacement(old, seated("ann", hall, &[2])), former))

@@ -27,7 +27,7 @@ fn heard(bench: &mut Bench) -> Vec<String> {
 
 /// Turns `draft` into a replacement of `old`, a confirmed order in which Ann has `units` shoes.
 fn instead_of(bench: &Bench, old: OrderRef, units: u32, draft: Draft) -> Draft {
-    let (lines, created) = ([Line { sku: SHOE, units }][..].into(), bench.inventory.order(old).unwrap().status.since);
+    let (lines, created) = ([OrderLine { sku: SHOE, units }][..].into(), bench.inventory.order(old).unwrap().status.since);
     let former = Former { buyer: "ann".into(), lines, seats: Vec::new().into(), created, node: NodeId(1), forgotten: None };
     draft.with(OrderOption::Replaces(old)).with(OrderOption::Former(former.into()))
 }

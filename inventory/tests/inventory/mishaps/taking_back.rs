@@ -9,7 +9,7 @@ use crate::seats::Venue;
 impl Venue {
     /// The request of a node that has read the order just now.
     pub(crate) fn taking_back(&self, order: OrderRef, id: u8, units: &[(SkuId, u32)], seats: &[Seated]) -> Request<'static> {
-        let units = units.iter().map(|&(sku, units)| Line { sku, units }).collect();
+        let units = units.iter().map(|&(sku, units)| OrderLine { sku, units }).collect();
         let back = TakeBack { import: KeyHash(id.into()), units, seats: seats.into() };
         let read = OrderOption::Forgotten { read_at: self.state().last_index(), status: self.statuses[&order] };
         adding(adding(self.step(order, Request::Cancel), read), OrderOption::TakeBack(back.into()))

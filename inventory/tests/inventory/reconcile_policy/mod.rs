@@ -178,7 +178,7 @@ fn a_quiet_cluster_ticks_seldom_and_one_that_holds_ticks_when_a_hold_is_over() {
         caller: Cow::Borrowed(""),
         key: Cow::Borrowed("k"),
         buyer: Cow::Borrowed("ann"),
-        lines: [Line { sku: SHOE, units: 1 }].into_iter().collect(),
+        lines: [OrderLine { sku: SHOE, units: 1 }].into_iter().collect(),
         confirm: false,
         apply_before: bench.stamp() + Millis(1_000),
     };
@@ -200,7 +200,7 @@ fn a_quiet_cluster_forgets_the_keys_and_orders_of_a_sale_when_they_are_due() {
             caller: Cow::Borrowed(""),
             key: format!("{seq}-{number}").into(),
             buyer: format!("{seq}-{number}").into(),
-            lines: [Line { sku: SHOE, units: 1 }].into_iter().collect(),
+            lines: [OrderLine { sku: SHOE, units: 1 }].into_iter().collect(),
             confirm: true,
             apply_before: bench.stamp() + Millis(1_000),
         };

@@ -151,7 +151,7 @@ impl Model {
         for (ticket, spot) in self.spots.iter().enumerate() {
             let read = world.state.place(place(ticket)).expect("given");
             let ordered = read.order.map(|order| world.contents[&order].lines.to_vec());
-            assert_eq!(ordered, spot.got.map(|(goods, _)| vec![Line { sku: id(goods), units: spot.quantity }]), "{read:?}");
+            assert_eq!(ordered, spot.got.map(|(goods, _)| vec![OrderLine { sku: id(goods), units: spot.quantity }]), "{read:?}");
             assert_eq!((read.status.is_waiting(), read.goods), (spot.waits, spot.got.map(|(goods, _)| id(goods))), "{read:?}");
             assert!(read.choices.iter().copied().eq(spot.choices.iter().copied().map(id)), "{read:?}");
             assert_eq!(read.is_final, spot.waits && spot.choices.iter().all(|goods| is_hopeless(spot, *goods)), "{read:?}");

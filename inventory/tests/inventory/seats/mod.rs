@@ -224,7 +224,7 @@ impl Venue {
 
     pub(crate) fn part(&self, order: OrderRef, units: u32, preference: SeatPreference) -> Request<'static> {
         let is_held = self.state().order(order).is_some_and(|now| now.content.is_some());
-        let lines = [Line { sku: preference.sku, units }].into_iter().collect();
+        let lines = [OrderLine { sku: preference.sku, units }].into_iter().collect();
         let part = |step| Box::new(Part { step, caller: "shop".into(), key: self.key().into(), lines });
         let request = self.step(order, |step| if is_held { Request::ReleasePart(part(step)) } else { Request::CancelPart(part(step)) });
         if preference.seats.is_empty() { request } else { preferring(request, &[preference]) }

@@ -156,7 +156,7 @@ fn send(venue: &mut Venue, request: Request<'static>) {
 
 fn step(venue: &Venue, at: Index, kind: u8, lie: Lie, preference: SeatPreference) -> Option<Request<'static>> {
     let (step, seats) = told(venue, at, lie)?;
-    let first = Line { units: 1, ..step.content.as_ref()?.lines[0] };
+    let first = OrderLine { units: 1, ..step.content.as_ref()?.lines[0] };
     let part = Box::new(Part { step: step.clone(), caller: "".into(), key: venue.key().into(), lines: [first][..].into() });
     let mut options = OrderOptions::NONE;
     options.set_seats(&seats);

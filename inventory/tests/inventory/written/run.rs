@@ -54,7 +54,7 @@ pub(crate) fn ask(buyer: &str, key: &str, lines: &[(SkuId, u32)], confirm: bool)
         caller: "shop".into(),
         key: key.to_owned().into(),
         buyer: buyer.to_owned().into(),
-        lines: lines.iter().map(|&(sku, units)| Line { sku, units }).collect(),
+        lines: lines.iter().map(|&(sku, units)| OrderLine { sku, units }).collect(),
         confirm,
         apply_before: FOREVER,
     }
@@ -169,7 +169,7 @@ fn buyers(run: &mut Run) -> OrderRef {
     run.batch(1, vec![Request::Confirm(step(first)), Request::Release(step(third))]);
     let content = Content {
         buyer: "ann".into(),
-        lines: [Line { sku: FIRST, units: 2 }].into_iter().collect(),
+        lines: [OrderLine { sku: FIRST, units: 2 }].into_iter().collect(),
         created: Stamp(run.clock - 100),
         node: NodeId(1),
     };

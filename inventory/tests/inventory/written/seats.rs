@@ -104,7 +104,7 @@ fn state() -> Vec<Written> {
     options.set_seat_preferences([SeatPreference { sku: train, journey: None, seats: [Seat(3)][..].into(), apart: false }]);
     let content = Content { buyer: "eve".into(), lines: order.lines.clone(), created: order.created, node: order.node };
     let step = Transition { order: order.at, content: Some(content), apply_before: Stamp(u64::MAX) };
-    let part = Part { step, caller: "".into(), key: "r".into(), lines: [Line { sku: train, units: 1 }][..].into() };
+    let part = Part { step, caller: "".into(), key: "r".into(), lines: [OrderLine { sku: train, units: 1 }][..].into() };
     run.batch(1, vec![Request::ReleasePart(Box::new(part)).with(options)]);
     (0..4).for_each(|_| run.command(Command::Tick));
     assert_eq!(*through_bytes(&run.state).order(order.at).expect("held").seats[0].seats, [Seat(2), Seat(4)]);

@@ -32,7 +32,7 @@ fn commands() -> Vec<Written> {
     )
 }
 
-fn part(order: OrderRef, buyer: &str, created: Stamp, had: Lines, returned: Lines) -> Box<Part<'static>> {
+fn part(order: OrderRef, buyer: &str, created: Stamp, had: OrderLines, returned: OrderLines) -> Box<Part<'static>> {
     let content = Content { buyer: buyer.to_owned().into(), lines: had, created, node: NodeId(1) };
     let step = Transition { order, content: Some(content), apply_before: Stamp(u64::MAX) };
     Box::new(Part { step, caller: "shop".into(), key: "return-1".into(), lines: returned })
@@ -82,7 +82,7 @@ pub(crate) fn run() -> Run {
     run.batch(1, requests);
     // The two orders are events 0 and 2 of the entry, because the first order's `Noted` event lies between them.
     let (held, bought, created) = (run.order_at(0), run.order_at(2), Stamp(run.clock));
-    let units = |units| [Line { sku: NEW, units }].into_iter().collect::<Lines>();
+    let units = |units| [OrderLine { sku: NEW, units }].into_iter().collect::<OrderLines>();
     run.batch(1, vec![Request::ReleasePart(part(held, "dora", created, units(5), units(2)))]);
     let mut cancelled = part(bought, "dora", created, units(4), units(1));
     cancelled.key = "return-2".into();

@@ -18,8 +18,10 @@ pub(crate) fn encoded<T: Serialize>(kind: &str, values: Vec<(&str, T)>) -> Vec<W
     values.into_iter().map(|(name, value)| line(&format!("{kind} {name}"), codec::encode(&value))).collect()
 }
 
-pub(crate) fn lines() -> Lines {
-    [Line { sku: SkuId(0), units: 1 }, Line { sku: SKU, units: 70_000 }, Line { sku: SkuId(u32::MAX), units: 2 }].into_iter().collect()
+pub(crate) fn lines() -> OrderLines {
+    [OrderLine { sku: SkuId(0), units: 1 }, OrderLine { sku: SKU, units: 70_000 }, OrderLine { sku: SkuId(u32::MAX), units: 2 }]
+        .into_iter()
+        .collect()
 }
 
 fn patch() -> SettingsPatch {

@@ -24,7 +24,8 @@ fn by(command: OperatorCommand) -> Command<'static> {
 }
 
 fn cancel(order: OrderRef, sku: SkuId, read_at: LogIndex) -> Request<'static> {
-    let content = Content { buyer: "".into(), lines: [Line { sku, units: 1 }].into_iter().collect(), created: Stamp(7), node: NodeId(1) };
+    let content =
+        Content { buyer: "".into(), lines: [OrderLine { sku, units: 1 }].into_iter().collect(), created: Stamp(7), node: NodeId(1) };
     let step = Transition { order, content: Some(content), apply_before: Stamp(u64::MAX) };
     Request::Cancel(step).with(OrderOption::Forgotten { read_at, status: Status::Confirmed }.into())
 }

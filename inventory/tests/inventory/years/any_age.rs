@@ -131,7 +131,7 @@ fn a_false_content_stops_nobody_neither_at_once_nor_at_the_true_cancel() {
     let mut claim = |lines: &[(SkuId, u32)], read_at: Option<u64>| {
         let read_at = read_at.map_or(world.state.last_index(), LogIndex);
         let mut step = world.step(old, true);
-        step.content.as_mut().unwrap().lines = lines.iter().map(|&(sku, units)| Line { sku, units }).collect();
+        step.content.as_mut().unwrap().lines = lines.iter().map(|&(sku, units)| OrderLine { sku, units }).collect();
         world.request(1, Request::Cancel(step).with(OrderOption::Forgotten { read_at, status: Status::Confirmed }.into()))
     };
     for lines in [&[][..], &[(sale, 1)], &[(SkuId(9), 1)], &[(tee, 5), (tee, 5)], &[(tee, 0)]] {
@@ -194,7 +194,7 @@ fn a_desk_passes_the_cancel_of_an_order_that_its_state_does_not_know_on_to_apply
     bench.prove();
     assert!(bench.inventory.order(order).is_none() && bench.inventory.sku(SkuId(0)).is_none());
     let content =
-        Content { buyer: "ann".into(), lines: [Line { sku: SkuId(0), units: 2 }].into_iter().collect(), created, node: NodeId(2) };
+        Content { buyer: "ann".into(), lines: [OrderLine { sku: SkuId(0), units: 2 }].into_iter().collect(), created, node: NodeId(2) };
     let option = OrderOption::Forgotten { read_at: bench.inventory.last_index(), status: Status::Confirmed };
     let cancel = Request::Cancel(Transition { order, content: Some(content), apply_before: Stamp(u64::MAX) }).with(option.into());
     bench.admit("cancel", BuyerRequest::new(cancel, &Hashes::new(*bench.inventory.secret())));

@@ -32,8 +32,12 @@ fn partial_returns_of_tokens_end_first_and_all_have_room_again_when_their_keys_a
         let part = |unit: u32| {
             let mut step = world.step(order, true);
             step.content.as_mut().unwrap().lines[0].units -= unit;
-            let part =
-                Part { step, caller: "".into(), key: format!("{name}-{unit}").into(), lines: Lines::from_slice(&[Line { sku, units: 1 }]) };
+            let part = Part {
+                step,
+                caller: "".into(),
+                key: format!("{name}-{unit}").into(),
+                lines: OrderLines::from_slice(&[OrderLine { sku, units: 1 }]),
+            };
             Request::ReleasePart(Box::new(part)).with(OrderOption::By(by.clone()).into())
         };
         let batch =

@@ -65,7 +65,7 @@ impl World {
         let request = match part {
             None => Request::Cancel(step),
             Some((key, units)) => {
-                let lines = [Line { units, ..self.contents[&order].lines[0] }].into_iter().collect();
+                let lines = [OrderLine { units, ..self.contents[&order].lines[0] }].into_iter().collect();
                 Request::CancelPart(Box::new(Part { step, caller: "shop".into(), key: key.to_owned().into(), lines }))
             }
         };

@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use holdfast_api::{ProblemKind, ProblemType};
-use holdfast_inventory::{Answer, Line, Refusal, SeatRefusal, SkuId};
+use holdfast_inventory::{Answer, OrderLine, Refusal, SeatRefusal, SkuId};
 use tokio::time::Instant;
 
 use crate::limits::{REFUSAL_PROBES, REFUSAL_SLOTS};
@@ -45,7 +45,7 @@ impl Refusals {
 
     /// Counts the answer to an order with these lines, if it is one of the [`REASONS`].
     #[inline]
-    pub(crate) fn count(&self, lines: &[Line], answer: &Answer) {
+    pub(crate) fn count(&self, lines: &[OrderLine], answer: &Answer) {
         if let Answer::Refused { refusal, .. } = answer
             && let Some((reason, refused)) = reason(*refusal)
         {

@@ -7,7 +7,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, Weak};
 
-use holdfast_inventory::{Inventory, Line, Plan, Seated, Seating, SkuId, Stops};
+use holdfast_inventory::{Inventory, OrderLine, Plan, Seated, Seating, SkuId, Stops};
 
 use crate::limits::MAX_KNOWN_NAMES;
 use crate::request::text::normal;
@@ -70,7 +70,7 @@ impl SkuNames {
     /// Adds the SKUs that `lines` and `seats` refer to, and returns a read lock on the cache.
     pub(crate) fn covering<'a>(
         &self,
-        lines: &[Line],
+        lines: &[OrderLine],
         seats: &[Seated],
         inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>,
     ) -> Names<'_> {
@@ -79,13 +79,13 @@ impl SkuNames {
 
     /// The name of one SKU, from the cache or from `inventory`.
     pub(crate) fn of<'a>(&self, sku: SkuId, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> String {
-        self.covering(&[Line { sku, units: 1 }], &[], inventory).name(sku).to_owned()
+        self.covering(&[OrderLine { sku, units: 1 }], &[], inventory).name(sku).to_owned()
     }
 
     /// Like [`covering`](Self::covering), for an order that this node has just accepted. Also caches its SKUs for look-ups by name.
     pub(crate) fn sold<'a>(
         &self,
-        lines: &[Line],
+        lines: &[OrderLine],
         seats: &[Seated],
         inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>,
     ) -> Names<'_> {
@@ -93,13 +93,13 @@ impl SkuNames {
     }
 
     /// Caches the SKUs of an order that this node has just accepted, so that later orders find them by name without locking the state.
-    pub(crate) fn cache_sold<'a>(&self, lines: &[Line], seats: &[Seated], inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) {
+    pub(crate) fn cache_sold<'a>(&self, lines: &[OrderLine], seats: &[Seated], inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) {
         drop(self.sold(lines, seats, inventory));
     }
 
     fn with<'a>(
         &self,
-        lines: &[Line],
+        lines: &[OrderLine],
         seats: &[Seated],
         is_sold: bool,
         inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>,

@@ -6,7 +6,7 @@
 use std::io;
 
 use holdfast_api::Time;
-use holdfast_inventory::{Event, EventKind, Inventory, Line, LogIndex, NodeId, OrderRef, Stamp, Status, seal};
+use holdfast_inventory::{Event, EventKind, Inventory, LogIndex, NodeId, OrderLine, OrderRef, Stamp, Status, seal};
 use holdfast_node_export::{Cell, csv};
 use holdfast_storage::OrderLog;
 
@@ -35,7 +35,7 @@ impl Acknowledged<'_> {
         let (events, mut text) = (self.orders.events_of(index)?.unwrap_or_default(), String::new());
         let stamp = self.orders.events((index, 0), 0)?.first().map_or(Stamp(0), |(_, stamp, _)| *stamp);
         for (at, event) in events.iter().enumerate() {
-            let (order, status, buyer, lines): (_, _, &str, &[Line]) = match &event.kind {
+            let (order, status, buyer, lines): (_, _, &str, &[OrderLine]) = match &event.kind {
                 // The offers of a waiting line belong to no member.
                 EventKind::Accepted { order, status } if order.node == self.node || !self.state.members().contains(&order.node) => {
                     (order.at, status, &order.buyer, &order.lines)
@@ -46,7 +46,7 @@ impl Acknowledged<'_> {
                 }
                 _ => continue,
             };
-            let name = |line: &Line| self.state.sku_or_removed(line.sku).map_or("?", |sku| sku.name.as_str());
+            let name = |line: &OrderLine| self.state.sku_or_removed(line.sku).map_or("?", |sku| sku.name.as_str());
             let lines: Vec<String> = lines.iter().map(|line| format!("{} × {}", line.units, name(line))).collect();
             let id = seal(self.state.secret(), self.state.epoch(), order);
             let mut row = vec![Cell::text(id), Cell::Number(index.0), Cell::Time(Time(stamp.0)), Cell::text(status.word())];

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::response::sse::Event as Frame;
 use holdfast_api::{ChangeEvent, EventId, FeedChange, FeedEvent, GapEvent, HistoryGap, Time, hex};
-use holdfast_inventory::{self as core, EventKind, Lines, LogIndex, OrderOptions, OrderRef, SkuId, Stamp, Status};
+use holdfast_inventory::{self as core, EventKind, LogIndex, OrderLines, OrderOptions, OrderRef, SkuId, Stamp, Status};
 use holdfast_storage::{Annotations, LogPosition};
 
 use super::history::after;
@@ -53,7 +53,7 @@ pub(super) enum OrderUpdate {
     /// The order has a new status.
     Status,
     /// These units were returned.
-    Reduced(Lines),
+    Reduced(OrderLines),
     /// An option, such as a payment, was added to the order.
     Amended,
 }

@@ -9,7 +9,9 @@ use axum::Router;
 use axum::body::{Body, BodyDataStream};
 use futures_util::{FutureExt as _, StreamExt as _};
 use holdfast_api::{Change, Event, EventId, FeedEvent, Order, OrderStatus};
-use holdfast_inventory::{self as core, BuyerRequest, Content, Line, LogIndex, NodeId, OrderRef, SettingsPatch, SkuId, Stamp, Transition};
+use holdfast_inventory::{
+    self as core, BuyerRequest, Content, LogIndex, NodeId, OrderLine, OrderRef, SettingsPatch, SkuId, Stamp, Transition,
+};
 use http::{Request, Response};
 use tower::ServiceExt as _;
 
@@ -291,7 +293,7 @@ async fn an_event_waits_for_an_earlier_return_on_a_missing_page() {
     let accepted = node.follow("?buyer=ann&from=1", None).await.next().await;
     node.shop.node.without_pages(node.step_with_one(&id, "cancel", "r1")).await;
 
-    let lines = [Line { sku: SkuId(1), units: 2 }].into_iter().collect();
+    let lines = [OrderLine { sku: SkuId(1), units: 2 }].into_iter().collect();
     let content = Some(Content { buyer: "ann".into(), lines, created, node: NodeId(1) });
     let order = OrderRef { index: LogIndex(accepted.index), position: accepted.position };
     let cancel = core::Request::Cancel(Transition { order, content, apply_before: Stamp(u64::MAX) });

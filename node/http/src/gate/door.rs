@@ -3,7 +3,7 @@
 
 use holdfast_api::OrderSearch;
 use holdfast_api::limits::DEFAULT_PAGE;
-use holdfast_inventory::{Line, OrderOptions, Passes};
+use holdfast_inventory::{OrderLine, OrderOptions, Passes};
 use holdfast_node_access::Role;
 
 use super::Caller;
@@ -16,7 +16,7 @@ const _: () = assert!(MAX_FOUND_AT_DOOR < DEFAULT_PAGE as usize, "a full page mu
 
 impl<P: Port> Caller<P> {
     /// Checks that a door key only sells a new order, of units that the public could have bought. It may pass a closing and the limit.
-    pub(crate) fn may_sell(&self, options: &OrderOptions, lines: &[Line]) -> Result<(), Reply> {
+    pub(crate) fn may_sell(&self, options: &OrderOptions, lines: &[OrderLine]) -> Result<(), Reply> {
         let is_old = || options.entered().is_some_and(|entered| entered.import.is_some() || entered.placed_at.is_some());
         self.not_at_door(
             || options.replaces().is_some() || is_old(),

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use holdfast_api::{Limits, ProblemType, headers};
-use holdfast_inventory::{self as core, Answer, BuyerHash, BuyerRequest, KeyHash, Line, SkuId};
+use holdfast_inventory::{self as core, Answer, BuyerHash, BuyerRequest, KeyHash, OrderLine, SkuId};
 use holdfast_node_access::Identity;
 use holdfast_node_listen::{Throttled, peer};
 use http::{HeaderMap, HeaderValue};
@@ -78,7 +78,7 @@ impl<P: Port> Caller<P> {
         limited: Option<&Limited>,
         deadline: Deadline,
         submitted: &BuyerRequest,
-        lines: &[Line],
+        lines: &[OrderLine],
     ) -> Result<Admitted<'_>, Reply> {
         if let Some(too_late) = self.too_late(deadline) {
             return Ok(Admitted::Answered(Box::new(self.recorded(submitted).unwrap_or(too_late))));

@@ -6,7 +6,7 @@ use std::fmt;
 use bytes::BufMut;
 use holdfast_api::limits::MAX_BATCH_ORDERS;
 use holdfast_api::{NewLine, check_key};
-use holdfast_inventory::{Lines, SkuId};
+use holdfast_inventory::{OrderLines, SkuId};
 use serde::de::{SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
@@ -45,7 +45,7 @@ pub(super) struct Checked<'a> {
     pub(super) buyer: Cow<'a, str>,
     /// The order lines as they were sent. `lines` has them merged by SKU.
     pub(super) asked: Vec<NewLine<'a>>,
-    pub(super) lines: Lines,
+    pub(super) lines: OrderLines,
     pub(super) terms: Terms,
 }
 

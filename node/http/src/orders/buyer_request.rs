@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use holdfast_inventory::{BuyerRequest, Lines, OrderRequest, Stamp};
+use holdfast_inventory::{BuyerRequest, OrderLines, OrderRequest, Stamp};
 
 use super::terms::Terms;
 use crate::app::App;
@@ -17,7 +17,7 @@ pub(super) fn order<P: Port>(
     app: &App<P>,
     key: &str,
     buyer: &str,
-    lines: Lines,
+    lines: OrderLines,
     terms: &Terms,
     apply_before: Stamp,
 ) -> Result<BuyerRequest, Reply> {

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use holdfast_api::OrderStatus;
-use holdfast_inventory::{Inventory, Level, Line, OrderRef, Status};
+use holdfast_inventory::{Inventory, Level, OrderLine, OrderRef, Status};
 use holdfast_storage::{OrderChange, OrderEvent};
 
 use super::chain::Chain;
@@ -37,6 +37,6 @@ pub(super) async fn is_listed<P: Port>(caller: &Caller<P>, order: OrderRef, paym
 }
 
 /// Whether this cancel of `lines` belongs to any call-off.
-pub(super) fn covers(inventory: &Inventory, lines: &[Line], cancel: &OrderEvent) -> bool {
+pub(super) fn covers(inventory: &Inventory, lines: &[OrderLine], cancel: &OrderEvent) -> bool {
     !cancel.options.is_taken_back() && lines.iter().any(|line| inventory.is_in_call_off(line.sku, line.sku, cancel.log_position.0))
 }

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{
-    HoldNotes, Inventory, Level, Line, Lines, LiveHold, LogIndex, Millis, MissingNotes, Order, OrderOption, OrderOptions, OrderRef, Seated,
-    Seats, SkuId, Stamp, Status,
+    HoldNotes, Inventory, Level, LiveHold, LogIndex, Millis, MissingNotes, Order, OrderLine, OrderLines, OrderOption, OrderOptions,
+    OrderRef, Seated, Seats, SkuId, Stamp, Status,
 };
 use holdfast_storage::{LogPosition, Missing, StoredOrder};
 
@@ -39,7 +39,7 @@ pub(crate) struct Found {
 }
 
 struct History {
-    accepted_lines: Lines,
+    accepted_lines: OrderLines,
     accepted_seats: Seats,
     accepted_hold: Millis,
     options: OrderOptions,
@@ -47,7 +47,7 @@ struct History {
 
 impl Found {
     /// The lines before any unit was returned.
-    pub(crate) fn accepted_lines(&self) -> &[Line] {
+    pub(crate) fn accepted_lines(&self) -> &[OrderLine] {
         self.history.as_ref().map_or(&self.order.lines, |history| &history.accepted_lines)
     }
 

@@ -3,7 +3,7 @@
 
 use bytes::BufMut;
 use holdfast_api::{LineInfo, OrderInfo, Time, UnknownOrder};
-use holdfast_inventory::{Line, LogIndex, NodeId, OrderOption, OrderOptions, OrderRef, Seated, Seating, SkuId, Stamp, Status};
+use holdfast_inventory::{LogIndex, NodeId, OrderLine, OrderOption, OrderOptions, OrderRef, Seated, Seating, SkuId, Stamp, Status};
 
 use super::entered::channel;
 use crate::app::sku_names::Names;
@@ -21,7 +21,7 @@ pub(crate) struct OrderView<'a> {
     pub(crate) id: &'a str,
     pub(crate) status: Status,
     pub(crate) buyer: &'a str,
-    pub(crate) lines: &'a [Line],
+    pub(crate) lines: &'a [OrderLine],
     /// The seats of the order's lines. Seats in `options` are ignored.
     pub(crate) seats: &'a [Seated],
     pub(crate) created: Stamp,
@@ -116,8 +116,8 @@ impl OrderView<'_> {
 }
 
 /// Converts order lines and their seats to the API type.
-pub(crate) fn lines_to_api(lines: &[Line], seats: &[Seated], names: &Names<'_>) -> Vec<LineInfo> {
-    let to_api = |line: &Line| {
+pub(crate) fn lines_to_api(lines: &[OrderLine], seats: &[Seated], names: &Names<'_>) -> Vec<LineInfo> {
+    let to_api = |line: &OrderLine| {
         let mut shown = LineInfo::new(names.name(line.sku), line.units);
         if let Some((seated, seating)) = seats_of(*line, seats, names) {
             shown.seats = seating.names(&seated.seats);
@@ -128,7 +128,7 @@ pub(crate) fn lines_to_api(lines: &[Line], seats: &[Seated], names: &Names<'_>) 
     lines.iter().map(to_api).collect()
 }
 
-fn seats_of<'a>(line: Line, seats: &'a [Seated], names: &Names<'_>) -> Option<(&'a Seated, Seating)> {
+fn seats_of<'a>(line: OrderLine, seats: &'a [Seated], names: &Names<'_>) -> Option<(&'a Seated, Seating)> {
     let seated = seats.iter().find(|seated| seated.sku == line.sku)?;
     Some((seated, names.seating(seated.map)?))
 }
@@ -239,7 +239,7 @@ mod tests {
             has_metadata in any::<bool>(),
             payment in proptest::option::of("[!-~]{1,20}"),
         ) {
-            let lines: Vec<Line> = lines.into_iter().map(|(sku, units)| Line { sku: SkuId(sku), units }).collect();
+            let lines: Vec<OrderLine> = lines.into_iter().map(|(sku, units)| OrderLine { sku: SkuId(sku), units }).collect();
             let empty = RwLock::new(Inventory::new());
             let names = SkuNames::default();
             let names = names.covering(&lines, &[], || empty.read().unwrap());

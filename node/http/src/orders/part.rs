@@ -5,7 +5,7 @@
 
 use axum::body::Body;
 use holdfast_api::{CancelOrder, NewLine, ProblemType, ReleaseOrder, ReturnLine};
-use holdfast_inventory::{Line, Lines, Order, OrderOption, Part, Request, SeatPreference, Seated, Transition};
+use holdfast_inventory::{Order, OrderLine, OrderLines, OrderOption, Part, Request, SeatPreference, Seated, Transition};
 use http::HeaderMap;
 
 use super::buyer_request::ANONYMOUS;
@@ -26,7 +26,7 @@ pub(crate) struct Returned {
 
 /// The lines of a partial return, with their names resolved to the order's SKU ids and seat numbers.
 pub(super) struct PartLines {
-    pub(super) lines: Lines,
+    pub(super) lines: OrderLines,
     /// The seats to return, for each order line that names them.
     pub(super) preferences: Vec<SeatPreference>,
     pub(super) named: NamedSeats,
@@ -74,7 +74,7 @@ impl Returned {
     }
 
     /// Resolves SKU names among the order's own SKUs, because a name may have been reused for another SKU since.
-    fn lines_of<P: Port>(&self, app: &App<P>, found: &Found) -> Result<Lines, Reply> {
+    fn lines_of<P: Port>(&self, app: &App<P>, found: &Found) -> Result<OrderLines, Reply> {
         let accepted = found.accepted_lines();
         let names = app.names.covering(accepted, &[], || app.port.inventory());
         let find = |name: &str| {
@@ -90,7 +90,7 @@ impl Returned {
     }
 
     /// Builds the Desk's request for this partial release or cancel.
-    pub(super) fn request(&self, step: Step, transition: Transition<'static>, lines: Lines) -> Request<'static> {
+    pub(super) fn request(&self, step: Step, transition: Transition<'static>, lines: OrderLines) -> Request<'static> {
         let part = Part { step: transition, caller: ANONYMOUS.into(), key: self.key.clone().into(), lines };
         if step == Step::Cancel { Request::CancelPart(Box::new(part)) } else { Request::ReleasePart(Box::new(part)) }
     }
@@ -136,8 +136,8 @@ impl PartLines {
 
 /// Returns `order` without the `returned` units. Do not call it if all units were returned: the result would have no lines, but a released
 /// or cancelled order still shows the lines that it had last.
-pub(super) fn rest(order: &Order, returned: &[Line]) -> Order {
-    let returned = |line: &Line| returned.iter().find(|returned| returned.sku == line.sku).map_or(0, |returned| returned.units);
-    let kept = order.lines.iter().map(|line| Line { units: line.units.saturating_sub(returned(line)), ..*line });
+pub(super) fn rest(order: &Order, returned: &[OrderLine]) -> Order {
+    let returned = |line: &OrderLine| returned.iter().find(|returned| returned.sku == line.sku).map_or(0, |returned| returned.units);
+    let kept = order.lines.iter().map(|line| OrderLine { units: line.units.saturating_sub(returned(line)), ..*line });
     Order { lines: kept.filter(|line| line.units > 0).collect(), ..order.clone() }
 }

@@ -6,7 +6,7 @@
 use bytes::Bytes;
 use holdfast_api::{NewLine, ProblemKind, ProblemType};
 use holdfast_inventory::{
-    Answer, BY_THE_LINE, BuyerRequest, Entered, Level, Lines, LogIndex, OrderOption, OrderRef, Refusal, Seats, Stamp, Status,
+    Answer, BY_THE_LINE, BuyerRequest, Entered, Level, LogIndex, OrderLines, OrderOption, OrderRef, Refusal, Seats, Stamp, Status,
 };
 
 use super::find::{Found, find_whole};
@@ -30,7 +30,7 @@ pub(crate) struct Prepared {
 pub(crate) struct Content {
     /// The buyer's name in UTF-8. In a batch it borrows from the body, unless it has JSON escapes.
     buyer: Bytes,
-    lines: Lines,
+    lines: OrderLines,
     purchase: Purchase,
     pub(super) deadline: Deadline,
 }
@@ -64,7 +64,7 @@ impl Prepared {
     pub(super) fn new<P: Port>(
         caller: &Caller<P>,
         (key, buyer): (&str, Bytes),
-        (asked, lines): (&[NewLine<'_>], Lines),
+        (asked, lines): (&[NewLine<'_>], OrderLines),
         mut terms: Terms,
         deadline: Deadline,
     ) -> Result<Self, Reply> {

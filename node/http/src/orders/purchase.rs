@@ -11,7 +11,7 @@
 use std::borrow::Cow;
 
 use holdfast_api::NewLine;
-use holdfast_inventory::{Answer, BuyerRequest, KeyHash, Line, Lines, OrderOptions, Refusal, Stamp};
+use holdfast_inventory::{Answer, BuyerRequest, KeyHash, OrderLine, OrderLines, OrderOptions, Refusal, Stamp};
 
 use super::find::{Found, find_whole};
 use super::terms::Terms;
@@ -39,7 +39,7 @@ impl Purchase {
     pub(super) fn read<P: Port>(
         app: &App<P>,
         (key, buyer): (&str, &str),
-        (asked, lines): (&[NewLine<'_>], &Lines),
+        (asked, lines): (&[NewLine<'_>], &OrderLines),
         mut terms: Terms,
         apply_before: Stamp,
     ) -> Result<(Self, BuyerRequest), Reply> {
@@ -63,7 +63,7 @@ impl Purchase {
         limited: Option<&Limited>,
         deadline: Deadline,
         submitted: &BuyerRequest,
-        lines: &[Line],
+        lines: &[OrderLine],
     ) -> Result<Admitted<'a>, Reply> {
         if self.named.is_ok() {
             return caller.admit_order(limited, deadline, submitted, lines);
@@ -73,7 +73,7 @@ impl Purchase {
     }
 
     /// After a `KeyReused` refusal, returns the existing order with this idempotency key, if its request was equivalent to this request.
-    pub(super) async fn find<P: Port>(&self, caller: &Caller<P>, buyer: &str, lines: &[Line]) -> Result<Option<Found>, Reply> {
+    pub(super) async fn find<P: Port>(&self, caller: &Caller<P>, buyer: &str, lines: &[OrderLine]) -> Result<Option<Found>, Reply> {
         let Some(owned) = self.key.and_then(|key| caller.port.inventory().find_key(key)) else { return Ok(None) };
         let found = find_whole(caller, owned.order).await?;
         let (accepted, mut preferred) = (found.accepted_lines(), OrderOptions::NONE);
@@ -109,7 +109,7 @@ fn spelled_otherwise<P: Port>(app: &App<P>, terms: &Terms, found: &Found) -> Vec
 
 /// Converts order lines to sorted pairs of SKU name and units, to compare a retry with its order. Comparing SKU ids would fail if a SKU was
 /// retired in between and its name reused.
-fn by_name<P: Port>(app: &App<P>, lines: &[Line]) -> Vec<(String, u32)> {
+fn by_name<P: Port>(app: &App<P>, lines: &[OrderLine]) -> Vec<(String, u32)> {
     let names = app.names.covering(lines, &[], || app.port.inventory());
     let mut lines: Vec<_> = lines.iter().map(|line| (names.name(line.sku).to_owned(), line.units)).collect();
     lines.sort_unstable();

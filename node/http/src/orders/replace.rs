@@ -9,7 +9,7 @@
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{
-    Answer, BY_THE_LINE, BuyerRequest, Former, Level, Line, OrderOption, OrderOptions, OrderRef, Refusal, Request, Stamp, Status,
+    Answer, BY_THE_LINE, BuyerRequest, Former, Level, OrderLine, OrderOption, OrderOptions, OrderRef, Refusal, Request, Stamp, Status,
     mask_order,
 };
 
@@ -107,7 +107,7 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
 
 /// Reads the old order `order`, and checks that a new order with `lines` may replace it. Returns options for the new order's request that
 /// carry the old order's data, because applying an entry cannot read the order log.
-async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[Line], terms: &Terms) -> Result<Vec<OrderOption>, Reply> {
+async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[OrderLine], terms: &Terms) -> Result<Vec<OrderOption>, Reply> {
     let mut old = read_old(caller, order, terms.any_age).await?;
     if old.0.order.node != BY_THE_LINE {
         caller.may_change()?;
@@ -166,7 +166,7 @@ fn check_units(old: &Found, if_units: Option<u64>) -> Result<(), Reply> {
 }
 
 /// Refuses an order line that repeats the name of a retired SKU of the old order. It would buy the different SKU that has this name now.
-fn check_names<P: Port>(app: &App<P>, old: &Found, lines: &[Line]) -> Result<(), Reply> {
+fn check_names<P: Port>(app: &App<P>, old: &Found, lines: &[OrderLine]) -> Result<(), Reply> {
     let name_of = |sku| app.names.of(sku, || app.port.inventory());
     let is_repeated = |name: &String| lines.iter().any(|line| name_of(line.sku) == *name);
     let Some(name) = old.retired.iter().map(|sku| name_of(*sku)).find(is_repeated) else { return Ok(()) };

@@ -3,7 +3,7 @@
 use axum::response::Response;
 use bytes::BytesMut;
 use holdfast_api::headers::{HOLDFAST_STAMP, IDEMPOTENCY_REPLAYED};
-use holdfast_inventory::{Inventory, Line, LogIndex, Order, OrderOptions, OrderRef, Seated, SkuId, Stamp, Status};
+use holdfast_inventory::{Inventory, LogIndex, Order, OrderLine, OrderOptions, OrderRef, Seated, SkuId, Stamp, Status};
 use http::header::LOCATION;
 use http::{HeaderName, HeaderValue, StatusCode};
 
@@ -102,7 +102,7 @@ pub(crate) fn view_stepped<'a, P: Port>(app: &'a App<P>, id: &'a str, stepped: &
 }
 
 /// The SKUs of these lines that were retired or removed.
-pub(crate) fn retired_skus(inventory: &Inventory, lines: &[Line]) -> Vec<SkuId> {
+pub(crate) fn retired_skus(inventory: &Inventory, lines: &[OrderLine]) -> Vec<SkuId> {
     lines.iter().map(|line| line.sku).filter(|sku| inventory.sku_or_removed(*sku).is_some_and(|sku| sku.removed)).collect()
 }
 

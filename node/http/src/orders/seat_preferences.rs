@@ -5,7 +5,7 @@
 
 use holdfast_api::limits::MAX_PARTY_SEATS;
 use holdfast_api::{NewLine, ProblemType};
-use holdfast_inventory::{Answer, Journey, Line, OrderOptions, Refusal, SeatPreference, SeatRefusal, SkuId};
+use holdfast_inventory::{Answer, Journey, OrderLine, OrderOptions, Refusal, SeatPreference, SeatRefusal, SkuId};
 
 use crate::app::App;
 use crate::port::Port;
@@ -22,7 +22,12 @@ struct Share {
 }
 
 /// Adds an order's seat preferences to its options. `lines` are the validated `asked` order lines, merged by SKU.
-pub(super) fn read<P: Port>(app: &App<P>, asked: &[NewLine<'_>], lines: &[Line], options: &mut OrderOptions) -> Result<NamedSeats, Reply> {
+pub(super) fn read<P: Port>(
+    app: &App<P>,
+    asked: &[NewLine<'_>],
+    lines: &[OrderLine],
+    options: &mut OrderOptions,
+) -> Result<NamedSeats, Reply> {
     let mut reader = Reader::default();
     if !asked.iter().any(NewLine::has_wish) {
         return Ok(reader.named);

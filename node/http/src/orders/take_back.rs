@@ -10,7 +10,7 @@ use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::{self as api, ProblemType, TakenBack};
 use holdfast_inventory::{
-    Answer, BuyerRequest, EventKind, IMPORTED_UNITS, Journey, KeyHash, Line, OrderOption, OrderOptions, OrderRef, Refusal, Request,
+    Answer, BuyerRequest, EventKind, IMPORTED_UNITS, Journey, KeyHash, OrderLine, OrderOption, OrderOptions, OrderRef, Refusal, Request,
     SeatList, Seated, SkuId, Status, TakeBack, Transition,
 };
 use http::StatusCode;
@@ -135,7 +135,7 @@ fn brought<P: Port>(app: &App<P>, (order, id): (OrderRef, &str), import: KeyHash
         }
     }
     units.retain(|sku, units| *units > 0 && !seats.contains_key(sku));
-    let units = units.into_iter().filter_map(|(sku, units)| Some(Line { sku, units: units.try_into().ok()? })).collect();
+    let units = units.into_iter().filter_map(|(sku, units)| Some(OrderLine { sku, units: units.try_into().ok()? })).collect();
     let seated = |(sku, mut seats): (SkuId, SeatList)| {
         seats.sort_unstable();
         Seated { sku, map: sku, journey: Journey::HALL, seats }
@@ -143,11 +143,16 @@ fn brought<P: Port>(app: &App<P>, (order, id): (OrderRef, &str), import: KeyHash
     Ok(Some(TakeBack { import, units, seats: seats.into_iter().map(seated).collect() }))
 }
 
-fn answer<P: Port>(app: &App<P>, found: &Found, is_done: bool, (mut units, seats): (Vec<Line>, Vec<Seated>)) -> Result<TakenBack, Reply> {
+fn answer<P: Port>(
+    app: &App<P>,
+    found: &Found,
+    is_done: bool,
+    (mut units, seats): (Vec<OrderLine>, Vec<Seated>),
+) -> Result<TakenBack, Reply> {
     let (mut options, status) = (found.options().clone(), if is_done { Status::Cancelled } else { found.status });
     options.extend(is_done.then_some(OrderOption::TakenBack));
     let order = reply::to_api(app, (&found.order, &found.retired), &options, status, found.index)?;
-    units.extend(seats.iter().map(|seated| Line { sku: seated.sku, units: u32::try_from(seated.seats.len()).unwrap_or(u32::MAX) }));
+    units.extend(seats.iter().map(|seated| OrderLine { sku: seated.sku, units: u32::try_from(seated.seats.len()).unwrap_or(u32::MAX) }));
     Ok(TakenBack::new(order, lines_to_api(&units, &seats, &app.names.covering(&units, &seats, || app.port.inventory()))))
 }
 

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use holdfast_api::limits::MAX_TEXT_CHARS;
-use holdfast_inventory::{Fingerprint, Hashes, Line, Millis, OrderOption, OrderOptions, OrderRequest, Request, SeatPreference};
+use holdfast_inventory::{Fingerprint, Hashes, Millis, OrderLine, OrderOption, OrderOptions, OrderRequest, Request, SeatPreference};
 
 use super::presale::Entitlement;
 use super::received::ReceivedOrder;
@@ -74,7 +74,7 @@ impl Terms {
     }
 
     /// The fingerprint of a request for these lines.
-    pub(super) fn fingerprint(&self, hashes: &Hashes, buyer: &str, lines: &[Line]) -> Fingerprint {
+    pub(super) fn fingerprint(&self, hashes: &Hashes, buyer: &str, lines: &[OrderLine]) -> Fingerprint {
         hashes.fingerprint_with(buyer, lines, self.confirm, &self.options)
     }
 }

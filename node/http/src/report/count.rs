@@ -3,7 +3,9 @@
 use std::io;
 
 use holdfast_api::{StockChange, Time};
-use holdfast_inventory::{BY_THE_LINE, EventKind, IMPORTED_UNITS, Line, LogIndex, Order, OrderOptions, OrderRef, SkuId, Stamp, Status};
+use holdfast_inventory::{
+    BY_THE_LINE, EventKind, IMPORTED_UNITS, LogIndex, Order, OrderLine, OrderOptions, OrderRef, SkuId, Stamp, Status,
+};
 use holdfast_node_export::report::{Channel, Ending};
 use holdfast_storage::LogPosition;
 
@@ -178,8 +180,9 @@ impl Job {
     }
 
     /// For each order line that belongs to this sale, returns the index of its SKU in `subject.paths`, and its units.
-    fn units(&self, lines: &[Line]) -> Vec<(usize, u32)> {
-        let item = |line: &Line| self.subject.paths.binary_search_by_key(&line.sku, |path| path[0]).ok().map(|item| (item, line.units));
+    fn units(&self, lines: &[OrderLine]) -> Vec<(usize, u32)> {
+        let item =
+            |line: &OrderLine| self.subject.paths.binary_search_by_key(&line.sku, |path| path[0]).ok().map(|item| (item, line.units));
         lines.iter().filter_map(item).collect()
     }
 

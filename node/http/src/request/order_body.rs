@@ -2,7 +2,7 @@
 
 use holdfast_api::NewLine;
 use holdfast_api::limits::{MAX_LINES, MAX_QUANTITY};
-use holdfast_inventory::{Line, Lines, Params, SkuId, check_visible};
+use holdfast_inventory::{OrderLine, OrderLines, Params, SkuId, check_visible};
 
 use super::text::normal;
 use crate::reply::Reply;
@@ -37,7 +37,7 @@ pub(crate) struct Unchecked<'a> {
 /// Checks an order's buyer and lines.
 ///
 /// `find` returns a SKU's id.
-pub(crate) fn check(order: &Unchecked<'_>, bounds: OrderBounds, find: impl FnMut(&str) -> Option<SkuId>) -> Result<Lines, Reply> {
+pub(crate) fn check(order: &Unchecked<'_>, bounds: OrderBounds, find: impl FnMut(&str) -> Option<SkuId>) -> Result<OrderLines, Reply> {
     let Unchecked { at, buyer, lines } = *order;
     check_visible(buyer).map_err(|error| Reply::malformed_at(format!("{at}/buyer"), format!("The buyer {error}.")))?;
     check_lines(at, lines, bounds, find)
@@ -49,13 +49,13 @@ pub(crate) fn check_lines(
     lines: &[NewLine<'_>],
     bounds: OrderBounds,
     mut find: impl FnMut(&str) -> Option<SkuId>,
-) -> Result<Lines, Reply> {
+) -> Result<OrderLines, Reply> {
     check_form(at, lines, bounds)?;
-    let mut summed = Lines::new();
+    let mut summed = OrderLines::new();
     for (place, line) in lines.iter().enumerate() {
         let sku = find(&line.sku).ok_or_else(|| Reply::unknown_sku(&line.sku))?;
         match summed.iter_mut().find(|known| known.sku == sku) {
-            None => summed.push(Line { sku, units: line.quantity }),
+            None => summed.push(OrderLine { sku, units: line.quantity }),
             // The sum cannot overflow, because both quantities were checked against `bounds.units`.
             Some(known) if known.units + line.quantity <= bounds.units => known.units += line.quantity,
             Some(_) => {
@@ -124,7 +124,7 @@ mod tests {
     fn equal_skus_are_summed_in_the_buyers_order() {
         let order = Unchecked { at: "", buyer: "buyer", lines: &lines(&[("b", 1), ("a", 2), ("b", 3)]) };
         let summed = check(&order, OrderBounds::default(), find).unwrap();
-        assert_eq!(summed.as_slice(), [Line { sku: SkuId(1), units: 4 }, Line { sku: SkuId(0), units: 2 }]);
+        assert_eq!(summed.as_slice(), [OrderLine { sku: SkuId(1), units: 4 }, OrderLine { sku: SkuId(0), units: 2 }]);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use clap::{Args, FromArgMatches as _, Subcommand as _};
 use holdfast_client::api::{OrderInfo, OrderStatus};
-use holdfast_inventory::{BuyerRequest, Hashes, Level, Line, OrderOptions, OrderRequest, Request, SkuId, Stamp};
+use holdfast_inventory::{BuyerRequest, Hashes, Level, OrderLine, OrderOptions, OrderRequest, Request, SkuId, Stamp};
 use holdfast_node_cli::Command;
 use holdfast_node_cli::order::list::{self, ListArgs};
 use holdfast_node_listen::{ListenConfig, NoFastPath, Ordinary, bind, serve};
@@ -94,7 +94,7 @@ async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
     let stored = [nested(125), nested(509), private("[1]"), private("no JSON")];
     for (number, metadata) in stored.iter().enumerate() {
         let (key, buyer) = ("k".into(), format!("buyer-{number}").into());
-        let lines = [Line { sku: SkuId(0), units: 1 }].into_iter().collect();
+        let lines = [OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect();
         let order = OrderRequest { caller: "".into(), key, buyer, lines, confirm: true, apply_before: Stamp(u64::MAX) };
         let options = OrderOptions::of_order(None, None, Some(metadata));
         let hashes = Hashes::new(*node.shop.node.inventory().secret());

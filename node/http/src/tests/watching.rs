@@ -6,7 +6,7 @@ use axum::body::BodyDataStream;
 use futures_util::StreamExt as _;
 use http::Request;
 
-use holdfast_inventory::{self as core, Answer, BuyerRequest, Content, Line, LogIndex, OrderRef, SkuId, Stamp, Transition};
+use holdfast_inventory::{self as core, Answer, BuyerRequest, Content, LogIndex, OrderLine, OrderRef, SkuId, Stamp, Transition};
 
 use super::fake::{NODE, START};
 use super::{Shop, get, json, one};
@@ -91,7 +91,7 @@ async fn an_event_about_an_order_whose_page_is_missing_is_waited_for() {
     let shop = Shop::selling(9);
     let bought = shop.node.without_pages(shop.buy("k1", &one("ann").replace("]}", "],\"confirm\":true}"))).await;
     let at = OrderRef { index: LogIndex(bought.body["index"].as_u64().unwrap()), position: 0 };
-    let lines = [Line { sku: SkuId(0), units: 1 }].into_iter().collect();
+    let lines = [OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect();
     let content = Some(Content { buyer: "ann".into(), lines, created: Stamp(START), node: NODE });
     let step = Transition { order: at, content, apply_before: Stamp(u64::MAX) };
     let cancelled =

@@ -240,7 +240,7 @@ impl Observer for Runtime {
 
 #[cfg(test)]
 mod tests {
-    use holdfast_inventory::{BatchApplied, BatchOutcomes, Event, Lines, OrderRef, Seq, SessionId, Transitioned};
+    use holdfast_inventory::{BatchApplied, BatchOutcomes, Event, OrderLines, OrderRef, Seq, SessionId, Transitioned};
 
     use super::*;
 
@@ -256,6 +256,9 @@ mod tests {
         let changed = |status| is_announced(status, EventKind::Changed { order, status, content: None });
         assert_eq!([Status::Confirmed, Status::Released, Status::Cancelled].map(changed), [false, true, true]);
         let status = Status::Confirmed;
-        assert!(is_announced(status, EventKind::Reduced { order, returned: Lines::new(), left: Lines::new(), status, content: None }));
+        assert!(is_announced(
+            status,
+            EventKind::Reduced { order, returned: OrderLines::new(), left: OrderLines::new(), status, content: None }
+        ));
     }
 }

@@ -60,7 +60,7 @@ impl Shop {
     }
 
     fn sell(&mut self, buyer: &str) {
-        let (lines, apply_before) = ([Line { sku: SkuId(0), units: 1 }].into_iter().collect(), Stamp(u64::MAX));
+        let (lines, apply_before) = ([OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect(), Stamp(u64::MAX));
         let order = OrderRequest { caller: "".into(), key: buyer.into(), buyer: buyer.into(), lines, confirm: true, apply_before };
         self.seq += 1;
         self.apply(None, Command::Batch(Batch { session: SessionId(3), seq: Seq(self.seq), requests: vec![Request::Order(order)] }));

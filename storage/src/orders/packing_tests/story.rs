@@ -1,8 +1,8 @@
 //! A seeded random history with every kind of key, and a way to collect the results of every kind of read from a log.
 
 use holdfast_inventory::{
-    AuditAction, AuditEntry, AuditResult, BuyerHash, Event, EventKind, KeyHash, Line, Lines, LogIndex, NodeId, Order, OrderOption,
-    OrderRef, SkuId, Stamp, Status, Who, reference_hash,
+    AuditAction, AuditEntry, AuditResult, BuyerHash, Event, EventKind, KeyHash, LogIndex, NodeId, Order, OrderLine, OrderLines,
+    OrderOption, OrderRef, SkuId, Stamp, Status, Who, reference_hash,
 };
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
@@ -49,7 +49,7 @@ impl Teller {
             3 if !self.confirmed.is_empty() => vec![changed(self.confirmed.remove(0), Status::Cancelled)],
             4 if !self.confirmed.is_empty() => {
                 let (order, left) = (self.confirmed[0], lines(0..1));
-                vec![EventKind::Reduced { order, returned: Lines::new(), left, status: Status::Confirmed, content: None }]
+                vec![EventKind::Reduced { order, returned: OrderLines::new(), left, status: Status::Confirmed, content: None }]
             }
             5 | 6 => self.heads[buyer].take().map(|latest| EventKind::BuyerForgotten { buyer: hash(buyer), latest }).into_iter().collect(),
             7 => vec![EventKind::Acted(Box::new(AuditEntry {
@@ -74,8 +74,8 @@ impl Teller {
     }
 }
 
-fn lines(skus: std::ops::Range<u32>) -> Lines {
-    skus.map(|sku| Line { sku: SkuId(sku), units: 1 }).collect()
+fn lines(skus: std::ops::Range<u32>) -> OrderLines {
+    skus.map(|sku| OrderLine { sku: SkuId(sku), units: 1 }).collect()
 }
 
 impl Story {

@@ -12,7 +12,7 @@
 
 use std::io;
 
-use holdfast_inventory::{BuyerHash, Line, OrderRef, SkuId};
+use holdfast_inventory::{BuyerHash, OrderLine, OrderRef, SkuId};
 
 use super::hashed::Hashed;
 use super::marked_pages::{Marked, MarkedPages};
@@ -69,7 +69,7 @@ pub struct ListPage {
 
 impl Query {
     /// Whether an order that was accepted with these lines has one of the SKUs.
-    pub fn takes_lines(&self, lines: &[Line]) -> bool {
+    pub fn takes_lines(&self, lines: &[OrderLine]) -> bool {
         self.skus.is_empty() || lines.iter().any(|line| self.skus.binary_search(&line.sku).is_ok())
     }
 

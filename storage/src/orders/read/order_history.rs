@@ -11,7 +11,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use holdfast_inventory::{AuditEntry, EventKind, Lines, OrderOptions, OrderRef, Seats, Stamp, Status};
+use holdfast_inventory::{AuditEntry, EventKind, OrderLines, OrderOptions, OrderRef, Seats, Stamp, Status};
 
 use super::later::LaterReader;
 use super::status_reader::each_of;
@@ -42,7 +42,7 @@ pub struct OrderEvent {
     /// What happened.
     pub change: OrderChange,
     /// The order lines concerned: for a partial return the returned units, otherwise the units that the order had at that time.
-    pub lines: Lines,
+    pub lines: OrderLines,
     /// The seats of those units.
     pub seats: Seats,
     /// The options other than seats that this event added to the order.

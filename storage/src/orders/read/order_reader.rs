@@ -3,7 +3,7 @@
 
 use std::io;
 
-use holdfast_inventory::{Event, EventKind, Lines, Order, OrderOptions, OrderRef, Seats, Stamp, Status, StatusAt};
+use holdfast_inventory::{Event, EventKind, Order, OrderLines, OrderOptions, OrderRef, Seats, Stamp, Status, StatusAt};
 
 use super::later::LaterReader;
 use super::status_reader::StatusReader;
@@ -26,7 +26,7 @@ pub struct StoredOrder {
     /// The status with which the order was accepted.
     pub accepted_status: Status,
     /// The lines that were accepted.
-    pub accepted_lines: Lines,
+    pub accepted_lines: OrderLines,
     /// The seats of those lines.
     pub accepted_seats: Seats,
     /// The options from the order's request and from later changes. The seats in them are those of the lines that are left.

@@ -204,8 +204,8 @@ mod tests {
     use std::path::Path;
 
     use holdfast_inventory::{
-        AuditAction, AuditEntry, AuditResult, Event, EventKind, KeyHash, Line, NodeId, Order, OrderOption, OrderRef, SkuId, Stamp, Status,
-        Who,
+        AuditAction, AuditEntry, AuditResult, Event, EventKind, KeyHash, NodeId, Order, OrderLine, OrderOption, OrderRef, SkuId, Stamp,
+        Status, Who,
     };
 
     use super::*;
@@ -219,7 +219,7 @@ mod tests {
         let accepted = |sku: u32| {
             let position = u16::try_from(sku).unwrap();
             let at = OrderRef { index: LogIndex(index), position };
-            let lines = [Line { sku: SkuId(sku), units: 1 }].into_iter().collect();
+            let lines = [OrderLine { sku: SkuId(sku), units: 1 }].into_iter().collect();
             let order = Order { at, buyer: "ann".into(), lines, created: Stamp(7), node: NodeId(1), key: KeyHash(9), previous: None };
             Event { position, kind: EventKind::Accepted { order, status: Status::Confirmed } }
         };
@@ -276,7 +276,7 @@ mod tests {
     #[test]
     fn partial_returns_references_and_acts_are_found_by_their_keys_and_no_key_names_another() {
         let order = OrderRef { index: LogIndex(1), position: 0 };
-        let lines = || [Line { sku: SkuId(0), units: 1 }].into_iter().collect();
+        let lines = || [OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect();
         let events = [
             EventKind::Noted { order, reference: Some("A-1".into()), metadata: None },
             EventKind::Reduced { order, returned: lines(), left: lines(), status: Status::Confirmed, content: None },

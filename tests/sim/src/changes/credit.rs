@@ -1,6 +1,6 @@
 //! What an order brings with it: the units and seats of the order that it replaces, and house seats. Any other request brings nothing.
 
-use holdfast_inventory::{Line, LogIndex, SeatList, Seated, SkuId};
+use holdfast_inventory::{LogIndex, OrderLine, SeatList, Seated, SkuId};
 
 use crate::history::{Attempt, Wish};
 use crate::ledger::Ledger;
@@ -8,7 +8,7 @@ use crate::ledger::Ledger;
 /// See the top of the file. All lines include the implied ones.
 #[derive(Debug, Default)]
 pub(crate) struct Credit {
-    old: Vec<Line>,
+    old: Vec<OrderLine>,
     is_same_buyer: bool,
     pub(crate) old_seats: Vec<Seated>,
     /// The named seats that the old order lacks, by line.
@@ -68,7 +68,7 @@ impl Credit {
     }
 }
 
-pub(super) fn units_of(lines: &[Line], sku: SkuId) -> u64 {
+pub(super) fn units_of(lines: &[OrderLine], sku: SkuId) -> u64 {
     lines.iter().filter(|line| line.sku == sku).map(|line| u64::from(line.units)).sum()
 }
 

@@ -16,7 +16,7 @@ mod record;
 mod refusals;
 mod stock;
 
-use holdfast_inventory::{Level, Line, Lines, MAX_CHANGES, Millis, MonotonicTime, OrderOption, OrderOptions, OrderRef, Status};
+use holdfast_inventory::{Level, MAX_CHANGES, Millis, MonotonicTime, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, Status};
 
 pub(super) use self::credit::Credit;
 pub(super) use self::record::Changes;
@@ -124,8 +124,11 @@ impl World {
     }
 
     fn sell_house(&mut self) {
-        let lines =
-            if self.random.chance(600) { Lines::from_slice(&[Line { sku: self.any_goods(), units: 1 }]) } else { self.some_lines() };
+        let lines = if self.random.chance(600) {
+            OrderLines::from_slice(&[OrderLine { sku: self.any_goods(), units: 1 }])
+        } else {
+            self.some_lines()
+        };
         let mut options = OrderOptions::from(OrderOption::House);
         options.set_seat_preferences(if self.random.chance(850) {
             self.named_seat_preferences(&lines, None, true)

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{
-    Applied, BY_THE_LINE, Command, CommandOutcome, EventKind, Inventory, Level, Line, LogIndex, MAX_CHANGES, Millis, OperatorCommand,
+    Applied, BY_THE_LINE, Command, CommandOutcome, EventKind, Inventory, Level, LogIndex, MAX_CHANGES, Millis, OperatorCommand, OrderLine,
     OrderRef, Outcome, PlanId, Request, Seat, Seated, SetStock, SkuId, Stamp, Status,
 };
 
@@ -278,11 +278,11 @@ type Back = (SkuId, u64, Option<Seated>);
 
 /// What a cancel returns. A part without named seats returns the last ones.
 fn returned_by(attempt: &Attempt) -> Vec<Back> {
-    let lines: &[Line] = match (&attempt.wish, &attempt.content) {
+    let lines: &[OrderLine] = match (&attempt.wish, &attempt.content) {
         (Wish::Part { lines, .. }, _) => lines,
         (_, content) => content.as_ref().map_or(&[], |content| &content.lines),
     };
-    let back = |line: &Line| {
+    let back = |line: &OrderLine| {
         let named = attempt.wish.seats().iter().find(|wish| wish.sku == line.sku && !wish.seats.is_empty());
         let seats = attempt.options.seats().iter().find(|own| own.sku == line.sku).map(|own| {
             let last = &own.seats[own.seats.len().saturating_sub(line.units as usize)..];

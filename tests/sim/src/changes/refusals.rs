@@ -1,6 +1,6 @@
 //! Checks the refusals that only changes get, and what the others demand in addition if a change gets them.
 
-use holdfast_inventory::{BY_THE_LINE, Line, LogIndex, Millis, Refusal, SkuId, Status};
+use holdfast_inventory::{BY_THE_LINE, LogIndex, Millis, OrderLine, Refusal, SkuId, Status};
 
 use super::credit::units_of;
 use crate::history::{Attempt, Wish};
@@ -37,7 +37,7 @@ impl Court<'_> {
     }
 
     /// Whether an attempt would keep all of a line of the old order, for each state of its map in the entry.
-    fn keeps(&self, attempt: &Attempt, old: Line, index: LogIndex) -> Vec<bool> {
+    fn keeps(&self, attempt: &Attempt, old: OrderLine, index: LogIndex) -> Vec<bool> {
         let Wish::Order { lines, .. } = &attempt.wish else { return vec![false] };
         match attempt.options.seats().iter().find(|own| own.sku == old.sku) {
             Some(own) => self.keeps_seats(attempt, lines, own, index),
@@ -57,7 +57,7 @@ impl Court<'_> {
             Refusal::Closed { sku } => {
                 let (credit, stamp) = (self.ledger.credit(attempt, index), self.ledger.stamp(index).unwrap_or_default());
                 let Wish::Order { lines, .. } = &attempt.wish else { return Ok(()) };
-                let enters = |line: &Line| line.sku == sku && self.ledger.enters_past_slot(&credit, *line, index, stamp);
+                let enters = |line: &OrderLine| line.sku == sku && self.ledger.enters_past_slot(&credit, *line, index, stamp);
                 is_stopped(sku) || !credit.is_exchange(sku) || self.ledger.offers.at(index).implied(lines).iter().any(enters)
             }
             _ => true,

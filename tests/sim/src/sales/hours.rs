@@ -1,6 +1,6 @@
 //! Checks that units are taken only while their whole path sells, and before an opening only within a presale.
 
-use holdfast_inventory::{Applied, Inventory, Level, Line, LogIndex, OrderRef, Presale, SaleState, Stamp};
+use holdfast_inventory::{Applied, Inventory, Level, LogIndex, OrderLine, OrderRef, Presale, SaleState, Stamp};
 
 use crate::changes::Credit;
 use crate::ledger::Ledger;
@@ -72,7 +72,7 @@ impl Ledger {
     }
 
     /// Whether an exchange adds units to a closed SKU while its sale goes on, and brings no house seats there.
-    pub(crate) fn enters_past_slot(&self, credit: &Credit, line: Line, index: LogIndex, at: Stamp) -> bool {
+    pub(crate) fn enters_past_slot(&self, credit: &Credit, line: OrderLine, index: LogIndex, at: Stamp) -> bool {
         let shop = self.offers.at(index);
         let top = shop.top(line.sku);
         let is_excused = shop.is_over(top, at) || credit.house.iter().any(|seated| shop.top(seated.map) == top);
@@ -80,7 +80,7 @@ impl Ledger {
     }
 
     /// Only a count that the line raises is bounded.
-    fn is_within(&self, presale: &Presale, Line { sku, units }: Line, buyer: &str, credit: &Credit) -> bool {
+    fn is_within(&self, presale: &Presale, OrderLine { sku, units }: OrderLine, buyer: &str, credit: &Credit) -> bool {
         let numbers = self.numbers_now(sku);
         let bought = self.bought.get(&(buyer.to_owned(), sku)).and_then(|bought| bought.last()).map_or(0, |(_, units)| *units);
         presale.up_to.is_none_or(|most| numbers.held + numbers.confirmed <= most || credit.added(sku, units.into()) == 0)

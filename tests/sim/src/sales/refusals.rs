@@ -1,6 +1,6 @@
 //! Checks that a refusal is true of the whole path, and that a Desk refuses what is sold out without the log.
 
-use holdfast_inventory::{Line, LogIndex, Presale, Refusal, SkuId, Stamp};
+use holdfast_inventory::{LogIndex, OrderLine, Presale, Refusal, SkuId, Stamp};
 
 use crate::history::{Attempt, LineWish, Wish};
 use crate::ledger::Ledger;
@@ -14,12 +14,12 @@ impl Court<'_> {
     pub(crate) fn has_fewest(&self, attempt: &Attempt, sku: SkuId, available: u64, index: LogIndex) -> Checked {
         let Wish::Order { lines, .. } = &attempt.wish else { return Ok(()) };
         let (shop, credit) = (self.ledger.offers.at(index), self.ledger.credit(attempt, index));
-        let has_fewer = |line: &Line| {
+        let has_fewer = |line: &OrderLine| {
             let enough = available.saturating_sub(credit.counted(line.sku)).min(credit.needed(line.sku, line.units.into()));
             self.ledger.numbers_at(line.sku, index).iter().all(|numbers| numbers.available() < enough)
         };
         let shorter: Vec<SkuId> = shop.implied(lines).into_iter().filter(has_fewer).map(|line| line.sku).collect();
-        let is_fewest = |line: &Line| shop.path(line.sku).any(|on| on == sku) && !shop.path(line.sku).any(|on| shorter.contains(&on));
+        let is_fewest = |line: &OrderLine| shop.path(line.sku).any(|on| on == sku) && !shop.path(line.sku).any(|on| shorter.contains(&on));
         hold!(HonestRefusal, lines.iter().any(is_fewest), "{available} of {sku} are told for {lines:?} at {index}; {shorter:?} have fewer");
         Ok(())
     }

@@ -15,7 +15,7 @@ mod plan;
 mod record;
 mod refusals;
 
-use holdfast_inventory::{Block, Command, Journey, Line, OperatorCommand, OrderRef, Seat, SeatList, SeatPreference, SkuId};
+use holdfast_inventory::{Block, Command, Journey, OperatorCommand, OrderLine, OrderRef, Seat, SeatList, SeatPreference, SkuId};
 
 use self::grid::Owner;
 pub(super) use self::grid::together;
@@ -29,7 +29,7 @@ const NO_SEAT: Seat = Seat(1_000);
 
 impl World {
     /// What the lines of an order ask of their maps: the best seats, also apart, or chosen ones. Now and then a wish is wrong.
-    pub(super) fn draw_seat_preferences(&mut self, lines: &[Line]) -> Vec<SeatPreference> {
+    pub(super) fn draw_seat_preferences(&mut self, lines: &[OrderLine]) -> Vec<SeatPreference> {
         if !self.plan.has_seats() {
             return Vec::new();
         }
@@ -65,7 +65,7 @@ impl World {
 
     /// Wishes that name the seats of an `old` order and its journey, and further ones: blocked ones for the `house`, or else free ones.
     /// Now and then one is any seat.
-    pub(super) fn named_seat_preferences(&mut self, lines: &[Line], old: Option<OrderRef>, house: bool) -> Vec<SeatPreference> {
+    pub(super) fn named_seat_preferences(&mut self, lines: &[OrderLine], old: Option<OrderRef>, house: bool) -> Vec<SeatPreference> {
         let (maps, mut wishes) = (&self.ledger.maps, Vec::<SeatPreference>::new());
         let (had, shop) =
             (old.map_or(&[][..], |old| maps.seats_at(old, self.head.last_index())), self.ledger.offers.at(self.head.last_index()));
@@ -94,7 +94,7 @@ impl World {
     }
 
     /// The seats that a partial return names. Now and then one is a stranger's, or is named twice.
-    pub(super) fn seats_to_return(&mut self, order: OrderRef, lines: &[Line]) -> Vec<SeatPreference> {
+    pub(super) fn seats_to_return(&mut self, order: OrderRef, lines: &[OrderLine]) -> Vec<SeatPreference> {
         let mut wishes = Vec::new();
         for seated in self.ledger.maps.seats_at(order, self.head.last_index()) {
             let Some(line) = lines.iter().find(|line| line.sku == seated.sku).filter(|_| self.random.chance(600)) else { continue };
@@ -147,7 +147,7 @@ fn some_of(random: &mut Random, mut among: Vec<Seat>, count: usize) -> SeatList 
 }
 
 /// A wish that decodes and is wrong. Most often it names one seat for all units, which is right only for a single unit.
-fn wrong_seat_preference(random: &mut Random, line: Line) -> SeatPreference {
+fn wrong_seat_preference(random: &mut Random, line: OrderLine) -> SeatPreference {
     let mut wish = SeatPreference { sku: line.sku, journey: None, seats: SeatList::new(), apart: false };
     match random.below(7) {
         0 => wish.journey = Some(Journey { from: 1, to: random.one([0, 1, 9]) }),

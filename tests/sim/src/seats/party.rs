@@ -1,6 +1,6 @@
 //! What the lines of an order ask of one map, and the seats that they must get.
 
-use holdfast_inventory::{Journey, Line, MAX_PARTY, Refusal, Seat, SeatPreference, SeatRefusal, Seated, SkuId};
+use holdfast_inventory::{Journey, MAX_PARTY, OrderLine, Refusal, Seat, SeatPreference, SeatRefusal, Seated, SkuId};
 
 use super::grid::{Grid, Owner};
 use super::record::Maps;
@@ -22,7 +22,7 @@ pub(super) struct Party {
 }
 
 impl Maps {
-    pub(super) fn party(&self, shop: Shop<'_>, map: SkuId, lines: &[Line], wishes: &[SeatPreference]) -> Party {
+    pub(super) fn party(&self, shop: Shop<'_>, map: SkuId, lines: &[OrderLine], wishes: &[SeatPreference]) -> Party {
         let (grid, mut first) = (self.now(map), None);
         let mut party = Party {
             units: 0,
@@ -55,9 +55,9 @@ impl Maps {
     }
 
     /// The seats that a new order must get now. None if it must be refused.
-    pub(super) fn due(&self, shop: Shop<'_>, lines: &[Line], wishes: &[SeatPreference]) -> Option<Vec<Seated>> {
+    pub(super) fn due(&self, shop: Shop<'_>, lines: &[OrderLine], wishes: &[SeatPreference]) -> Option<Vec<Seated>> {
         let mut due: Vec<Seated> = Vec::new();
-        for &Line { sku, units } in lines {
+        for &OrderLine { sku, units } in lines {
             let Some(map) = self.on_path(shop, sku) else { continue };
             let party = self.party(shop, map, lines, wishes);
             let seats = party.seats_in(self.now(map))?.into_iter();

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Applied, Block, Command, CommandOutcome, EventKind, Inventory, Journey, Level, Line, LogIndex, MapRefusal, Mode, OperatorCommand,
-    Order, OrderRef, Seat, SeatList, SeatPreference, Seated, SkuDone, SkuId, SkuRefusal, Status, seats_behind,
+    Applied, Block, Command, CommandOutcome, EventKind, Inventory, Journey, Level, LogIndex, MapRefusal, Mode, OperatorCommand, Order,
+    OrderLine, OrderRef, Seat, SeatList, SeatPreference, Seated, SkuDone, SkuId, SkuRefusal, Status, seats_behind,
 };
 
 use super::grid::{Grid, Owner};
@@ -126,7 +126,7 @@ impl Maps {
         index: LogIndex,
         order: OrderRef,
         told: [&[Seated]; 2],
-        (returned, wishes): (&[Line], &[SeatPreference]),
+        (returned, wishes): (&[OrderLine], &[SeatPreference]),
     ) -> Checked {
         let Some(life) = self.orders.get_mut(&order) else { return Ok(()) };
         let (had, mut kept, mut back) = (&life.seats[life.seats.len() - 1].1, Vec::<Seated>::new(), Vec::<Seated>::new());
@@ -249,7 +249,7 @@ impl Ledger {
             }
             EventKind::Changed { order, status, .. } => {
                 // Goods may move to or from a map between an expiry and a late confirm.
-                let map_of = |line: &Line| told.iter().find(|seated| seated.sku == line.sku).map(|seated| seated.map);
+                let map_of = |line: &OrderLine| told.iter().find(|seated| seated.sku == line.sku).map(|seated| seated.map);
                 let has_all = self.orders[order].lines_now().iter().all(|line| map_of(line) == self.maps.on_path(shop, line.sku));
                 hold!(OwnSeats, has_all || !status.is_live(), "{order} becomes {status:?} with {told:?}, and lacks seats");
                 self.maps.change(index, (*order, *status), told, tally)?;

@@ -1,6 +1,6 @@
 //! Checks that a refusal by a map is true at its index, and that a Desk refuses without the log what no map can seat.
 
-use holdfast_inventory::{Line, LogIndex, Refusal, SeatPreference, SeatRefusal, Seated, SkuId};
+use holdfast_inventory::{LogIndex, OrderLine, Refusal, SeatPreference, SeatRefusal, Seated, SkuId};
 
 use super::grid::{Grid, Owner};
 use crate::history::{Attempt, Wish};
@@ -69,7 +69,7 @@ impl Court<'_> {
     }
 
     /// Whether a replacement would get these seats of the old order again, for each state of their map at an entry.
-    pub(crate) fn keeps_seats(&self, attempt: &Attempt, lines: &[Line], own: &Seated, index: LogIndex) -> Vec<bool> {
+    pub(crate) fn keeps_seats(&self, attempt: &Attempt, lines: &[OrderLine], own: &Seated, index: LogIndex) -> Vec<bool> {
         let party = self.ledger.maps.party(self.ledger.offers.at(index), own.map, lines, attempt.wish.seats());
         let keeps = |grid: &Grid| party.seats_in(grid).is_some_and(|seats| own.seats.iter().all(|seat| seats.contains(seat)));
         self.grids_for(attempt, own.map, index).iter().map(|grid| party.journey == own.journey && keeps(grid)).collect()
@@ -77,7 +77,7 @@ impl Court<'_> {
 }
 
 /// Whether a partial return names seats so wrongly. It carries those that its order has.
-fn is_wrong_return(attempt: &Attempt, lines: &[Line], wish: &SeatPreference, (map, why): (SkuId, SeatRefusal)) -> bool {
+fn is_wrong_return(attempt: &Attempt, lines: &[OrderLine], wish: &SeatPreference, (map, why): (SkuId, SeatRefusal)) -> bool {
     let Some(own) = attempt.options.seats().iter().find(|seated| (seated.sku, seated.map) == (wish.sku, map)) else { return false };
     match why {
         SeatRefusal::NotOwn(seat) => wish.seats.contains(&seat) && !own.seats.contains(&seat),
@@ -90,7 +90,7 @@ fn is_wrong_return(attempt: &Attempt, lines: &[Line], wish: &SeatPreference, (ma
 impl Ledger {
     /// Checks an order that the entry `index` carries, and whose goods have not moved. Its Desk must not have proposed it, if a map had no
     /// seats for it in any state that the Desk can have seen.
-    pub(crate) fn could_be_seated(&self, attempt: &Attempt, lines: &[Line], index: LogIndex) -> Checked {
+    pub(crate) fn could_be_seated(&self, attempt: &Attempt, lines: &[OrderLine], index: LogIndex) -> Checked {
         let shop = self.offers.at(attempt.known);
         for map in lines.iter().filter_map(|line| self.maps.on_path(shop, line.sku)) {
             let (party, states) = (self.maps.party(shop, map, lines, attempt.wish.seats()), self.maps.states(map));

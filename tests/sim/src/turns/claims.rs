@@ -1,7 +1,7 @@
 //! Checks replacements and orders for house seats against the lines. One that adds units passes nobody. An exchange is refused if and only
 //! if a draw is to come, or the line could serve somebody from what is free before the exchange.
 
-use holdfast_inventory::{Applied, EventKind, Line, Outcome, Refusal, SkuId, Stamp};
+use holdfast_inventory::{Applied, EventKind, OrderLine, Outcome, Refusal, SkuId, Stamp};
 
 use super::Turns;
 use crate::history::History;
@@ -17,7 +17,7 @@ pub(super) struct Claim {
     outcome: Outcome,
     sku: SkuId,
     /// Each choice of each waiting place, with its quantity.
-    wanted: Vec<Line>,
+    wanted: Vec<OrderLine>,
     /// Whether somebody waits whom no order may pass.
     has_waiting: bool,
     is_pending: bool,
@@ -27,11 +27,11 @@ pub(super) struct Claim {
 
 impl Turns {
     /// Notes the lines over the goods of a change. What was free then is known only with the entry's events.
-    pub(super) fn note_claims(&mut self, (attempt, outcome): (usize, Outcome), lines: &[Line], stamp: Stamp, shop: Shop<'_>) {
-        for Line { sku, .. } in shop.implied(lines) {
+    pub(super) fn note_claims(&mut self, (attempt, outcome): (usize, Outcome), lines: &[OrderLine], stamp: Stamp, shop: Shop<'_>) {
+        for OrderLine { sku, .. } in shop.implied(lines) {
             let Some(line) = self.lines.get(&sku).filter(|_| !shop.is_in_presales(sku, stamp)) else { continue };
             let waiting = line.places.iter().filter(|spot| spot.waits);
-            let wanted = waiting.flat_map(|spot| spot.choices.iter().map(|&sku| Line { sku, units: spot.wants.0 })).collect();
+            let wanted = waiting.flat_map(|spot| spot.choices.iter().map(|&sku| OrderLine { sku, units: spot.wants.0 })).collect();
             let (is_pending, keeps_units, rests_until) = (line.is_pending(), line.keeps_units(stamp), line.rests_until);
             let has_waiting = line.has_waiting(self.has_chains.then_some((shop, stamp)));
             self.claims.push(Claim { attempt, outcome, sku, wanted, has_waiting, is_pending, keeps_units, rests_until });

@@ -2,7 +2,7 @@
 //! who wait only for goods that are over hold nobody back.
 
 use holdfast_inventory::{
-    Applied, BY_THE_LINE, EventKind, Fate, Inventory, Line, OrderRef, Outcome, Party, PlaceRef, Request, SkuId, Stamp, Status, Ticket,
+    Applied, BY_THE_LINE, EventKind, Fate, Inventory, OrderLine, OrderRef, Outcome, Party, PlaceRef, Request, SkuId, Stamp, Status, Ticket,
     Transitioned,
 };
 
@@ -30,7 +30,7 @@ impl Turns {
         self.note_return(Outcome::Transitioned(Transitioned { order: old, status: Status::Cancelled, changed: true }), author);
         let (Request::Order(order), Some(former)) = (request.bare(), request.options().former()) else { return };
         for (sku, line) in &mut self.lines {
-            let units = |lines: &[Line]| lines.iter().filter(|line| shop.top(line.sku) == *sku).map(|line| line.units).sum::<u32>();
+            let units = |lines: &[OrderLine]| lines.iter().filter(|line| shop.top(line.sku) == *sku).map(|line| line.units).sum::<u32>();
             let (is_offer, is_whole) =
                 (!order.confirm && request.options().hold_ttl().is_none(), units(&order.lines) >= units(&former.lines).max(1));
             let follows = has_chains && *former.buyer == *order.buyer && (is_whole || is_offer);

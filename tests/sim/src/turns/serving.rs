@@ -1,7 +1,7 @@
 //! Checks who was served in an entry and with which goods, and who was not. A line of plain goods is one whose places have one choice.
 
 use holdfast_inventory::{
-    Applied, EventKind, Fate, Inventory, Level, Line, Millis, Mode, OrderRef, PlaceRef, PlaceStatus, Refusal, Seat, Sku, SkuId, Stamp,
+    Applied, EventKind, Fate, Inventory, Level, Millis, Mode, OrderLine, OrderRef, PlaceRef, PlaceStatus, Refusal, Seat, Sku, SkuId, Stamp,
     Ticket,
 };
 
@@ -29,7 +29,7 @@ impl<'a> Pools<'a> {
         Self { shop, free: shop.ids().map(|id| head.sku(id).map_or(0, |sku| sku.pool)).collect(), head, freed: Vec::new() }
     }
 
-    fn change(&mut self, lines: &[Line], by: fn(u64, u64) -> u64) {
+    fn change(&mut self, lines: &[OrderLine], by: fn(u64, u64) -> u64) {
         for line in self.shop.implied(lines) {
             let free = &mut self.free[line.sku.0 as usize];
             *free = by(*free, line.units.into());
@@ -126,7 +126,7 @@ impl Queue {
             hold!(InTurn, is_in_turn, "ticket {ticket} of {sku} is served at {} before {next:?}: {rooms:?}", applied.stamp);
             let spot = &mut self.places[ticket];
             hold!(InTurn, !spot.is_refused(head), "{spot:?} is refused, and served");
-            let best = spot.best(&rooms).map(|sku| Line { sku, units: spot.wants.0 });
+            let best = spot.best(&rooms).map(|sku| OrderLine { sku, units: spot.wants.0 });
             hold!(BestChoice, lines == best.as_slice(), "{spot:?} gets {lines:?}, and the rooms are {rooms:?}");
             (spot.waits, spot.served, spot.got) = (false, true, best.map(|line| line.sku));
             if head.level() >= Level::L6_SAFEGUARDS {
@@ -171,7 +171,7 @@ fn seats_of(order: OrderRef, applied: &Applied) -> impl Iterator<Item = (SkuId, 
     lines.iter().flat_map(|seated| seated.seats.iter().map(move |seat| (seated.map, *seat)))
 }
 
-fn lines_of(at: OrderRef, applied: &Applied) -> &[Line] {
+fn lines_of(at: OrderRef, applied: &Applied) -> &[OrderLine] {
     let lines = applied.events.iter().find_map(|event| match &event.kind {
         EventKind::Accepted { order, .. } if order.at == at => Some(&order.lines[..]),
         _ => None,

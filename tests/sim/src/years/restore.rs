@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Attempt, Batch, Command, DiskId, Entry, EventKind, FirstMember, Incarnation, Level, Lines, LogIndex, NodeId, OpenSession, OrderRef,
-    Request, Seq, SessionId, Status,
+    Attempt, Batch, Command, DiskId, Entry, EventKind, FirstMember, Incarnation, Level, LogIndex, NodeId, OpenSession, OrderLines,
+    OrderRef, Request, Seq, SessionId, Status,
 };
 
 use crate::World;
@@ -45,7 +45,7 @@ impl World {
             requests.filter(|request| request.options().forgotten().is_some() || request.options().replaces().is_some()).collect();
         let batches = (1..).zip(requests).map(|(seq, request)| Command::Batch(Batch { session, seq: Seq(seq), requests: vec![request] }));
         let sold = self.ledger.orders.iter().filter(|(_, sold)| sold.status().is_live());
-        let mut left: BTreeMap<OrderRef, Lines> = sold.map(|(order, sold)| (*order, sold.lines_now().clone())).collect();
+        let mut left: BTreeMap<OrderRef, OrderLines> = sold.map(|(order, sold)| (*order, sold.lines_now().clone())).collect();
         for command in [open].into_iter().chain(batches) {
             index += 1;
             let (order, had) = carried(&command).unzip();
@@ -71,7 +71,7 @@ impl World {
 }
 
 /// The order of the cancel or the replacement in a batch, and the lines that its node read.
-fn carried(command: &Command<'_>) -> Option<(OrderRef, Lines)> {
+fn carried(command: &Command<'_>) -> Option<(OrderRef, OrderLines)> {
     let Command::Batch(batch) = command else { return None };
     let request = batch.requests.first()?;
     let step = match request.bare() {

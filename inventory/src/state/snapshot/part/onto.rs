@@ -4,7 +4,7 @@ use serde::Serialize;
 
 #[allow(clippy::wildcard_imports, reason = "it writes every kind of part")]
 use super::*;
-use crate::plain::Onto;
+use crate::fast_codec::Onto;
 use crate::state::limits::SNAPSHOT_PART_BYTES;
 use crate::state::snapshot::bytes;
 

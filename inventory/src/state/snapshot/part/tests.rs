@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::codec::MAX_DECODED_BYTES;
-use crate::plain::Onto;
+use crate::fast_codec::Onto;
 use crate::state::limits::SNAPSHOT_PART_BYTES;
 use crate::state::tables::records::Bought;
 

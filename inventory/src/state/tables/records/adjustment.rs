@@ -1,6 +1,6 @@
 //! The record of a stock adjustment, stored under the adjustment's idempotency key.
 
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::{Fingerprint, LogIndex, Millis, SkuDone, SkuId, Stamp, Version};
@@ -52,7 +52,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::plain::testing::number;
+    use crate::fast_codec::testing::number;
     use crate::state::snapshot::bytes::testing::reads_back;
 
     fn adjustment() -> impl Strategy<Value = Adjustment> {

@@ -2,11 +2,11 @@
 //!
 //! A buyer's orders are a linked list through the order log, and its head is here: see [`Order::previous`](crate::Order::previous).
 
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::state::tables::pages::Packed;
-use crate::{Line, SkuId};
+use crate::{OrderLine, SkuId};
 
 /// Units of one SKU that a buyer has, held and confirmed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,14 +35,14 @@ impl Buyer {
     }
 
     /// A new buyer with a first order.
-    pub(in crate::state) fn bought_first(order: Packed, lines: &[Line]) -> Self {
+    pub(in crate::state) fn bought_first(order: Packed, lines: &[OrderLine]) -> Self {
         let mut buyer = Self::new(order);
         buyer.note(order, lines);
         buyer
     }
 
     /// Adds a new order: counts its units and its idempotency key, and makes it the latest order.
-    pub(in crate::state) fn note(&mut self, order: Packed, lines: &[Line]) {
+    pub(in crate::state) fn note(&mut self, order: Packed, lines: &[OrderLine]) {
         self.keys += 1;
         self.latest = order;
         for line in lines {

@@ -3,7 +3,7 @@
 use std::hint::black_box;
 use std::sync::{Arc, OnceLock};
 
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::prefetch::prefetch_one;
 use crate::state::snapshot::bytes::SnapshotBytes;
@@ -129,7 +129,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::plain::testing::{number, order};
+    use crate::fast_codec::testing::{number, order};
     use crate::state::snapshot::bytes::testing::reads_back;
 
     fn held() -> impl Strategy<Value = Hold> {

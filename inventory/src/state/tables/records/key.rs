@@ -1,6 +1,6 @@
 //! The record of an order's idempotency key.
 
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::state::tables::pages::Packed;
@@ -47,7 +47,7 @@ mod tests {
 
     use super::*;
     use crate::KeyHash;
-    use crate::plain::testing::number;
+    use crate::fast_codec::testing::number;
     use crate::state::snapshot::bytes::testing::{packed, reads_back};
 
     fn key() -> impl Strategy<Value = (KeyHash, KeyEntry)> {

@@ -1,6 +1,6 @@
 //! The record of a remembered order: its status, and a hash (fingerprint) of its buyer, lines and seats.
 
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::{Millis, Params, Stamp, Status};
@@ -136,7 +136,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::plain::testing::number;
+    use crate::fast_codec::testing::number;
     use crate::state::snapshot::bytes::testing::{packed, reads_back};
     use crate::state::tables::pages::Packed;
 

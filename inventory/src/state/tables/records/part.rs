@@ -1,7 +1,7 @@
 //! An idempotency key of a partial return.
 
 use crate::Fingerprint;
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::state::tables::pages::Packed;
@@ -40,7 +40,7 @@ mod tests {
 
     use super::*;
     use crate::KeyHash;
-    use crate::plain::testing::number;
+    use crate::fast_codec::testing::number;
     use crate::state::snapshot::bytes::testing::{packed, reads_back};
 
     fn part() -> impl Strategy<Value = (KeyHash, PartEntry)> {

@@ -49,7 +49,7 @@ impl Run {
         let unknown = OrderRef { index: LogIndex(u64::from(pick)), position: 9 };
         let content = recent.filter(|_| content).map(|order| Content {
             buyer: Cow::Owned(order.buyer.to_string()),
-            lines: order.lines.iter().map(|line| Line { units: line.units + u32::from(spoilt), ..*line }).collect(),
+            lines: order.lines.iter().map(|line| OrderLine { units: line.units + u32::from(spoilt), ..*line }).collect(),
             created: order.created,
             node: order.node,
         });

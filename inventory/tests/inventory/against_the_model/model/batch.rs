@@ -211,7 +211,7 @@ impl Model {
             status => return Err(Refusal::OrderState { status }),
         }
         let lines = order.order.lines.to_vec();
-        let reacquires = |line: &Line| {
+        let reacquires = |line: &OrderLine| {
             let sku = &self.skus[line.sku.0 as usize];
             !sku.removed && sku.settings.late_confirm == LateConfirm::Reacquire
         };
@@ -232,7 +232,7 @@ impl Model {
         }
     }
 
-    fn draw(&mut self, session: SessionId, lines: &[Line]) {
+    fn draw(&mut self, session: SessionId, lines: &[OrderLine]) {
         for line in lines {
             let slices = &mut self.skus[line.sku.0 as usize].slices;
             if let Some(units) = slices.get_mut(&session) {
@@ -242,7 +242,7 @@ impl Model {
         }
     }
 
-    fn hold(&self, lines: &[Line]) -> Option<Millis> {
+    fn hold(&self, lines: &[OrderLine]) -> Option<Millis> {
         lines.iter().map(|line| self.skus[line.sku.0 as usize].settings.hold_ttl).filter(|ttl| ttl.0 > 0).min()
     }
 
@@ -259,7 +259,7 @@ impl Model {
             return Outcome::Refused(refusal);
         }
         if let Some(ttl) = hold_ttl {
-            let longest = |line: &Line| (self.skus[line.sku.0 as usize].settings.longest_hold(), line.sku);
+            let longest = |line: &OrderLine| (self.skus[line.sku.0 as usize].settings.longest_hold(), line.sku);
             let (most, sku) = ask.lines.iter().map(longest).reduce(|one, next| if next.0 < one.0 { next } else { one }).expect("a line");
             if ttl > most {
                 return Outcome::Refused(Refusal::HoldTooLong { sku, most });

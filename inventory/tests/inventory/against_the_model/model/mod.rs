@@ -50,10 +50,10 @@ pub(crate) struct ModelSession {
 }
 
 /// What a retry of an order must repeat: its lines, whether it is confirmed at once, its own hold time, and its reference and metadata.
-type Body = (Vec<Line>, bool, Option<Millis>, [Option<String>; 2]);
+type Body = (Vec<OrderLine>, bool, Option<Millis>, [Option<String>; 2]);
 
 /// A partial return: the order, whether it was confirmed, the sorted lines, and when it was made.
-type Returned = (OrderRef, bool, Vec<Line>, Stamp);
+type Returned = (OrderRef, bool, Vec<OrderLine>, Stamp);
 
 #[derive(Default)]
 pub(crate) struct Model {

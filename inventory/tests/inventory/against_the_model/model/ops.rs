@@ -1,6 +1,6 @@
 //! Random steps for the state and its model.
 
-use holdfast_inventory::{Line, Lines, Millis, Mode, MoreParamsPatch, OrderRequest, ParamsPatch, SkuId, Stamp};
+use holdfast_inventory::{Millis, Mode, MoreParamsPatch, OrderLine, OrderLines, OrderRequest, ParamsPatch, SkuId, Stamp};
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -127,12 +127,12 @@ pub(crate) fn pace() -> impl Strategy<Value = i64> {
     prop_oneof![8 => 0_i64..120, 2 => 100_i64..4_000, 1 => 20_000_i64..400_000, 1 => -500_i64..0]
 }
 
-pub(crate) fn lines_of(lines: &[(u8, u8)]) -> Lines {
-    let mut kept = Lines::new();
+pub(crate) fn lines_of(lines: &[(u8, u8)]) -> OrderLines {
+    let mut kept = OrderLines::new();
     for &(sku, units) in lines {
         let sku = SkuId(u32::from(sku));
         if kept.iter().all(|line| line.sku != sku) {
-            kept.push(Line { sku, units: u32::from(units) });
+            kept.push(OrderLine { sku, units: u32::from(units) });
         }
     }
     kept

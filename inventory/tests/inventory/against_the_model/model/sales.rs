@@ -32,8 +32,8 @@ impl Model {
     }
 
     /// Whether a SKU of these order lines, or a sale above one, has not opened yet, so that only a presale can admit the order.
-    pub(super) fn is_before_opening(&self, lines: &[Line]) -> bool {
-        let path = |line: &Line| std::iter::successors(self.existing(line.sku), |sku| self.existing(sku.sale?));
+    pub(super) fn is_before_opening(&self, lines: &[OrderLine]) -> bool {
+        let path = |line: &OrderLine| std::iter::successors(self.existing(line.sku), |sku| self.existing(sku.sale?));
         lines.iter().flat_map(path).any(|sku| sku.settings.opens_at > Some(self.clock))
     }
 
@@ -90,7 +90,7 @@ impl Model {
         hours: (Option<Stamp>, Option<&str>),
         session: SessionId,
         buyer: &str,
-        lines: &[Line],
+        lines: &[OrderLine],
     ) -> Option<Refusal> {
         let mut asked: Vec<(SkuId, u64)> = lines.iter().map(|line| (line.sku, line.units.into())).collect();
         for line in lines {

@@ -53,7 +53,7 @@ async fn a_later_event_is_sent_across_a_gap_unless_its_content_was_in_it() {
     node.step(&whole, "cancel").await;
     assert_eq!(caps(&stream.next().await), ("order-cancelled", 3, 0), "no gap was accepted yet");
 
-    let lines = [Line { sku: SkuId(1), units: 2 }].into_iter().collect();
+    let lines = [OrderLine { sku: SkuId(1), units: 2 }].into_iter().collect();
     let content = Some(Content { buyer: "ann".into(), lines, created, node: NodeId(1) });
     let order = OrderRef { index: LogIndex(7), position: 0 };
     let cancel = core::Request::Cancel(Transition { order, content, apply_before: Stamp(u64::MAX) });

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::{Halt, HaltKind, OrderSearch, ProblemType, Refund, RefundPage, RefundQuery, Time};
-use holdfast_inventory::{Inventory, Line, MAX_PATH, Seated, SkuId, Status};
+use holdfast_inventory::{Inventory, MAX_PATH, OrderLine, Seated, SkuId, Status};
 use holdfast_node_export::refunds::is_of_earlier_call_off;
 use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
@@ -115,7 +115,7 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: 
     }
     let events = app.port.orders().order_history(row.order.at)?.map(|history| history.events).unwrap_or_default();
     let mut found = Vec::new();
-    let mut add = |lines: &[Line], seats: &[Seated], event: Option<&OrderEvent>| {
+    let mut add = |lines: &[OrderLine], seats: &[Seated], event: Option<&OrderEvent>| {
         let (inventory, index) = (app.port.inventory(), event.map(|event| event.log_position.0));
         let was_in_sale = |goods| inventory.path_at(goods, row.order.at.index).any(|sku| sku == sale);
         let is_listed = lines.iter().any(|line| skus.binary_search(&line.sku).is_ok() || was_in_sale(line.sku));
@@ -150,7 +150,7 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: 
     Ok(found)
 }
 
-fn of_cancel<P: Port>(app: &App<P>, lines: &[Line], seats: &[Seated], event: Option<&OrderEvent>) -> Refund {
+fn of_cancel<P: Port>(app: &App<P>, lines: &[OrderLine], seats: &[Seated], event: Option<&OrderEvent>) -> Refund {
     let (mut refund, retired) = (Refund::default(), reply::retired_skus(&app.port.inventory(), lines));
     let names = app.names.covering(lines, seats, || app.port.inventory());
     refund.lines = lines_to_api(lines, seats, &names);

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::{BatchOutcomes, Event, EventKind, Outcome, Stamp, Status, Transitioned, codec};
 
 /// Upper bound of the encoded size of an acceptance event, without the buyer's name and the order lines.
@@ -134,7 +134,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::plain::testing::{number, order, place};
+    use crate::fast_codec::testing::{number, order, place};
     use crate::{LogIndex, OrderOption, OrderOptions, SkuId};
 
     fn status() -> impl Strategy<Value = Status> {

@@ -2,7 +2,7 @@
 //! general codec. So a new option needs no code here.
 
 use super::{Optional, Options};
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::{OrderOption, OrderOptions, codec};
 
 impl OrderOption {

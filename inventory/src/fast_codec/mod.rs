@@ -1,7 +1,10 @@
-//! Primitives of the hand-written encoders and decoders. They encode numbers, texts and lists to the same bytes as serde with bincode does.
-//! The `chunk` methods write and read raw fields of a fixed width.
+//! Hand-written codecs for the most frequent commands (`batch`) and events (`event`), and their primitives. These encode numbers, texts and
+//! lists to the same bytes as serde with bincode does. The `chunk` methods write and read raw fields of a fixed width.
 
-use crate::{Line, Lines, LogIndex, OrderRef, SkuId};
+pub(crate) mod batch;
+pub(crate) mod event;
+
+use crate::{LogIndex, OrderLine, OrderLines, OrderRef, SkuId};
 
 /// An encoder that appends values to a buffer.
 pub(crate) struct Onto<'a>(pub(crate) &'a mut Vec<u8>);
@@ -48,9 +51,9 @@ impl Onto<'_> {
     }
 
     #[inline]
-    pub(crate) fn lines(&mut self, lines: &[Line]) {
+    pub(crate) fn lines(&mut self, lines: &[OrderLine]) {
         self.number(lines.len() as u64);
-        for Line { sku, units } in lines {
+        for OrderLine { sku, units } in lines {
             self.number(sku.0.into());
             self.number((*units).into());
         }
@@ -129,14 +132,14 @@ impl<'a> Rest<'a> {
     /// advance.
     #[inline(always)]
     #[allow(clippy::inline_always, reason = "a call would return the lines through memory")]
-    pub(crate) fn lines(&mut self) -> Option<Lines> {
+    pub(crate) fn lines(&mut self) -> Option<OrderLines> {
         let count = self.number()?;
         if count == 1 {
             // Build the list in one step, without a push. Moving the list right after a push would make the processor wait for the push's
             // writes to memory.
-            return Some(Lines::from_buf_and_len([self.line()?; 2], 1));
+            return Some(OrderLines::from_buf_and_len([self.line()?; 2], 1));
         }
-        let mut lines = Lines::new();
+        let mut lines = OrderLines::new();
         for _ in 0..count {
             lines.push(self.line()?);
         }
@@ -144,8 +147,8 @@ impl<'a> Rest<'a> {
     }
 
     #[inline]
-    fn line(&mut self) -> Option<Line> {
-        Some(Line { sku: SkuId(self.narrow()?), units: self.narrow()? })
+    fn line(&mut self) -> Option<OrderLine> {
+        Some(OrderLine { sku: SkuId(self.narrow()?), units: self.narrow()? })
     }
 
     #[inline]
@@ -166,7 +169,7 @@ impl<'a> Rest<'a> {
 pub(crate) mod testing {
     use proptest::prelude::*;
 
-    use crate::{KeyHash, Line, Lines, LogIndex, NodeId, Order, OrderRef, SkuId, Stamp};
+    use crate::{KeyHash, LogIndex, NodeId, Order, OrderLine, OrderLines, OrderRef, SkuId, Stamp};
 
     /// Generates numbers that cover every width of the variable-length integer encoding.
     pub(crate) fn number() -> impl Strategy<Value = u64> + Clone {
@@ -177,9 +180,9 @@ pub(crate) mod testing {
         (number(), any::<u16>()).prop_map(|(index, position)| OrderRef { index: LogIndex(index), position })
     }
 
-    pub(crate) fn lines() -> impl Strategy<Value = Lines> {
-        let line = (any::<u32>(), 0_u32..300).prop_map(|(sku, units)| Line { sku: SkuId(sku), units });
-        prop::collection::vec(line, 0..4).prop_map(Lines::from)
+    pub(crate) fn lines() -> impl Strategy<Value = OrderLines> {
+        let line = (any::<u32>(), 0_u32..300).prop_map(|(sku, units)| OrderLine { sku: SkuId(sku), units });
+        prop::collection::vec(line, 0..4).prop_map(OrderLines::from)
     }
 
     pub(crate) fn order() -> impl Strategy<Value = Order> {

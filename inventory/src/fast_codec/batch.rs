@@ -6,7 +6,7 @@
 
 use std::borrow::Cow;
 
-use crate::plain::{Onto, Rest};
+use crate::fast_codec::{Onto, Rest};
 use crate::with::{ORDER_WITH, WITH};
 use crate::{
     Batch, Command, Content, Millis, NodeId, OrderOptions, OrderRequest, Part, Request, Seq, SessionId, SkuId, Stamp, Transition, With,
@@ -178,7 +178,7 @@ mod tests {
 
     use super::*;
     use crate::OrderOption;
-    use crate::plain::testing::{lines, number, place};
+    use crate::fast_codec::testing::{lines, number, place};
 
     fn text() -> impl Strategy<Value = Cow<'static, str>> {
         ".{0,40}".prop_map(Cow::Owned)
