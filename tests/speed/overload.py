@@ -53,7 +53,7 @@ class Trial(Checks):
 
     def capacity(self, setup: Setup) -> float:
         if setup not in self.closed:
-            self.closed[setup] = [self.once(setup, lambda shop: shop.closed_loop(self.seconds)) for _ in self.rounds]
+            self.closed[setup] = [self.once(setup, lambda shop: shop.yardstick(self.seconds)) for _ in self.rounds]
         return median(result.rate for result in self.closed[setup])
 
     def both(self, setup: Setup, load: Callable[[Shop], Bench]) -> tuple[list[Result], list[Result]]:
@@ -74,7 +74,7 @@ def curve(trial: Trial, setup: Setup) -> None:
     crowds: dict[int, list[Result]] = {percent: [] for percent in LEAST_SHARES}
     # A machine's speed drifts within minutes, so each round measures its own capacity.
     for _ in trial.rounds:
-        closed.append(trial.once(setup, partial(Shop.closed_loop, seconds=trial.seconds)))
+        closed.append(trial.once(setup, partial(Shop.yardstick, seconds=trial.seconds)))
         for percent, results in crowds.items():
             results.append(trial.once(setup, partial(Shop.crowd, seconds=trial.seconds, capacity=closed[-1].rate, percent=percent)))
     trial.closed[setup] = closed

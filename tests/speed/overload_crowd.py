@@ -137,8 +137,12 @@ class Shop(Cluster):
     def longest_sync_ms(self) -> int:
         return max(map(int, re.findall(r"^log-writer (\d+)$", (self.dir / "syncs").read_text(), re.MULTILINE)))
 
-    def closed_loop(self, seconds: int) -> "Bench":
-        return Bench(self, "capacity", seconds, ["--only-capacity", *["--joined"] * self.setup.joined])
+    def closed_loop(self, seconds: int, *more: str) -> "Bench":
+        return Bench(self, "capacity", seconds, ["--only-capacity", *more, *["--joined"] * self.setup.joined])
+
+    def yardstick(self, seconds: int) -> "Bench":
+        """The closed loop that a crowd is compared with. Single calls get the crowd's connections, whose number alone slows them down."""
+        return self.closed_loop(seconds, *[f"--buyers={SINGLE_CONNECTIONS}"] * (not self.setup.joined))
 
     def crowd(self, seconds: int, capacity: float, percent: int, *more: str) -> "Bench":
         options = [f"--capacity={capacity:.0f}", f"--at={percent}", *more, *["--joined"] * self.setup.joined]
