@@ -96,11 +96,14 @@ def run(*command: object, seconds: float | None = None, cwd: Path | None = None,
     return done.stdout.strip()
 
 
-def http(method: str, url: str, body: object = None, credential: str = "", key: str = "", tls: ssl.SSLContext | None = None) -> Answer:
+def http(
+    method: str, url: str, body: object = None, credential: str = "", key: str = "", tls: ssl.SSLContext | None = None, version: str = ""
+) -> Answer:
     """One request, past any proxy. One with a body gets a new idempotency key unless it has `key`."""
     headers = {
         "Content-Type": "application/json",
-        "Idempotency-Key": "" if body is None else key or secrets.token_hex(8),
+        "Idempotency-Key": key or ("" if body is None else secrets.token_hex(8)),
+        "If-Match": version,
         "Authorization": credential and f"Bearer {credential}",
     }
     scheme, address, *_ = urlsplit(url)

@@ -8,6 +8,7 @@ If the new program has no newer level, the old one must still start at the end.
 """
 
 import os
+import re
 import secrets
 import shutil
 import ssl
@@ -39,6 +40,8 @@ ONLY_ENCRYPTED = 9
 CHANGES = 11
 # From this level on, a replaced order keeps a late payment. Its release also takes joined calls.
 CHAINS = 12
+# From this level on, a winner can change her offer, and an import can be taken back.
+REMEDIES = 14
 SALE = {"sku": "drop", "kind": "sale", "stock": 3, "per_buyer_limit": 2}
 # The old release creates them, with ample stock.
 SIZES = ("size-41", "size-42")
@@ -142,9 +145,11 @@ class Upgrade:
         key, deadline = key or secrets.token_hex(8), time.monotonic() + PATIENCE_SECONDS
         while True:
             answer = http(method, self.cluster.url(node, listener) + path, body, credential, key)
-            if "retry_after_ms" not in answer.text or time.monotonic() > deadline:
+            # In a batch, each order may ask for that.
+            wait_ms = re.search(r'"retry_after_ms":(\d+)', answer.text)
+            if not wait_ms or time.monotonic() > deadline:
                 return answer
-            time.sleep(answer.body["retry_after_ms"] / 1000)
+            time.sleep(int(wait_ms[1]) / 1000)
 
     def is_under_load(self) -> bool:
         skus = self.send(1, "admin", "GET", "/v1/skus").body["skus"]
@@ -230,6 +235,8 @@ class Upgrade:
             self.joined_calls_buy()
         if self.level >= JOURNALS:
             self.remedies_work()
+        if self.level >= REMEDIES:
+            self.remedies_are_safe()
         wrong = [
             (node, path, now)
             for node in NODES
@@ -270,6 +277,45 @@ class Upgrade:
         refunds = len(self.cluster.ask("sku", "call-off", gig, "--apply")["refunds"])
         self.checks.that(got == [f"closed {gig}", "confirmed"] and refunds == 2, f"in and after a pause: {got}; {refunds} refunds")
         self.changed[f"/v1/skus/{gig}/audit"] = {"stock": 7, "confirmed": 0, "conserved": True}
+
+    def remedies_are_safe(self) -> None:
+        """Uses the features of level 14 on new SKUs. The nodes take the steps in turn."""
+        zoo, nodes = f"zoo-{secrets.token_hex(4)}", cycle(NODES)
+        adult, child, gala = (f"{zoo}-{name}" for name in ("adult", "child", "gala"))
+
+        def ask(method: str, path: str, **body: object) -> Any:
+            return self.send(next(nodes), "admin", method, f"/v1/{path}", body or None).body
+
+        def order(buyer: str, sku: str, **fields: object) -> str:
+            return str(ask("POST", "orders", buyer=buyer, lines=[{"sku": sku, "quantity": 1}], **fields)["id"])
+
+        ask("POST", "skus", sku=zoo, kind="sale")
+        for sku in (adult, child):
+            ask("POST", "skus", sku=sku, sale=zoo, stock=1)
+        ask("PUT", f"skus/{zoo}/line", order="arrival")
+        place = ask("POST", f"skus/{zoo}/line", buyer="ann", choices=[adult], tag="net")["id"]
+        notice = ask("PUT", f"skus/{zoo}/line/notice", text="Few are left.")["notice"]
+        offer = ask("GET", f"places/{place}?wait_ms=10000")["order"]["id"]
+        changed = order("ann", child, replaces=offer)
+        ask("POST", f"orders/{changed}/confirm", payment=zoo)
+        ask("POST", "skus", sku=gala, stock=1)
+        wrong = order("bob", gala, confirm=True, entered={"imported": {"source": zoo, "id": "1"}, "add_units": True})
+        ask("POST", f"orders/{wrong}/take-back", cancelled_too=False)
+        paid = order("cy", gala, confirm=True)
+        ask("POST", f"skus/{gala}/call-off")
+        ask("POST", f"orders/{paid}/cancel")
+        ask("POST", f"orders/{paid}/confirm", payment=gala)
+        ask("POST", f"skus/{gala}/open")
+        refunds = [(row["order"], row["in_call_off"], row["payments"]) for row in ask("GET", f"skus/{gala}/refunds")["refunds"]]
+        self.checks.that(refunds == [(paid, True, [gala])], f"a reopened call-off keeps its refund, with the late payment: {refunds}")
+        self.changed |= {
+            f"/v1/places/{place}": {"goods": child, "fate": "paid"},
+            f"/v1/orders/{offer}": {"status": "released", "replaced_by": changed},
+            f"/v1/skus/{zoo}/line": {"notice": notice},
+            f"/v1/skus/{zoo}/line/tags": {"tagged": 1},
+            f"/v1/orders/{wrong}": {"status": "cancelled", "taken_back": True},
+            f"/v1/skus/{gala}/audit": {"stock": 1, "confirmed": 0, "conserved": True},
+        }
 
     def level_is_refused(self) -> None:
         for node in (node for node in NODES if self.builds[node] == "new"):
