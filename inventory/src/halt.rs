@@ -1,5 +1,4 @@
-//! Pauses and call-offs, from [`Level::L13_JOURNALS`](crate::Level::L13_JOURNALS) on. The rules are in `state/commands/halt.rs` and
-//! `state/pauses.rs`.
+//! Pauses and call-offs, from [`Level::HALTS`](crate::Level::HALTS) on. The rules are in `state/features/pauses`.
 
 use serde::{Deserialize, Serialize};
 

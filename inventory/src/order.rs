@@ -21,6 +21,11 @@ pub struct OrderLine {
 /// The lines of an order: each SKU once, in the order that the buyer sent. One or two lines need no allocation.
 pub type OrderLines = SmallVec<[OrderLine; 2]>;
 
+/// The total number of units of `sku` in these order lines.
+pub(crate) fn units_of(lines: &[OrderLine], sku: SkuId) -> u32 {
+    lines.iter().filter(|line| line.sku == sku).fold(0, |sum, line| sum.saturating_add(line.units))
+}
+
 /// The content of an order, fixed at acceptance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Order {

@@ -54,6 +54,11 @@ fn the_page_of_capacities_is_the_generated_one() {
 }
 
 #[test]
+fn the_page_of_what_stops_a_sale_is_the_generated_one() {
+    compare("selling.md", &holdfast_inventory::selling_reference());
+}
+
+#[test]
 fn the_page_of_limits_is_the_generated_one() {
     compare("limits.md", &bounds::page(&top()));
 }

@@ -1,11 +1,11 @@
-//! Applies an entry: advances the cluster clock, removes expired holds and records, runs the command, serves the waiting lines, records
+//! Applies an entry: advances the cluster clock, removes expired holds and records, runs the command, lets the features react, records
 //! notices such as "sold out", and updates the digest.
 //!
 //! `Inventory::run` dispatches the commands that nodes propose. Operator commands go to the dispatcher in `commands`.
 
-use super::Inventory;
 use super::entry::{EntryContext, Touched};
 use super::limits::MAX_SWEPT;
+use super::{Inventory, hooks};
 use crate::planted::{self, Planted};
 use crate::state::tables::sku::Sku;
 use crate::{
@@ -33,8 +33,7 @@ impl Inventory {
                 self.sweep(&mut cx);
                 let outcome = self.run(&mut cx, command);
                 self.touch_sales(&mut cx);
-                self.serve_lines(&mut cx);
-                self.watch_touched_draws(&cx);
+                hooks::end_of_command(self, &mut cx);
                 outcome
             }
         };
@@ -74,8 +73,7 @@ impl Inventory {
     fn tick(&mut self, cx: &mut EntryContext) -> CommandOutcome {
         self.note_time(cx);
         self.forget_buyers(cx);
-        self.forget_pauses(cx);
-        self.forget_imports();
+        hooks::tick(self, cx);
         CommandOutcome::Done
     }
 
@@ -103,7 +101,11 @@ impl Inventory {
                 "conservation of sale {id} is broken at {}: its goods do not add up to {sku:?}",
                 cx.index
             );
-            assert!(self.maps.adds_up(sku), "conservation of the seats of SKU {id} is broken at {}: they differ from {sku:?}", cx.index);
+            assert!(
+                hooks::is_conserved(self, sku),
+                "conservation of the seats of SKU {id} is broken at {}: they differ from {sku:?}",
+                cx.index
+            );
             match (*available_before, sku.available()) {
                 _ if sku.retired || sku.is_train() => {}
                 (Some(1..), 0) => cx.notice(EventKind::SoldOut { sku: *id }),

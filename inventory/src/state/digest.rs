@@ -34,9 +34,7 @@ impl Inventory {
                 if sku.waiting.is_some() {
                     self.lines.hash_into(id, &mut hash);
                 }
-                if let Some(map) = self.maps.get(id) {
-                    hash.u64(map.sum());
-                }
+                self.hash_map(id, &mut hash);
                 if matches!(outcome, CommandOutcome::Sku(_)) {
                     hash.bytes(&codec::encode(&*sku.settings));
                     if self.level >= Level::OPTION_LISTS {
@@ -55,7 +53,7 @@ impl Inventory {
         }
         if matches!(outcome, CommandOutcome::Upkeep(_)) {
             hash.bytes(&codec::encode(&(self.params(), self.latest))).u128(self.erased.pages().sum());
-            self.maps.hash_into(&mut hash);
+            self.hash_seats(&mut hash);
             self.hash_if_set(&mut hash);
         }
         self.digest = hash.wide();
@@ -92,7 +90,7 @@ impl Inventory {
         if self.level >= Level::CANCEL_AT_ANY_AGE {
             hash.bytes(&codec::encode(&(&self.slots, self.latest)));
         }
-        self.maps.hash_into(&mut hash);
+        self.hash_seats(&mut hash);
         self.hash_if_set(&mut hash);
         self.pauses.hash_into(&mut hash);
         self.imports.hash_into(&mut hash);

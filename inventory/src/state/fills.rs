@@ -1,4 +1,5 @@
-//! Reports the usage of the tables whose size `apply` limits. `apply` reads the same numbers, so warnings and refusals always agree.
+//! The sizes of all tables, those of the features too, and the usage of the ones that `apply` limits. `apply` reads the same numbers, so
+//! warnings and refusals always agree.
 
 use super::Inventory;
 use super::limits::{MAX_ADJUSTMENTS, MAX_PARTS, MAX_PARTS_BY_TOKENS};
@@ -43,6 +44,37 @@ pub struct Fills {
     pub imports: Fill,
 }
 
+/// How many records of each kind the state holds, for metrics.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Gauges {
+    /// SKUs, without removed ones.
+    pub skus: u64,
+    /// Remembered idempotency keys of orders.
+    pub keys: u64,
+    /// Remembered orders, whether held or finished.
+    pub orders: u64,
+    /// Orders that are held, including those past their deadline that the state has not expired yet.
+    pub held_orders: u64,
+    /// Remembered orders whose idempotency key is forgotten. [`Params::max_orders`] limits the sum of this number and `keys`.
+    pub keyless_orders: u64,
+    /// Buyers that the state remembers.
+    pub buyers: u64,
+    /// Adjustments whose idempotency key is remembered.
+    pub adjustments: u64,
+    /// Partial returns whose idempotency key is remembered.
+    pub part_keys: u64,
+    /// Sessions that may currently propose orders.
+    pub open_sessions: u64,
+    /// Waiting lines, including those that have ended.
+    pub lines: u64,
+    /// Places in all lines, whatever their status.
+    pub places: u64,
+    /// Seating plans.
+    pub plans: u64,
+    /// Seat maps: one for each live SKU that has a seating plan.
+    pub maps: u64,
+}
+
 impl Fill {
     /// Whether the table has reached its limit.
     pub fn is_full(self) -> bool {
@@ -83,5 +115,25 @@ impl Inventory {
     pub(super) fn fill_of_adjustments(&self) -> Fill {
         let limit = if self.level >= Level::ADJUSTMENTS_HAVE_OWN_LIMIT { MAX_ADJUSTMENTS } else { self.params().max_skus };
         Fill { used: self.adjustments.len() as u64, limit: limit.into() }
+    }
+
+    /// Counts the records of each kind, for metrics.
+    pub fn gauges(&self) -> Gauges {
+        let (plans, maps) = self.maps.counts();
+        Gauges {
+            skus: self.skus.len() as u64,
+            keys: self.keys.len() as u64,
+            orders: self.orders.len() as u64,
+            held_orders: self.held.len() as u64,
+            keyless_orders: self.keyless,
+            buyers: self.buyers.len() as u64,
+            adjustments: self.adjustments.len() as u64,
+            part_keys: self.parts.len() as u64,
+            open_sessions: self.sessions.iter().filter(|session| session.open).count() as u64,
+            lines: self.lines.len() as u64,
+            places: self.lines.places(),
+            plans,
+            maps,
+        }
     }
 }

@@ -6,12 +6,18 @@
 //! Numbers are hashed little-endian, texts with their length.
 
 use super::sip::Sip;
-use crate::{BuyerHash, Content, Fingerprint, Order, OrderLine, Seated, Secret};
+use crate::{BuyerHash, Content, Fingerprint, Order, OrderLine, Seated, Seats, Secret};
 
 /// A value that replicas compare by hash.
 pub(super) trait StateHash {
     /// Adds everything that replicas must agree on.
     fn hash_into(&self, hash: &mut Keyed);
+}
+
+impl StateHash for Seats {
+    fn hash_into(&self, hash: &mut Keyed) {
+        hash.seats(self);
+    }
 }
 
 impl StateHash for Fingerprint {

@@ -1,14 +1,14 @@
-//! Reads many holds at once: those that a request confirms, or all of them after a snapshot was loaded.
+//! Reads holds: when one ends, those that a request confirms, or all of them after a snapshot was loaded.
 
 use std::sync::Arc;
 
 use smallvec::SmallVec;
 
-use super::Inventory;
 use super::limits::STEPS_AHEAD;
 use super::tables::pages::Packed;
 use super::tables::records::{HeldOrder, Hold, HoldNotes, MissingNotes};
-use crate::{Order, OrderRef, Seated, Status};
+use super::{Inventory, hooks};
+use crate::{Order, OrderRef, Seated, SkuId, Stamp, Status};
 
 /// A hold that has not reached its deadline.
 #[derive(Debug)]
@@ -21,6 +21,14 @@ pub struct LiveHold<'a> {
     pub seats: &'a [Seated],
     /// The notes, or the handle that fills them in.
     pub notes: Result<&'a HoldNotes, MissingNotes>,
+}
+
+/// When a hold ends.
+pub(super) struct Deadline {
+    /// During a pause: the cluster time plus the time left.
+    pub(super) until: Stamp,
+    /// A SKU whose running pause keeps the hold live.
+    pub(super) paused_by: Option<SkuId>,
 }
 
 impl Inventory {
@@ -44,7 +52,13 @@ impl Inventory {
         let hold: &Hold = self.held.get(at)?;
         let status =
             Some(self.status_of_hold(hold)).filter(|status| matches!(status, Status::Held { until, .. } if *until > self.clock))?;
-        let seats = self.maps.holds.get(at).map_or(&[][..], |seats| seats);
+        let seats = self.held_seats.get(at).map_or(&[][..], |seats| seats);
         Some(LiveHold { order: &hold.order, status, seats, notes: MissingNotes::check(hold) })
+    }
+
+    /// The status of a held order, with the time at which its hold ends.
+    #[inline]
+    pub(super) fn status_of_hold(&self, held: &HeldOrder) -> Status {
+        Status::Held { until: hooks::deadline(self, held).until, extended: held.extended }
     }
 }

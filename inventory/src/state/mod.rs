@@ -13,48 +13,51 @@
 //! few thousand in all, and a later write copies only the shard or page that it touches. So a snapshot is a clone that is taken under the
 //! lock and then written without the lock, while `apply` continues.
 //!
+//! The state has three parts. The *core* holds, confirms and expires orders:
+//!
 //! | module | holds |
 //! |---|---|
-//! | `apply`, `entry` | what every entry does: clock, sweep, command, lines, notices, digest |
-//! | `commands` | one file for each command |
+//! | `apply`, `entry` | what every entry does: clock, sweep, command, notices, digest |
 //! | `requests` | one file for each request of a batch |
-//! | `sales` | SKUs above others: paths, the rules of changes, presales, availability |
-//! | `lines` | the lines of SKUs: places, draw, serving |
-//! | `maps` | plans, and the maps of seats: search, parties, steps |
-//! | `holds`, `payments` | reading many holds at once; where an order's payment is kept |
-//! | `pauses`, `overrun` | how pauses move the deadlines of holds; the hours that end during a pause |
-//! | `remedies` | past call-offs, and what else keeps a remedy from doing harm |
-//! | `imports` | the ids of imported orders |
+//! | `selling` | whether goods sell, and which reason stops which caller |
 //! | `sweep` | expiry of holds, keys and other records |
+//! | `hooks` | all that the core asks of the features, and tells them |
+//! | `sales` | SKUs above others, and presales |
+//! | `holds`, `payments`, `read` | read access; where an order's payment is kept |
 //! | `tables`, `prefetch` | the records, and the collections that hold them; fetching their memory early |
-//! | `snapshot` | writing and reading snapshots |
+//! | `hashes`, `batch_hashes`, `hashing`, `sip` | keyed hashes |
+//!
+//! The `features` each have a folder. They call the core and each other. The rest concerns the whole state, and may name both:
+//!
+//! | module | holds |
+//! |---|---|
+//! | `commands` | one file for each command of a node or an operator |
+//! | `snapshot`, `digest` | writing and reading snapshots; the digest by which replicas are compared |
 //! | `restore` | the first state of a cluster that is made from a backup |
-//! | `hashes`, `hashing`, `sip`, `digest` | keyed hashes; the digest by which replicas are compared |
-//! | `batch_hashes` | the hashes of a batch |
-//! | `read`, `fills` | read access; how full the bounded tables are |
+//! | `fills`, `offer` | how full the tables are; what a buyer can get of a SKU |
+//!
+//! `tests/tidy/src/state_core.rs` lists the files that may name a feature, and fails if any other does.
 
 mod apply;
 mod batch_hashes;
 mod commands;
 mod digest;
 mod entry;
+mod features;
 mod fills;
 mod hashes;
 mod hashing;
 mod holds;
-mod imports;
+mod hooks;
 mod limits;
-mod lines;
-mod maps;
-mod overrun;
-mod pauses;
+mod offer;
 mod payments;
 mod prefetch;
 mod read;
-mod remedies;
 mod requests;
 mod restore;
 mod sales;
+mod selling;
 mod sip;
 mod snapshot;
 mod sweep;
@@ -62,14 +65,15 @@ mod tables;
 
 use std::sync::Arc;
 
-pub use fills::{Fill, Fills};
+pub use features::lines::arrivals::TaggedPlaces;
+pub(crate) use features::seats::{Room, SeatParty};
+pub use fills::{Fill, Fills, Gauges};
 pub use hashes::{Hashes, reference_hash};
 pub use holds::LiveHold;
 pub use limits::MAX_PARTS_OF_BUYER;
-pub use lines::arrivals::TaggedPlaces;
-pub(crate) use maps::{Room, SeatParty};
-pub use read::{Gauges, OrderNow};
-pub use sales::StoppedGoods;
+pub use offer::StoppedGoods;
+pub use read::OrderNow;
+pub use selling::selling_reference;
 pub use snapshot::check::{CheckedChunks, SnapshotCheck};
 pub use snapshot::reader::{SnapshotError, SnapshotJob, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;
@@ -80,14 +84,14 @@ pub use tables::sku::{Sku, Slice};
 
 use crate::{
     AcceptedGaps, BuyerHash, Epoch, Fingerprint, HistoryBegin, KeyHash, Level, LogIndex, MemberRecords, Monitor, MoreParams, NodeId,
-    Params, Policy, Secret, Stamp,
+    Params, Policy, Seats, Secret, Stamp,
 };
-use imports::Imports;
+use features::imports::Imports;
+use features::lines::LineTable;
+use features::pauses::Pauses;
+use features::remedies::Remedies;
+use features::seats::Maps;
 use limits::{HOLD_GRANULE, KEEP_GRANULE};
-use lines::LineTable;
-use maps::Maps;
-use pauses::Pauses;
-use remedies::Remedies;
 use sales::Sales;
 use snapshot::singles::Latest;
 use tables::deadlines::Deadlines;
@@ -121,6 +125,8 @@ pub struct Inventory {
     keys: GradualMap<KeyHash, KeyEntry>,
     orders: Pages<OrderRecord>,
     held: Pages<Hold>,
+    /// The seats of each held order that has any. For all other orders the state keeps only a fingerprint of the seats.
+    held_seats: Pages<Seats>,
     /// The payments from before [`Level::L13_JOURNALS`]. Empty below [`Level::L6_SAFEGUARDS`].
     payments: Pages<Fingerprint>,
     buyers: GradualMap<BuyerHash, Buyer>,
@@ -143,8 +149,6 @@ pub struct Inventory {
     member_records: Arc<MemberRecords>,
     /// The encoded access policy. Empty below [`Level::L3_ACCESS`].
     policy: Policy,
-    /// The waiting lines, by SKU. Empty below [`Level::L4_LINES`].
-    lines: LineTable,
     /// Ranges of history that an operator has accepted as lost. Empty below [`Level::L5_REPAIRS`].
     gaps: Arc<AcceptedGaps>,
     /// Which SKUs belong to each sale. Empty below [`Level::L7_SALES`].
@@ -154,8 +158,6 @@ pub struct Inventory {
     slots: Slots,
     erased: ErasedOrders,
     latest: Latest,
-    /// Seating plans and seat maps. Empty below [`Level::L10_SEATS`].
-    maps: Maps,
     /// For each erased order, the hash of its buyer's name, so that a cancel can still lower the units counted towards that buyer's limits.
     /// Empty below [`Level::L11_CHANGES`], like the next field.
     erased_buyers: Pages<BuyerHash>,
@@ -167,11 +169,13 @@ pub struct Inventory {
     history_begin: Option<HistoryBegin>,
     /// Sorted by kind and name. Empty below [`Level::L13_JOURNALS`].
     monitors: Arc<[Monitor]>,
-    /// The pauses that may still affect a hold. Empty below [`Level::L13_JOURNALS`], like the next field.
+
+    // The state of the features. The fields of each type are private to its folder.
+    lines: LineTable,
+    maps: Maps,
     pauses: Pauses,
-    imports: Imports,
-    /// Empty below [`Level::L14_REMEDIES`].
     remedies: Remedies,
+    imports: Imports,
 }
 
 impl Default for Inventory {
@@ -201,6 +205,7 @@ impl Inventory {
             keys: GradualMap::new(secret),
             orders: Pages::new(secret),
             held: Pages::new(secret),
+            held_seats: Pages::new(secret),
             payments: Pages::new(secret),
             buyers: GradualMap::new(secret),
             adjustments: GradualMap::new(secret),
@@ -222,7 +227,7 @@ impl Inventory {
             slots: Slots::default(),
             erased: ErasedOrders::default(),
             latest: Latest::default(),
-            maps: Maps::new(secret),
+            maps: Maps::default(),
             erased_buyers: Pages::new(secret),
             presales: Pages::new(secret),
             more_params: MoreParams::default(),

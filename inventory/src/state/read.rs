@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::hashing::order_fingerprint;
-use super::{Hashes, Inventory, Session, Sku};
+use super::{Hashes, Inventory, Session, Sku, hooks};
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{HoldNotes, Phase};
 use crate::{
@@ -24,37 +24,6 @@ pub struct OrderNow<'a> {
     /// The order's reference text, and the id of the order that it replaced. `None` once `content` is `None`, or while they are
     /// [missing](crate::MissingNotes).
     pub notes: Option<&'a HoldNotes>,
-}
-
-/// How many records of each kind the state holds, for metrics.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Gauges {
-    /// SKUs, without removed ones.
-    pub skus: u64,
-    /// Remembered idempotency keys of orders.
-    pub keys: u64,
-    /// Remembered orders, whether held or finished.
-    pub orders: u64,
-    /// Orders that are held, including those past their deadline that the state has not expired yet.
-    pub held_orders: u64,
-    /// Remembered orders whose idempotency key is forgotten. [`Params::max_orders`] limits the sum of this number and `keys`.
-    pub keyless_orders: u64,
-    /// Buyers that the state remembers.
-    pub buyers: u64,
-    /// Adjustments whose idempotency key is remembered.
-    pub adjustments: u64,
-    /// Partial returns whose idempotency key is remembered.
-    pub part_keys: u64,
-    /// Sessions that may currently propose orders.
-    pub open_sessions: u64,
-    /// Waiting lines, including those that have ended.
-    pub lines: u64,
-    /// Places in all lines, whatever their status.
-    pub places: u64,
-    /// Seating plans.
-    pub plans: u64,
-    /// Seat maps: one for each live SKU that has a seating plan.
-    pub maps: u64,
 }
 
 impl Inventory {
@@ -252,7 +221,7 @@ impl Inventory {
                 Status::Held { until, .. } if until <= self.clock => StatusAt { status: Status::Expired, since: until },
                 status => StatusAt { status, since: record.since },
             };
-            let seats = self.maps.holds.get(at).map_or(&[][..], |seats| seats);
+            let seats = self.held_seats.get(at).map_or(&[][..], |seats| seats);
             return Some(OrderNow { status: now, content: Some(&held.order), seats, notes: held.notes.get() });
         };
         Some(OrderNow { status: StatusAt { status, since: record.since }, content: None, seats: &[], notes: None })
@@ -290,32 +259,12 @@ impl Inventory {
 
     /// The earliest cluster time at which an entry would expire a hold, close the draw of a waiting line, or serve a place.
     pub fn next_deadline(&self) -> Option<Stamp> {
-        self.hold_deadlines.next().into_iter().chain(self.lines.next_due()).min()
+        self.hold_deadlines.next().into_iter().chain(hooks::next_work(self)).min()
     }
 
     /// The earliest cluster time at which an entry would forget an idempotency key, an order or an adjustment.
     pub fn next_forgetting(&self) -> Option<Stamp> {
         let firsts = [self.key_deadlines.next(), self.order_deadlines.next(), self.adjustment_deadlines.next(), self.part_deadlines.next()];
         firsts.into_iter().flatten().min()
-    }
-
-    /// Counts the records of each kind, for metrics.
-    pub fn gauges(&self) -> Gauges {
-        let (plans, maps) = self.maps.counts();
-        Gauges {
-            skus: self.skus.len() as u64,
-            keys: self.keys.len() as u64,
-            orders: self.orders.len() as u64,
-            held_orders: self.held.len() as u64,
-            keyless_orders: self.keyless,
-            buyers: self.buyers.len() as u64,
-            adjustments: self.adjustments.len() as u64,
-            part_keys: self.parts.len() as u64,
-            open_sessions: self.sessions.iter().filter(|session| session.open).count() as u64,
-            lines: self.lines.len() as u64,
-            places: self.lines.places(),
-            plans,
-            maps,
-        }
     }
 }

@@ -7,6 +7,7 @@
 //! | `repository` | the text files that the rules read |
 //! | `layering`, `circles`, `manifests` | who may use whom, among crates and among folders; lints, versions and registries |
 //! | `order_log` | the layers of the order log |
+//! | `state_core` | the core of the replicated state names no feature |
 //! | `levels` | each rule of a level has a name |
 //! | `links`, `paths` | links and source files that documents name exist |
 //! | `guides` | the hidden lines of the manual only wait |
@@ -33,6 +34,8 @@ mod paths;
 mod repository;
 #[cfg(test)]
 mod sources;
+#[cfg(test)]
+mod state_core;
 #[cfg(test)]
 mod suites;
 #[cfg(test)]

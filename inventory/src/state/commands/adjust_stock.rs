@@ -11,12 +11,12 @@ use crate::state::tables::records::Adjustment;
 use crate::{AdjustStock, EventKind, Fingerprint, KeyHash, MapRefusal, SkuDone, SkuId, SkuRefusal, Stamp};
 
 /// The fields common to all changes of stock, such as adjusting it or blocking seats.
-pub(super) struct Change<'a> {
-    pub(super) sku: SkuId,
-    pub(super) key: &'a str,
-    pub(super) fingerprint: Fingerprint,
-    pub(super) reason: &'a str,
-    pub(super) reference: Option<&'a str>,
+pub(in crate::state) struct Change<'a> {
+    pub(in crate::state) sku: SkuId,
+    pub(in crate::state) key: &'a str,
+    pub(in crate::state) fingerprint: Fingerprint,
+    pub(in crate::state) reason: &'a str,
+    pub(in crate::state) reference: Option<&'a str>,
 }
 
 impl Inventory {
@@ -48,7 +48,7 @@ impl Inventory {
 
     /// Checks a change of stock: its idempotency key, whether its values are in bounds, and whether the table of remembered adjustments has
     /// room for it. A repeated change gets its original outcome.
-    pub(super) fn validate_change_of_stock(
+    pub(in crate::state) fn validate_change_of_stock(
         &self,
         cx: &EntryContext,
         change: &Change<'_>,
@@ -65,7 +65,7 @@ impl Inventory {
     }
 
     /// Changes pool and stock by a validated `delta`, remembers the idempotency key, and records the event.
-    pub(super) fn change_stock(&mut self, cx: &mut EntryContext, change: &Change<'_>, delta: i64, done: SkuDone) {
+    pub(in crate::state) fn change_stock(&mut self, cx: &mut EntryContext, change: &Change<'_>, delta: i64, done: SkuDone) {
         let (key, record) = (self.adjustment_key(change.key), Adjustment { fingerprint: change.fingerprint, done, made: cx.clock });
         self.adjustments.insert(key, record);
         self.adjustment_deadlines.push(record.kept_until(self.params().idempotency_ttl), key);
@@ -95,6 +95,6 @@ impl Inventory {
     }
 }
 
-pub(super) fn texts_in_bounds(reason: &str, reference: Option<&str>) -> bool {
+pub(in crate::state) fn texts_in_bounds(reason: &str, reference: Option<&str>) -> bool {
     reference.is_none_or(|reference| reference.chars().count() <= MAX_TEXT_CHARS) && (1..=MAX_TEXT_CHARS).contains(&reason.chars().count())
 }

@@ -7,7 +7,7 @@ use smallvec::SmallVec;
 
 use super::patch_sku::{patched, settings_in_bounds};
 use crate::state::entry::{EntryContext, Touched};
-use crate::state::maps::Map;
+use crate::state::features::seats::Map;
 use crate::state::{Inventory, Sku};
 use crate::{CreateSku, LateConfirm, LogIndex, Mode, Settings, SkuDone, SkuId, SkuOptions, SkuRefusal, Version};
 

@@ -1,30 +1,25 @@
-//! One file for each replicated command, and the dispatcher for operator commands.
+//! One file for each replicated command that belongs to no feature, and the dispatcher for all operator commands.
 //!
 //! An operator command may name its author, which only adds an entry to the audit log. With or without an author, `Inventory::operate`
 //! executes the command.
 
 pub(super) mod accept_gaps;
-pub(super) mod add_plan;
 pub(super) mod adjust_stock;
-pub(super) mod batch;
-pub(super) mod block;
 pub(super) mod bootstrap;
 pub(super) mod close_session;
 pub(super) mod create_sku;
 pub(super) mod drop_history;
 pub(super) mod erase;
 pub(super) mod grant;
-pub(super) mod halt;
 pub(super) mod member;
 pub(super) mod monitors;
 pub(super) mod note_backup;
 pub(super) mod open_session;
 pub(super) mod patch_sku;
-pub(super) mod postpone;
 pub(super) mod raise_level;
-pub(super) mod remove_plan;
 pub(super) mod remove_sku;
 pub(super) mod retire_sku;
+mod sale_guards;
 pub(super) mod set_members;
 pub(super) mod set_mode;
 pub(super) mod set_params;

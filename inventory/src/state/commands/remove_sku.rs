@@ -52,7 +52,7 @@ impl Inventory {
     }
 
     /// Looks up a SKU. Refuses if `if_version`, the version that the caller has seen, is given and is not the SKU's current version.
-    pub(super) fn sku_of_version(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
+    pub(in crate::state) fn sku_of_version(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
         let sku = self.skus.get(id).ok_or(SkuRefusal::Unknown)?;
         if if_version.is_some_and(|version| version != sku.version) {
             return Err(SkuRefusal::VersionStale { version: sku.version });

@@ -9,22 +9,19 @@
 
 use std::borrow::Cow;
 
-use super::exchange::Credit;
 use crate::planted::{self, Planted};
 use crate::state::sales::presales;
+use crate::state::selling::{Caller, Exception, Reason};
 use crate::state::tables::records::Buyer;
 use crate::state::{Inventory, Sku};
-use crate::{BuyerHash, Fingerprint, OrderLine, Presale, Refusal, SaleState, SessionId, SkuId, Stamp};
+use crate::{BuyerHash, Fingerprint, OrderLine, Refusal, SaleState, SessionId, SkuId, Stamp};
 
-/// The context in which an order's lines are validated: the time, the session and the buyer.
+/// For whom an order's lines are validated.
 #[derive(Clone, Copy)]
 pub(in crate::state) struct Basket<'a> {
-    pub(in crate::state) hours: Hours<'a>,
     /// The session whose slices are available to the order, in addition to the pool. With None, the slices of all sessions are.
     pub(in crate::state) session: Option<SessionId>,
     pub(in crate::state) buyer: Option<&'a Buyer>,
-    /// The units that the order supplies itself: the units of the order that it replaces, and the house seats that it unblocks.
-    pub(in crate::state) credit: Option<&'a Credit>,
 }
 
 /// Which opening hours apply to the validation.
@@ -32,8 +29,7 @@ pub(in crate::state) struct Basket<'a> {
 pub(in crate::state) enum Hours<'a> {
     /// Each SKU must be on sale at this stamp, either to everybody or in the named presale.
     At(Stamp, Option<&'a str>),
-    /// For a late confirm. The closing time is ignored. So is an operator's stop, unless it is a shortfall or a call-off. Before the opening time,
-    /// the order must be admitted by its presale; the value is the hash of that presale's name.
+    /// For a late confirm. Before the opening time, the order must be admitted by its presale. The value is the hash of that presale's name.
     Late(Option<Fingerprint>),
     /// Opening hours and stops are ignored.
     Any,
@@ -42,16 +38,31 @@ pub(in crate::state) enum Hours<'a> {
 impl Inventory {
     /// Validates the lines in the request (`written`), and the lines that they imply for the sales above their SKUs. Returns both.
     #[inline]
-    pub(in crate::state) fn validate_lines<'a>(
+    pub(super) fn validate_basket<'a>(
         &self,
         basket: Basket<'_>,
+        hours: Hours<'_>,
         written: &'a [OrderLine],
+    ) -> Result<Cow<'a, [OrderLine]>, Refusal> {
+        self.validate_each_line(written, |sku, units| self.validate_line(basket, hours, sku, units))
+    }
+
+    /// Calls `validate` for each written and implied line whose SKU exists. Returns those lines, or the refusal that wins.
+    #[inline]
+    pub(in crate::state) fn validate_each_line<'a>(
+        &self,
+        written: &'a [OrderLine],
+        validate: impl Fn(&Sku, u32) -> Result<(), Refusal> + Copy,
     ) -> Result<Cow<'a, [OrderLine]>, Refusal> {
         let all = self.with_implied(written);
         if planted::is(Planted::JudgeLinesApart) && all.len() > written.len() && written.len() > 1 {
-            return written.chunks(1).try_for_each(|line| self.validate_lines(basket, line).map(drop)).map(|()| all);
+            return written.chunks(1).try_for_each(|line| self.validate_each_line(line, validate).map(drop)).map(|()| all);
         }
-        let judged = |(at, line): (usize, &OrderLine)| self.validate_line(basket, *line, at < written.len()).err();
+        let judged = |(at, line): (usize, &OrderLine)| match self.skus.get(line.sku) {
+            None => Some(Refusal::UnknownSku { sku: line.sku }),
+            Some(sku) if at < written.len() && sku.is_sale() => Some(Refusal::NotGoods { sku: sku.id }),
+            Some(sku) => validate(sku, line.units).err(),
+        };
         let refusals = all.iter().enumerate().filter_map(judged);
         let decides = |refusal: &Refusal| all.len() == written.len() || !refusals.clone().any(|other| self.is_stricter(&other, refusal));
         let first = refusals.clone().filter(decides).min_by_key(Refusal::precedence);
@@ -67,7 +78,7 @@ impl Inventory {
         (earliest, latest): (Stamp, Stamp),
     ) -> Option<Refusal> {
         let buyer = buyer.and_then(|buyer| self.buyers.get(buyer));
-        let judged = |hours| self.validate_lines(Basket { hours, session: None, buyer, credit: None }, lines).err();
+        let judged = |hours| self.validate_basket(Basket { session: None, buyer }, hours, lines).err();
         let first = judged(Hours::At(earliest, presale))?;
         let mut presales = lines.iter().filter_map(|line| presales::named(self.skus.get(self.top(line.sku))?, presale));
         let begins_between = presales.any(|presale| earliest < presale.opens_at && presale.opens_at <= latest);
@@ -75,42 +86,29 @@ impl Inventory {
     }
 
     #[inline]
-    fn validate_line(&self, basket: Basket<'_>, line: OrderLine, is_written: bool) -> Result<(), Refusal> {
-        let Basket { hours, session, buyer, credit } = basket;
-        let Some(sku) = self.skus.get(line.sku) else { return Err(Refusal::UnknownSku { sku: line.sku }) };
-        if is_written && sku.is_sale() {
-            return Err(Refusal::NotGoods { sku: sku.id });
-        }
-        let presale = match hours {
-            Hours::At(clock, name) if let Some(credit) = credit => {
-                return self.validate_changed_line(basket, credit, (clock, name), sku, line.units);
+    fn validate_line(&self, Basket { session, buyer }: Basket<'_>, hours: Hours<'_>, sku: &Sku, units: u32) -> Result<(), Refusal> {
+        let mut presale = None;
+        let by_line = match hours {
+            Hours::At(clock, name) => {
+                presale = presales::running(sku, name, clock);
+                let stop = self.stop(sku, Caller::Order, clock, |exception| exception == Exception::InPresale && presale.is_some());
+                refuse_by_hours(sku, stop, clock, presale.is_some())?
             }
-            Hours::At(clock, name) => validate_hours(sku, clock, name)?,
-            Hours::Late(_) if sku.is_short || sku.is_called_off() => return Err(Refusal::Closed { sku: sku.id }),
-            Hours::Late(presale) => self.validate_late_presale(sku, presale, buyer, line.units).map(|()| None)?,
-            Hours::Any => None,
+            Hours::Late(own) => {
+                let is_met = |exception| exception == Exception::InPresale && self.fits_own_presale(sku, own, buyer, units);
+                match self.stop(sku, Caller::LateConfirm, self.clock, is_met) {
+                    Some(Reason::NotOpen) => return Err(presales::full(sku)),
+                    Some(reason) if !reason.is_of_line() => return Err(Refusal::Closed { sku: sku.id }),
+                    stop => stop.map(|_| in_line(sku)),
+                }
+            }
+            Hours::Any => self.stop_by_line(sku, Caller::LateConfirm, self.clock, |_| false).map(|_| in_line(sku)),
         };
-        validate_limit(sku, buyer, line.units)?;
-        presale.map_or(Ok(()), |presale| presales::validate_limit(sku, presale, buyer, line.units))?;
-        self.validate_waiting(sku, if let Hours::At(clock, _) = hours { clock } else { self.clock })?;
-        validate_units(sku, session, u64::from(line.units))?;
-        presale.map_or(Ok(()), |presale| presales::validate_ceiling(sku, presale, line.units))
-    }
-
-    /// Refuses a direct order if the SKU's waiting line has first claim to the units.
-    #[inline]
-    pub(super) fn validate_waiting(&self, sku: &Sku, clock: Stamp) -> Result<(), Refusal> {
-        // While the SKU is closed, only a late confirm gets here. It may go ahead of the waiting buyers: the line of a closed SKU serves
-        // nobody, so the units would go unused. But a pause keeps every turn.
-        if let Some(waiting) = sku.waiting
-            && (waiting > 0 && !self.waits_only_for_closed_goods(sku.id, clock) || self.is_kept_for_draw(sku.id))
-            && (sku.closed_since(self.clock).is_none() || self.waits_for_pause(sku.id))
-            && !self.yields_to_presales(sku.id, clock)
-            && !planted::is(Planted::SellPastTheLine)
-        {
-            return Err(Refusal::InLine { sku: sku.id, waiting });
-        }
-        Ok(())
+        validate_limit(sku, buyer, units)?;
+        presale.map_or(Ok(()), |presale| presales::validate_limit(sku, presale, buyer, units))?;
+        by_line.map_or(Ok(()), Err)?;
+        validate_units(sku, session, u64::from(units))?;
+        presale.map_or(Ok(()), |presale| presales::validate_ceiling(sku, presale, units))
     }
 
     /// Whether both refusals are on the same path, and `one` reports fewer units, a later opening, or a halt in place of an opening.
@@ -132,19 +130,25 @@ impl Inventory {
     }
 }
 
-/// Checks that the SKU is on sale at `clock`. Returns the presale if the order is admitted only because of it.
+/// Turns the reason that stops an order into its refusal. That of a waiting line is returned as a value, because the buyer's limits
+/// take precedence over it. A SKU that is closed before its opening reports the opening, unless the order is `in_presale`.
 #[inline]
-pub(super) fn validate_hours<'a>(sku: &'a Sku, clock: Stamp, presale: Option<&str>) -> Result<Option<&'a Presale>, Refusal> {
+pub(in crate::state) fn refuse_by_hours(
+    sku: &Sku,
+    stop: Option<Reason>,
+    clock: Stamp,
+    in_presale: bool,
+) -> Result<Option<Refusal>, Refusal> {
+    let Some(reason) = stop else { return Ok(None) };
     match sku.view(None).sale_state(clock) {
-        SaleState::Open => Ok(None),
-        SaleState::Closed => Err(Refusal::Closed { sku: sku.id }),
-        // Before the opening time, `sale_state` reports "not open" even for a stopped SKU, so check for a stop here.
-        SaleState::NotOpen { opens_at } => match presales::running(sku, presale, clock) {
-            Some(_) if sku.stopped.is_some() && !planted::is(Planted::PresaleIgnoresStop) => Err(Refusal::Closed { sku: sku.id }),
-            Some(presale) => Ok(Some(presale)),
-            None => Err(Refusal::NotOpen { sku: sku.id, opens_at }),
-        },
+        _ if reason.is_of_line() => Ok(Some(in_line(sku))),
+        SaleState::NotOpen { opens_at } if !in_presale => Err(Refusal::NotOpen { sku: sku.id, opens_at }),
+        _ => Err(Refusal::Closed { sku: sku.id }),
     }
+}
+
+fn in_line(sku: &Sku) -> Refusal {
+    Refusal::InLine { sku: sku.id, waiting: sku.waiting.unwrap_or(0) }
 }
 
 /// Checks that `units` more keep the buyer within the SKU's per-buyer limit.
@@ -162,7 +166,7 @@ pub(in crate::state) fn validate_limit(sku: &Sku, buyer: Option<&Buyer>, units: 
 
 /// Checks that the session's slice and the pool together have enough units.
 #[inline]
-pub(super) fn validate_units(sku: &Sku, session: Option<SessionId>, units: u64) -> Result<(), Refusal> {
+pub(in crate::state) fn validate_units(sku: &Sku, session: Option<SessionId>, units: u64) -> Result<(), Refusal> {
     let sliced = session.map_or(sku.sliced(), |session| sku.slice(session));
     if sku.pool.saturating_add(sliced) >= units || planted::is(Planted::SellWhatIsNotThere) {
         return Ok(());

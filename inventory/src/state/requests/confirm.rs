@@ -1,9 +1,4 @@
-//! `Confirm`: makes a held order final.
-//!
-//! A confirm after the hold has expired is a *late confirm*. It is refused unless the SKU of every line allows it. It is then validated
-//! like a new order against the limits, its presale and the available units, but it ignores a stop, the closing time and `max_orders`. It
-//! takes the units again, unless they are called off or a warehouse has reported them missing. It must get the same seats as before, or it is refused. That also
-//! applies if its SKUs have moved to or from a seat map since.
+//! `Confirm`: makes a held order final. If its hold has expired, this is a [late confirm](super::late_confirm).
 //!
 //! An order keeps the first payment id that a confirm names, and refuses any other. An order that was confirmed without a payment id also
 //! accepts the first one that arrives later. The shop may have started to send ids between two notifications of the same payment, and a
@@ -16,23 +11,16 @@
 //! The shop refunds a late payment that was refused, but the payment's notification may arrive again when units are available. So the
 //! refusal is final: the expired order keeps the payment's fingerprint, and no later confirm can take its units again.
 
-use std::borrow::Cow;
-
-use super::basket::{Basket, Hours};
-use super::transition::{Ended, Found, shared, transitioned};
+use super::late_confirm::EXPIRED;
+use super::transition::{Found, transitioned};
 use crate::planted::{self, Planted};
-use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
-use crate::state::maps::Use;
+use crate::state::requests::batch::Proposer;
+use crate::state::selling::{Caller, Selling};
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
-use crate::state::tables::sku::Taken;
 use crate::state::{Hashes, Inventory};
-use crate::{
-    EventKind, Fingerprint, LateConfirm, Level, OrderLine, OrderOption, OrderOptions, Outcome, Refusal, Seated, Status, Transition,
-};
-
-const EXPIRED: Refusal = Refusal::HoldExpired { refund_required: true };
+use crate::{EventKind, Fingerprint, Level, OrderOption, OrderOptions, Outcome, Refusal, Status, Transition};
 
 impl Inventory {
     pub(in crate::state) fn confirm(
@@ -96,7 +84,7 @@ impl Inventory {
     #[inline]
     fn confirm_hold(&mut self, cx: &mut EntryContext, found: &Found) -> Result<(), Refusal> {
         if let Some(held) = found.held.as_ref().filter(|_| self.level >= Level::HALTS) {
-            if held.order.lines.iter().any(|line| self.is_called_off(line.sku)) {
+            if held.order.lines.iter().any(|line| self.selling(line.sku, Caller::Confirm, cx.clock) != Selling::Yes) {
                 self.end_hold(cx, found.at, Phase::Released);
                 return Err(Refusal::OrderState { status: Status::Released });
             }
@@ -131,53 +119,5 @@ impl Inventory {
         if !self.erased.contains(at.order()) {
             cx.record(EventKind::Amended { order: at.order(), status, options: options.kept_of_request().cloned().collect() });
         }
-    }
-
-    fn confirm_late(
-        &mut self,
-        cx: &mut EntryContext,
-        proposer: Proposer,
-        step: &Transition<'_>,
-        found: &Found,
-        seats: &[Seated],
-    ) -> Result<(), Refusal> {
-        // If this entry has just expired the order, `found` still has its buyer and lines. Otherwise the command must carry them.
-        let own = found.held.as_ref().map(|held| (Ended::from(&*held.order), found.seats.as_deref().unwrap_or_default()));
-        let order = own.or_else(|| self.checked_content(&found.record, step, seats).map(|content| (Ended::from(content), seats)));
-        let (order, seats) = order.ok_or(EXPIRED)?;
-        if !self.could_have(order.lines, seats)
-            || self.validate_use(seats, Use::Free).is_err() && !planted::is(Planted::LateConfirmTakesSold)
-        {
-            return Err(EXPIRED);
-        }
-        let all = self.validate_late(proposer, found, order)?;
-        // Validation is done: change the state.
-        self.take_units(cx, proposer, if planted::is(Planted::LateConfirmSkipsSale) { order.lines } else { &all }, Taken::Confirmed, None);
-        if !planted::is(Planted::LateConfirmWithoutSeats) {
-            self.flip_seats(seats, Use::Free, Use::Confirmed);
-        }
-        if !planted::is(Planted::LateConfirmUncounted) {
-            self.count(order.buyer, found.at, &all);
-        }
-        self.set_phase(cx, found.at, Phase::Confirmed, order.lines, order.created);
-        self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()), shared(seats));
-        Ok(())
-    }
-
-    /// Validates a late confirm. Returns the order's own lines and the implied lines of the sales above them. If the units are in other
-    /// nodes' slices, the caller may retry. Every other refusal requires a refund.
-    fn validate_late<'a>(&self, proposer: Proposer, found: &Found, order: Ended<'a>) -> Result<Cow<'a, [OrderLine]>, Refusal> {
-        let allowed = |sku: &crate::state::Sku| sku.settings.late_confirm == LateConfirm::Reacquire;
-        if !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {
-            return Err(EXPIRED);
-        }
-        let buyer = self.buyers.get(self.buyer_hash(order.buyer));
-        let hours = Hours::Late(self.presales.get(found.at).copied());
-        self.validate_lines(Basket { hours, session: Some(proposer.session), buyer, credit: None }, order.lines).map_err(|refusal| {
-            match refusal {
-                Refusal::Refilling { .. } => refusal,
-                _ => EXPIRED,
-            }
-        })
     }
 }

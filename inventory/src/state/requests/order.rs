@@ -1,7 +1,7 @@
 //! `Order`: buys units or holds them; all lines or none.
 //!
 //! The checks run in the order of [`Refusal`]'s variants: first the idempotency key (a replay, or a reused key), then the request's
-//! deadline (`apply_before`), the limits on remembered orders, the lines (`basket.rs`) and their seats (`maps/party.rs`). The HTTP
+//! deadline (`apply_before`), the limits on remembered orders, the lines (`basket.rs`) and their seats. The HTTP
 //! interface rejects malformed requests: no line, too many lines, a repeated SKU, or a quantity or an option out of bounds. If one gets
 //! here anyway, it is refused as "unknown SKU".
 
@@ -11,34 +11,34 @@ use std::sync::Arc;
 use super::basket::{Basket, Hours};
 use crate::planted::{self, Planted};
 use crate::state::batch_hashes::RequestHashes;
-use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
-use crate::state::maps::Use;
 use crate::state::prefetch::prefetch_ahead;
+use crate::state::requests::batch::Proposer;
 use crate::state::sales::presales::running;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, HeldOrder, Hold, HoldNotes, KeyEntry, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
-use crate::state::{Hashes, Inventory, hashing};
+use crate::state::tables::sku::Use;
+use crate::state::{Hashes, Inventory, hashing, hooks};
 use crate::{
-    BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Level, Millis, Order, OrderLine, OrderLines, OrderOption, OrderOptions,
-    OrderRef, OrderRequest, Outcome, Passes, PlaceRef, Refusal, Seats, SessionId, SkuId, Stamp, Status,
+    BuyerHash, EventKind, Fingerprint, KeyHash, Level, Millis, Order, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef,
+    OrderRequest, Outcome, Passes, Refusal, Seats, SkuId, Stamp, Status,
 };
 
 /// A validated order: everything needed to write its records.
-pub(super) struct OrderDecision<'a> {
+pub(in crate::state) struct OrderDecision<'a> {
     /// The lines of the request, and the lines that they imply for the sales above their SKUs.
-    pub(super) all: Cow<'a, [OrderLine]>,
-    pub(super) key: KeyHash,
-    pub(super) fingerprint: Fingerprint,
-    pub(super) buyer: BuyerHash,
-    pub(super) previous: Option<OrderRef>,
+    pub(in crate::state) all: Cow<'a, [OrderLine]>,
+    pub(in crate::state) key: KeyHash,
+    pub(in crate::state) fingerprint: Fingerprint,
+    pub(in crate::state) buyer: BuyerHash,
+    pub(in crate::state) previous: Option<OrderRef>,
     /// How long the order is held. None if it is confirmed at once.
-    pub(super) hold: Option<Millis>,
+    pub(in crate::state) hold: Option<Millis>,
     /// Whether the hold starts as already extended, because it replaces an extended hold.
-    pub(super) extended: bool,
-    pub(super) seats: Option<Seats>,
-    pub(super) options: &'a OrderOptions,
+    pub(in crate::state) extended: bool,
+    pub(in crate::state) seats: Option<Seats>,
+    pub(in crate::state) options: &'a OrderOptions,
 }
 
 /// An id that no SKU has. The refusal of a malformed request names it.
@@ -65,7 +65,7 @@ impl Inventory {
 
     /// Writes a validated order to the state, and records its options in history.
     #[inline]
-    pub(super) fn accept(
+    pub(in crate::state) fn accept(
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
@@ -87,37 +87,6 @@ impl Inventory {
         (order, status)
     }
 
-    /// Creates the order for a place whose turn has come. The waiting line has already validated it.
-    pub(in crate::state) fn order_for_place(
-        &mut self,
-        cx: &mut EntryContext,
-        place: PlaceRef,
-        name: &str,
-        units: OrderLine,
-        hold: Option<Millis>,
-    ) -> OrderRef {
-        let (hashes, lines) = (Hashes::new(*self.secret()), OrderLines::from_slice(&[units]));
-        let buyer = hashes.buyer(name);
-        let previous = self.buyers.get(buyer).map(|buyer| buyer.latest.order());
-        let (mut key, fingerprint) = (hashes.place_key(place), hashes.fingerprint(name, &lines, hold.is_none()));
-        while planted::is(Planted::ServeEachChoice) && self.keys.get(key).is_some() {
-            key.0 = key.0.wrapping_add(1);
-        }
-        let decision = OrderDecision {
-            all: self.with_implied(&lines),
-            key,
-            fingerprint,
-            buyer,
-            previous,
-            hold,
-            extended: false,
-            seats: self.seats_for_place(cx, units),
-            options: &OrderOptions::default(),
-        };
-        // No session has the id 0, so the order has no slice to take from, and all units come from the pool.
-        self.carry_out_order(cx, Proposer { session: SessionId(0), node: BY_THE_LINE }, name, &lines, &decision).0
-    }
-
     fn validate_order<'a>(
         &self,
         cx: &mut EntryContext,
@@ -128,13 +97,9 @@ impl Inventory {
     ) -> Result<OrderDecision<'a>, Outcome> {
         let (clock, RequestHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
         let buyer = self.validate_request(clock, request, (are_options_valid, Passes::default()), hashes)?;
-        let basket = Basket { hours: Hours::At(clock, options.presale()), session: Some(proposer.session), buyer, credit: None };
-        let by_lines = self.validate_lines(basket, &request.lines);
-        let (all, seats) = if self.maps.is_empty() && options.seat_preferences().is_empty() {
-            (by_lines.map_err(Outcome::Refused)?, None)
-        } else {
-            self.validate_seats(&mut cx.scanned, (&request.lines, options.seat_preferences()), by_lines).map_err(Outcome::Refused)?
-        };
+        let basket = Basket { session: Some(proposer.session), buyer };
+        let by_lines = self.validate_basket(basket, Hours::At(clock, options.presale()), &request.lines);
+        let (all, seats) = hooks::pick_seats(self, cx, &request.lines, options, by_lines).map_err(Outcome::Refused)?;
         let hold = match options.hold_ttl() {
             Some(ttl) => self.validate_hold(&request.lines, ttl).map_err(Outcome::Refused)?,
             None if request.confirm => None,
@@ -156,7 +121,7 @@ impl Inventory {
     /// Runs the checks that precede those of stock: the idempotency key, the request's deadline, the limits on remembered orders, and
     /// whether the lines and options are well-formed. Returns the buyer's record, if any.
     #[inline]
-    pub(super) fn validate_request(
+    pub(in crate::state) fn validate_request(
         &self,
         clock: Stamp,
         request: &OrderRequest<'_>,
@@ -202,7 +167,7 @@ impl Inventory {
     }
 
     /// Checks that every SKU allows the requested hold time, and returns it. Returns None for zero, which confirms the order at once.
-    pub(super) fn validate_hold(&self, lines: &[OrderLine], ttl: Millis) -> Result<Option<Millis>, Refusal> {
+    pub(in crate::state) fn validate_hold(&self, lines: &[OrderLine], ttl: Millis) -> Result<Option<Millis>, Refusal> {
         match self.longest_hold(lines) {
             Some((most, sku)) if ttl > most => Err(Refusal::HoldTooLong { sku, most }),
             _ => Ok(Some(ttl).filter(|&ttl| ttl > Millis(0))),
@@ -210,7 +175,7 @@ impl Inventory {
     }
 
     /// The longest hold that all SKUs of the lines allow, and the SKU that limits it.
-    pub(super) fn longest_hold(&self, lines: &[OrderLine]) -> Option<(Millis, SkuId)> {
+    pub(in crate::state) fn longest_hold(&self, lines: &[OrderLine]) -> Option<(Millis, SkuId)> {
         let skus = lines.iter().filter_map(|line| self.skus.get(line.sku));
         skus.map(|sku| (sku.settings.longest_hold(), sku.id)).min_by_key(|(most, _)| *most)
     }
@@ -221,7 +186,8 @@ impl Inventory {
         holds.filter(|&ttl| ttl > Millis(0)).min()
     }
 
-    fn carry_out_order(
+    /// Takes the units and seats of a validated order, and writes its records and its event.
+    pub(in crate::state) fn carry_out_order(
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
@@ -242,9 +208,9 @@ impl Inventory {
         let taken = if decision.hold.is_some() { Taken::Held } else { Taken::Confirmed };
         self.take_units(cx, proposer, &decision.all, taken, Some((buyer, decision.options)));
         if let Some(seats) = &decision.seats {
-            self.flip_seats(seats, Use::Free, taken.into());
+            hooks::move_seats(self, seats, Use::Free, taken.into());
         }
-        self.note_selling(&decision.all, decision.options);
+
         let status = self.remember(cx, &order, decision);
         let at = order.at;
         cx.record(EventKind::Accepted { order, status });
@@ -263,19 +229,16 @@ impl Inventory {
         new: Option<(&str, &OrderOptions)>,
     ) {
         for line in lines {
-            let found = self.touch(cx, line.sku, |sku| {
+            let has_emptied_slice = self.touch(cx, line.sku, |sku| {
                 let had = sku.slice(session) > 0;
                 sku.take(session, u64::from(line.units), taken);
-                (had && sku.slice(session) == 0, sku.waiting > Some(0))
+                had && sku.slice(session) == 0
             });
-            let (had_slice, is_awaited) = found.unwrap_or_default();
-            if is_awaited && node != BY_THE_LINE {
-                self.watch_taken(*line, new);
-            }
-            if had_slice {
+            if has_emptied_slice == Some(true) {
                 self.sessions.note_slice(session, line.sku, false);
             }
         }
+        hooks::units_taken(self, lines, node, new);
     }
 
     /// Writes the records of a new order.
@@ -294,7 +257,7 @@ impl Inventory {
             self.hold_deadlines.push(held.until, at);
             self.held.push(at, Hold::new(held));
             if let Some(seats) = &decision.seats {
-                self.maps.holds.push(at, Arc::clone(seats));
+                self.held_seats.push(at, Arc::clone(seats));
             }
             status
         } else {

@@ -1,8 +1,8 @@
 //! `Return`: moves units from the session's own slice back to the pool. A request for more than the slice has returns the whole slice.
 
 use crate::state::Inventory;
-use crate::state::commands::batch::Proposer;
 use crate::state::entry::EntryContext;
+use crate::state::requests::batch::Proposer;
 use crate::{Outcome, SkuId};
 
 impl Inventory {

@@ -5,16 +5,15 @@
 use std::sync::Arc;
 
 use crate::planted::{self, Planted};
-use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::hashing;
-use crate::state::maps::Use;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, Hold, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
+use crate::state::tables::sku::Use;
+use crate::state::{Inventory, hooks};
 use crate::{
-    AuditAction, AuditEntry, AuditResult, Author, Content, EventKind, Level, Order, OrderLine, OrderOptions, OrderRef, Outcome, Refusal,
-    Seated, Seats, Stamp, Status, Transition, Transitioned, Who, seal,
+    Content, EventKind, Level, Order, OrderLine, OrderRef, Outcome, Refusal, Seated, Seats, Stamp, Status, Transition, Transitioned,
 };
 
 /// The order that a request refers to, as found in the state.
@@ -62,10 +61,10 @@ impl Inventory {
         }
         let at = Packed::try_new(step.order).ok_or(Refusal::UnknownOrder)?;
         let held = self.held.get(at).cloned();
-        let held_seats = self.maps.holds.get(at).cloned();
+        let held_seats = self.held_seats.get(at).cloned();
         if let Some(held) = &held
             && held.until <= cx.clock
-            && self.deadline(held).until <= cx.clock
+            && hooks::deadline(self, held).until <= cx.clock
             && !planted::is(Planted::ConfirmPastDeadline)
         {
             self.expire(cx, at);
@@ -102,8 +101,9 @@ impl Inventory {
     /// Ends a hold. Its units and seats either become confirmed, or return to the pool and no longer count towards the buyer's limits.
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
         let Some(held) = self.held.remove(at) else { return };
-        let (order, seats) = (Arc::clone(&held.order), self.maps.holds.remove(at));
-        self.flip_seats(
+        let (order, seats) = (Arc::clone(&held.order), self.held_seats.remove(at));
+        hooks::move_seats(
+            self,
             seats.as_deref().unwrap_or_default(),
             Use::Held,
             if phase == Phase::Confirmed { Use::Confirmed } else { Use::Free },
@@ -153,7 +153,7 @@ impl Inventory {
         if phase != Phase::Expired {
             self.presales.remove(at);
         }
-        self.note_phase_of_offer(at.order(), lines, phase);
+        hooks::phase_changed(self, at.order(), lines, phase);
         changed
     }
 
@@ -197,58 +197,6 @@ impl Inventory {
         let Some(status) = self.status_of(at) else { return };
         cx.record(EventKind::Changed { order: at.order(), status, content });
         cx.annotate_seats(at.order(), seats);
-    }
-
-    /// Records who returned these units of an order whose status was `from`. A waiting line that created the order shows this in its public
-    /// record, and a return by an operator gets an audit entry. All replicas must write the same text into that entry, so changing the text
-    /// requires a new level.
-    pub(in crate::state) fn record_return(
-        &mut self,
-        cx: &mut EntryContext,
-        by: &Author,
-        from: Phase,
-        order: OrderRef,
-        lines: &[OrderLine],
-    ) {
-        self.record_audit_entry(cx, by, if from == Phase::Held { "order release" } else { "order cancel" }, order, lines);
-    }
-
-    /// Like [`record_return`](Self::record_return), but `what` names the action in the audit entry.
-    pub(super) fn record_audit_entry(&mut self, cx: &mut EntryContext, by: &Author, what: &str, order: OrderRef, lines: &[OrderLine]) {
-        self.note_return_of_offer(order, lines, by);
-        if let Author::Operator(who) = by {
-            self.write_audit_entry(cx, who, what, order, (lines, ""));
-        }
-    }
-
-    /// Writes an audit entry for a request that changed the stock by these units, if its `options` name a caller for the audit log
-    /// (`OrderOption::Audited`).
-    pub(in crate::state) fn audit(
-        &self,
-        cx: &mut EntryContext,
-        options: &OrderOptions,
-        what: &str,
-        order: OrderRef,
-        units: impl Iterator<Item = OrderLine>,
-    ) {
-        let units: Vec<OrderLine> = units.collect();
-        if let Some(who) = options.audited().filter(|_| !units.is_empty()) {
-            self.write_audit_entry(cx, who, what, order, (&units, ""));
-        }
-    }
-
-    /// `note` comes before the units, so that a long list of them cannot cut it off.
-    pub(super) fn write_audit_entry(
-        &self,
-        cx: &mut EntryContext,
-        who: &Who,
-        what: &str,
-        order: OrderRef,
-        (lines, note): (&[OrderLine], &str),
-    ) {
-        let units: Vec<String> = lines.iter().map(|line| format!("{}:{}", self.name_of(line.sku), line.units)).collect();
-        let action = AuditAction::new(what, &seal(self.secret(), self.epoch, order), &[note, &units.join(", ")].concat());
-        cx.record(EventKind::Acted(Box::new(AuditEntry { who: who.clone(), action, result: AuditResult::Done })));
     }
 
     fn status_of(&self, at: Packed) -> Option<Status> {

@@ -5,18 +5,8 @@
 //! * A sale's held and confirmed units are the sums over the SKUs directly under it, including retired ones. That is asserted after each
 //!   entry that *touches* the sale (marks it as changed).
 //! * An entry that touches a SKU also touches the sales above it. So the digest, waiting lines and readers need to watch only the top sale.
-//!
-//! | file | holds |
-//! |---|---|
-//! | `guards` | what sales demand of operators' commands |
-//! | `presales` | what presales allow and refuse |
-//! | `offer` | what a buyer can get of a SKU, along its path |
 
-mod guards;
-mod offer;
 pub(super) mod presales;
-
-pub use offer::StoppedGoods;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -154,7 +144,7 @@ impl Inventory {
         skus.records().all(|sku| self.adds_up(sku))
     }
 
-    fn directly_under(&self, sale: SkuId) -> impl Iterator<Item = &Sku> {
+    pub(super) fn directly_under(&self, sale: SkuId) -> impl Iterator<Item = &Sku> {
         self.under(sale).filter(move |sku| sku.sale() == Some(sale))
     }
 }

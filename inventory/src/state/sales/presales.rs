@@ -11,6 +11,16 @@ pub(in crate::state) fn running<'a>(sku: &'a Sku, name: Option<&str>, clock: Sta
     named(sku, name).filter(|presale| (presale.opens_at..presale.ends_at(sku.settings.opens_at)).contains(&clock))
 }
 
+/// Whether any presale of the SKU sells at `clock`.
+pub(in crate::state) fn any_runs(sku: &Sku, clock: Stamp) -> bool {
+    sku.settings.options.presales().iter().any(|presale| (presale.opens_at..presale.ends_at(sku.settings.opens_at)).contains(&clock))
+}
+
+/// Whether the SKU has a presale that has not ended by `clock`.
+pub(in crate::state) fn any_to_end(sku: &Sku, clock: Stamp) -> bool {
+    sku.settings.options.presales().iter().any(|presale| clock < presale.ends_at(sku.settings.opens_at))
+}
+
 #[inline]
 pub(in crate::state) fn named<'a>(sku: &'a Sku, name: Option<&str>) -> Option<&'a Presale> {
     name.and_then(|name| sku.settings.options.presales().iter().find(|presale| *presale.name == *name))
@@ -26,23 +36,21 @@ pub(in crate::state) fn validate_limit(sku: &Sku, presale: &Presale, buyer: Opti
 /// Checks that `units` more keep the SKU's held and confirmed units within `up_to`, the most that the presale may sell.
 pub(in crate::state) fn validate_ceiling(sku: &Sku, presale: &Presale, units: u32) -> Result<(), Refusal> {
     if presale.up_to.is_some_and(|most| (sku.held + sku.confirmed).saturating_add(units.into()) > most) {
-        return Err(Refusal::PresaleFull { sku: sku.id, opens_at: sku.settings.opens_at.unwrap_or_default() });
+        return Err(full(sku));
     }
     Ok(())
 }
 
+/// The refusal of an order for which no presale has room.
+pub(in crate::state) fn full(sku: &Sku) -> Refusal {
+    Refusal::PresaleFull { sku: sku.id, opens_at: sku.settings.opens_at.unwrap_or_default() }
+}
+
 impl Inventory {
-    /// Validates a late confirm before the SKU's opening time. It must respect the limits of its order's presale, even if that presale has
-    /// ended. Otherwise expired holds could bypass those limits. Below [`Level::L11_CHANGES`] the state does not record the order's
-    /// presale, so any presale that has begun is accepted.
-    pub(in crate::state) fn validate_late_presale(
-        &self,
-        sku: &Sku,
-        own: Option<Fingerprint>,
-        buyer: Option<&Buyer>,
-        units: u32,
-    ) -> Result<(), Refusal> {
-        let Some(opens_at) = sku.settings.opens_at.filter(|opening| self.clock < *opening) else { return Ok(()) };
+    /// Whether a late confirm may take units before the SKU's opening time. It must respect the limits of its order's presale, even if that
+    /// presale has ended. Otherwise expired holds could bypass those limits. Below [`Level::HOLDS_KEEP_PRESALE`] the state does not record
+    /// the order's presale, so any presale that has begun is accepted.
+    pub(in crate::state) fn fits_own_presale(&self, sku: &Sku, own: Option<Fingerprint>, buyer: Option<&Buyer>, units: u32) -> bool {
         let presales = sku.settings.options.presales();
         let takes_any = self.level < Level::HOLDS_KEEP_PRESALE || planted::is(Planted::LateConfirmInAnyPresale);
         let is_own = |presale: &&Presale| takes_any || own == Some(Hashes::new(*self.secret()).presale(&presale.name));
@@ -50,10 +58,7 @@ impl Inventory {
             presale.opens_at <= self.clock
                 && validate_limit(sku, presale, buyer, units).and_then(|()| validate_ceiling(sku, presale, units)).is_ok()
         };
-        if takes_any && presales.is_empty() || presales.iter().filter(is_own).any(fits) || planted::is(Planted::LateConfirmPastPresale) {
-            return Ok(());
-        }
-        Err(Refusal::PresaleFull { sku: sku.id, opens_at })
+        takes_any && presales.is_empty() || presales.iter().filter(is_own).any(fits) || planted::is(Planted::LateConfirmPastPresale)
     }
 
     /// The most units that the named presale may sell. None if it has no ceiling, or is not running at `clock`.

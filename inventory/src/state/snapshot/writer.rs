@@ -3,9 +3,9 @@
 use super::part::{MAGIC, PartsOnto, VERSION, VERSION_WITH_LEVEL};
 use super::singles::{Head, Raised, ReturnKeys, Shards, Sums};
 use crate::planted::{self, Planted};
+use crate::state::features::lines::stored::LinePart;
+use crate::state::features::seats::stored::PendingSeatPart;
 use crate::state::limits::SNAPSHOT_CHUNK_BYTES;
-use crate::state::lines::written::LinePart;
-use crate::state::maps::written::PendingSeatPart;
 use crate::state::tables::deadlines::Deadlines;
 use crate::state::tables::pages::Packed;
 use crate::state::{Inventory, Session};
@@ -115,7 +115,7 @@ impl Inventory {
         pending.extend((0..self.parts.pages()).map(PendingPart::ReturnKeys));
         pending.extend(chunks_of(&self.part_deadlines).map(|(bucket, at)| PendingPart::ReturnKeysDue(bucket, at)));
         pending.extend(self.lines.parts().map(PendingPart::Line));
-        pending.extend(self.maps.pending().map(PendingPart::Seats));
+        pending.extend(self.pending_seat_parts().map(PendingPart::Seats));
         pending.extend([PendingPart::Halts, PendingPart::Remedies]);
         pending.extend((0..self.imports.pages()).map(PendingPart::Imports));
         pending.extend((!self.imports.is_empty()).then_some(PendingPart::ImportsEnd));
@@ -158,7 +158,7 @@ impl Inventory {
             PendingPart::ReturnKeys(at) => parts.return_keys(self.parts.page(at)),
             PendingPart::ReturnKeysDue(bucket, at) => parts.return_keys_due(bucket, all(self.part_deadlines.chunk(bucket, at))),
             PendingPart::Line(part) => parts.line(&part),
-            PendingPart::Seats(next_part) => self.maps.part(&next_part).iter().for_each(|part| parts.seats(part)),
+            PendingPart::Seats(next_part) => self.seat_part(&next_part).iter().for_each(|part| parts.seats(part)),
             PendingPart::Halts => self.halt_parts().for_each(|part| parts.halt(&part)),
             PendingPart::Remedies => self.remedies.parts().for_each(|part| parts.remedy(&part)),
             PendingPart::Imports(at) => parts.imports(self.imports.page(at)),
@@ -199,7 +199,7 @@ impl Inventory {
             buyers: self.buyers.sum().wrapping_add(self.lines_sum()),
             adjustments: self.adjustments.sum(),
             orders: self.orders_sum(),
-            held: self.held.sum().wrapping_add(self.maps.sum()),
+            held: self.held.sum().wrapping_add(self.seats_sum()),
             deadlines: due,
         }
     }

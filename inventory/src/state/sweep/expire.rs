@@ -2,11 +2,11 @@
 //! is not swept yet, the request expires it at once.
 
 use crate::planted::{self, Planted};
-use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::state::pauses::Deadline;
+use crate::state::holds::Deadline;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
+use crate::state::{Inventory, hooks};
 
 impl Inventory {
     pub(in crate::state) fn expire_holds(&mut self, cx: &mut EntryContext, most: u32) {
@@ -15,7 +15,7 @@ impl Inventory {
             let Some(at) = self.hold_deadlines.pop_due(clock) else { return };
             // The deadline may be stale: the hold may have ended, or been extended to a later deadline.
             let Some(held) = self.held.get(at).filter(|held| self.hold_deadlines.is_due(held.until, clock)) else { continue };
-            match self.deadline(held) {
+            match hooks::deadline(self, held) {
                 Deadline { paused_by: Some(sku), .. } => self.hold_deadlines.park(sku.0, at),
                 Deadline { until, .. } if !self.hold_deadlines.is_due(until, clock) => self.hold_deadlines.push(until, at),
                 _ => self.expire(cx, at),

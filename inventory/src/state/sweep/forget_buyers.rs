@@ -11,9 +11,9 @@
 //! If the SKU sells again later, or gets a limit, a buyer's count starts at zero. Cancelling an older order then subtracts at most what was
 //! counted since.
 
-use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::tables::records::{Bought, Buyer};
+use crate::state::{Inventory, hooks};
 use crate::{BuyerHash, EventKind, Level, Millis, SkuId};
 
 impl Inventory {
@@ -68,7 +68,7 @@ impl Inventory {
         let quiet_since = self.timeline.last_older_than(cx.clock, self.quiet_for());
         let is_kept = |buyer: &Buyer, bought: &Bought| {
             let is_quiet = buyer.keys == 0 && buyer.latest.order().index <= quiet_since;
-            self.remedies.is_unsold(bought.sku) || !(self.is_long_closed(bought.sku) || is_quiet && self.is_unlimited(bought.sku))
+            hooks::keeps_counts(self, bought.sku) || !(self.is_long_closed(bought.sku) || is_quiet && self.is_unlimited(bought.sku))
         };
         let shard = self.buyers.sorted_shard(self.buyer_cursor);
         let loses = |buyer: &Buyer| buyer.is_forgettable() || !buyer.bought().all(|bought| is_kept(buyer, bought));
@@ -85,7 +85,7 @@ impl Inventory {
     /// Whether the SKU has sold under a per-buyer limit, and has been closed for so long that the state forgets what its buyers have.
     pub fn forgets_counts(&self, sku: SkuId) -> bool {
         let has_sold = self.skus.get(sku).is_some_and(|sku| sku.confirmed > 0);
-        has_sold && !self.is_unlimited(sku) && self.is_long_closed(sku) && !self.remedies.is_unsold(sku)
+        has_sold && !self.is_unlimited(sku) && self.is_long_closed(sku) && !hooks::keeps_counts(self, sku)
     }
 
     pub(in crate::state) fn is_long_closed(&self, sku: SkuId) -> bool {

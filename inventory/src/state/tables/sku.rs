@@ -146,6 +146,25 @@ pub(in crate::state) enum Taken {
     Confirmed,
 }
 
+/// What a seat is used for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::state) enum Use {
+    Free,
+    Held,
+    Confirmed,
+    /// Taken off sale by an operator. A seat is always blocked on all legs.
+    Blocked,
+}
+
+impl From<Taken> for Use {
+    fn from(taken: Taken) -> Self {
+        match taken {
+            Taken::Held => Self::Held,
+            Taken::Confirmed => Self::Confirmed,
+        }
+    }
+}
+
 impl Sku {
     /// Units for sale: pool and all slices.
     pub fn available(&self) -> u64 {

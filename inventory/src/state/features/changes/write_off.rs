@@ -1,0 +1,112 @@
+//! Write-offs keep returned units off sale, by removing them from the stock or by blocking their seats. Both are ordinary adjustments and
+//! record the usual events.
+//!
+//! Blocking seats changes the stock of the SKU that owns the seating plan, even if that SKU is a sale, because that SKU's pool must equal
+//! its free seats. Retired SKUs are skipped, because they sell nothing any more.
+
+use super::exchange::line_of;
+use crate::order::units_of;
+use crate::planted::{self, Planted};
+use crate::state::Inventory;
+use crate::state::entry::EntryContext;
+use crate::state::requests::transition::transitioned;
+use crate::{OrderLine, OrderOptions, OrderRef, Outcome, Refusal, Seated, Status, Transition, seal};
+
+/// The reason recorded in a write-off's adjustments. All replicas must write the same text, so changing it requires a new level.
+const REASON: &str = "returned and not restocked";
+
+/// The units and the seats to keep off sale. Each unit is in exactly one of the two lists.
+#[derive(Default)]
+pub(super) struct WriteOff {
+    units: Vec<OrderLine>,
+    seats: Vec<Seated>,
+}
+
+impl Inventory {
+    /// A `Cancel` whose units all stay off sale.
+    pub(in crate::state) fn cancel_and_write_off(
+        &mut self,
+        cx: &mut EntryContext,
+        step: &Transition<'_>,
+        options: &OrderOptions,
+    ) -> Outcome {
+        let (at, order) = match self.decide_cancel(cx, step, options) {
+            Ok(decision) => decision,
+            Err(Outcome::Transitioned(_)) if planted::is(Planted::WriteOffTwice) => return self.write_off_again(cx, step, options),
+            Err(outcome) => return outcome,
+        };
+        let off = match self.validate_write_off(order.lines, options.seats()) {
+            Ok(off) => off,
+            Err(refusal) => return Outcome::Refused(refusal),
+        };
+
+        // Validation is done: change the state.
+        let outcome = self.carry_out_cancel(cx, at, order, options);
+        self.write_off(cx, step.order, off, options);
+        outcome
+    }
+
+    /// A planted bug, which the tests must detect: a repeated cancel writes off the units again.
+    fn write_off_again(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
+        let is_free =
+            |line: &&OrderLine| options.seats().is_empty() && self.skus.get(line.sku).is_some_and(|sku| sku.pool >= line.units.into());
+        let free: Vec<OrderLine> = step.content.iter().flat_map(|content| &content.lines).filter(is_free).copied().collect();
+        self.write_off(cx, step.order, self.validate_write_off(&free, &[]).unwrap_or_default(), options);
+        transitioned(step.order, Status::Cancelled, false)
+    }
+
+    /// Validates the write-off of returned `lines` with their `seats`, and splits it into units to remove and seats to block.
+    pub(super) fn validate_write_off(&self, lines: &[OrderLine], seats: &[Seated]) -> Result<WriteOff, Refusal> {
+        let mut off = WriteOff::default();
+        for &line in lines {
+            let refusal = Err(Refusal::NoWriteOff { sku: line.sku });
+            match (seats.iter().find(|seated| seated.sku == line.sku), self.skus.get(line.sku)) {
+                (Some(seated), _) => match self.maps.get(seated.map) {
+                    Some(map) if map.is_train => return refusal,
+                    Some(_) if planted::is(Planted::BlockOnGoods) && seated.map != line.sku => off.units.push(line),
+                    Some(_) => off.seats.push(seated.clone()),
+                    None => {}
+                },
+                (None, Some(sku)) if sku.sale().is_some() && sku.stock == self.params().max_stock => return refusal,
+                (None, Some(_)) => off.units.push(line),
+                (None, None) => {}
+            }
+        }
+        Ok(off)
+    }
+
+    /// Validates the write-off for a replacement: the units and seats that the `old` order has and the `new` one does not.
+    pub(super) fn validate_given_up(&self, old: (&[OrderLine], &[Seated]), new: (&[OrderLine], &[Seated])) -> Result<WriteOff, Refusal> {
+        let given_up = |seated: &Seated| {
+            let same = || new.1.iter().filter(|kept| (kept.map, kept.journey) == (seated.map, seated.journey));
+            Seated { seats: seated.seats.iter().copied().filter(|seat| same().all(|kept| !kept.seats.contains(seat))).collect(), ..*seated }
+        };
+        let seats: Vec<Seated> = old.1.iter().map(given_up).collect();
+        let units = |line: &OrderLine| match seats.iter().find(|seated| seated.sku == line.sku) {
+            Some(seated) => u32::try_from(seated.seats.len()).unwrap_or(u32::MAX),
+            None => line.units.saturating_sub(units_of(new.0, line.sku)),
+        };
+        let lines: Vec<OrderLine> =
+            old.0.iter().map(|line| OrderLine { units: units(line), ..*line }).filter(|line| line.units > 0).collect();
+        if lines.is_empty() { Err(Refusal::NothingGivenUp) } else { self.validate_write_off(&lines, &seats) }
+    }
+
+    /// Applies a write-off, after `order` has returned the units. The adjustments carry the order's id as their reference.
+    pub(super) fn write_off(
+        &mut self,
+        cx: &mut EntryContext,
+        order: OrderRef,
+        WriteOff { units, seats }: WriteOff,
+        options: &OrderOptions,
+    ) {
+        if units.is_empty() && seats.is_empty() {
+            return;
+        }
+        let id = seal(self.secret(), self.epoch, order);
+        for &OrderLine { sku, units } in &units {
+            self.move_stock(cx, sku, -i64::from(units), REASON, Some(&id));
+        }
+        self.set_blocked(cx, &seats, true, REASON, Some(&id));
+        self.audit(cx, options, "order write-off", order, units.into_iter().chain(seats.iter().map(line_of)));
+    }
+}

@@ -1,0 +1,101 @@
+//! What a waiting line forbids: sales that would pass it, and settings of its SKU that conflict with its terms. The settings are checked
+//! whenever they or the terms change.
+
+use super::line::Head;
+use crate::planted::{self, Planted};
+use crate::state::selling::{Caller, Reason, Selling};
+use crate::state::{Inventory, Sku};
+use crate::{Level, LineTerms, Settings, SkuId, SkuRefusal, Stamp};
+
+impl Inventory {
+    /// Whether the SKU's units are reserved for an upcoming draw. That applies even if nobody has joined yet.
+    pub(in crate::state::features) fn is_kept_for_draw(&self, sku: SkuId) -> bool {
+        let is_pending = self.lines.running(sku).is_some_and(|line| line.turns.is_none());
+        is_pending && self.level >= Level::DRAW_KEEPS_UNITS && !planted::is(Planted::SellBeforeTheDraw)
+    }
+
+    /// Whether the line of `sku` gives this reason not to sell its free units at `clock`.
+    pub(in crate::state) fn line_claims(&self, sku: &Sku, reason: Reason, clock: Stamp) -> bool {
+        let anybody_waits = sku.waiting > Some(0);
+        match reason {
+            Reason::Draw => self.is_kept_for_draw(sku.id),
+            Reason::HeldBack => anybody_waits && self.waits_for_pause(sku.id),
+            Reason::Queue => anybody_waits && !self.waits_only_for_goods_that_are_over(sku.id, clock),
+            // The line's stored time of work, `due`, would miss units that this entry has freed.
+            Reason::Turn => anybody_waits && self.work_at(sku.id, clock).is_some(),
+            Reason::LeftWaiting => anybody_waits,
+            Reason::Ended | Reason::CalledOff | Reason::Paused | Reason::Shortfall | Reason::Closed | Reason::NotOpen => false,
+        }
+    }
+
+    /// Whether all places in a sale's waiting line wait only for goods that will not sell again, such as this morning's time slot.
+    fn waits_only_for_goods_that_are_over(&self, sale: SkuId, clock: Stamp) -> bool {
+        let blocks_nobody = |goods| match self.selling(goods, Caller::Line, clock) {
+            Selling::Over(Reason::CalledOff) => self.level >= Level::CALLED_OFF_BLOCKS_NOBODY && !planted::is(Planted::CalledOffBlocks),
+            Selling::Over(_) => true,
+            Selling::Yes | Selling::Waiting(_) => false,
+        };
+        let line = self.lines.get(sale).filter(|line| self.level >= Level::ENDED_GOODS_BLOCK_NOBODY && !line.choices.is_empty());
+        line.is_some_and(|line| line.numbered(sale).all(|(number, goods)| line.places.waiting_for(number) == 0 || blocks_nobody(goods)))
+    }
+
+    /// Whether the SKU's waiting line forbids postponing the end of its presales. Buyers who have joined rely on how long presale orders
+    /// may go ahead of them.
+    pub(in crate::state) fn fixes_end_of_presales(&self, sku: SkuId) -> bool {
+        self.lines.running(sku).is_some_and(|line| self.level < Level::PRESALES_BESIDE_LINES || line.head.joined > 0)
+    }
+
+    pub(in crate::state) fn has_running_line(&self, sku: SkuId) -> bool {
+        self.lines.running(sku).is_some()
+    }
+
+    /// Validates new settings of a SKU against the running waiting line of the SKU itself or of its top sale.
+    pub(in crate::state) fn validate_settings_by_line(&self, sku: &Sku, settings: &Settings) -> Result<(), SkuRefusal> {
+        match self.lines.running(self.top(sku.id)).map(|line| &line.head) {
+            None => Ok(()),
+            Some(head) if sku.sale().is_none() => self.validate_together(sku, &head.terms, settings),
+            Some(_) if sku.is_sale() => Ok(()),
+            Some(head) => self.validate_offers(head, &sku.settings, &head.terms, settings),
+        }
+    }
+
+    /// Checks that a line's `terms` and its SKU's `settings` are compatible. Only changed values are refused, because an older level may
+    /// have allowed the existing ones.
+    pub(super) fn validate_together(&self, sku: &Sku, terms: &LineTerms, settings: &Settings) -> Result<(), SkuRefusal> {
+        if self.level < Level::LINE_GUARDS_SETTINGS {
+            return Ok(());
+        }
+        let head = self.lines.running(sku.id).map(|line| &line.head).filter(|head| head.terms.order == terms.order);
+        let moves_a_time = head.is_none_or(|head| head.drawn.is_none() && settings.closes_at != sku.settings.closes_at);
+        if let Some((draw_at, closes_at)) = terms.order.draw_at().zip(settings.closes_at)
+            && moves_a_time
+            && closes_at <= draw_at
+        {
+            return Err(SkuRefusal::DrawAfterClose { draw_at, closes_at });
+        }
+        let Some(head) = head else { return Ok(()) };
+        self.goods_of(sku).try_for_each(|goods| {
+            self.validate_offers(head, &goods.settings, terms, if goods.id == sku.id { settings } else { &goods.settings })
+        })
+    }
+
+    /// Refuses a change that shortens the time for which winners' orders are held, once buyers have joined and the draw has closed. The old
+    /// time follows from the SKU's settings `before` and the line's terms in `head`. The new time follows from the settings `after` and
+    /// `terms`.
+    fn validate_offers(&self, head: &Head, before: &Settings, terms: &LineTerms, after: &Settings) -> Result<(), SkuRefusal> {
+        // An offer is the held order that a winner gets. With offers that expire after a millisecond, an operator could skip ahead to any
+        // rank. For the same reason, a line that confirms its orders at once cannot switch to offers. The opposite switch is refused too,
+        // because it could not be undone.
+        let falls = match (head.terms.offer_time(before), terms.offer_time(after)) {
+            (Some(before), Some(after)) => after < before,
+            (before, after) => before != after,
+        };
+        // `frozen` is set once the draw has closed. Check it as well as the time, because a restore may set the clock back to before that.
+        let has_closed = head.frozen.is_some() || head.freezes_at().is_some_and(|at| at <= self.clock);
+        if falls && head.joined > 0 && has_closed && !planted::is(Planted::ShortenOffers) {
+            Err(SkuRefusal::OfferShortened)
+        } else {
+            Ok(())
+        }
+    }
+}

@@ -1,0 +1,156 @@
+//! Counts whatever changes a draw after its freeze, from level 14 on. The board publishes the counts.
+//!
+//! A command need not report a change of terms. Each entry that touches the line's SKU ends by hashing the terms of the whole sale, and
+//! comparing them with the last hashes. Orders are counted where they take their units. Other sales pay one lookup for each touched SKU.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::line::WaitingLine;
+use crate::order::units_of;
+use crate::state::entry::EntryContext;
+use crate::state::hashing::{Domain, Keyed};
+use crate::state::{Inventory, Sku};
+use crate::{Author, BY_THE_LINE, DrawChange, Level, NodeId, OrderLine, OrderOptions, Settings, SkuId, SkuOption, codec};
+
+/// The kinds of terms, in the order of their hashes.
+const TERMS: [DrawChange; 7] = {
+    use DrawChange::{Halts, Hours, Items, Limits, Presales, Removals, Stock};
+    [Items, Hours, Stock, Presales, Limits, Halts, Removals]
+};
+
+/// The serialized layout is frozen and hashed: never add a field.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) struct Watch {
+    seen: [u64; TERMS.len()],
+    pub(super) counts: BTreeMap<DrawChange, u64>,
+}
+
+impl Watch {
+    fn count(&mut self, change: DrawChange, more: u32) {
+        let count = self.counts.entry(change).or_default();
+        *count = count.saturating_add(more.into());
+    }
+}
+
+impl Inventory {
+    /// Counts the changes of terms that this entry has made.
+    pub(in crate::state) fn watch_touched_draws(&mut self, cx: &EntryContext) {
+        for touched in &cx.touched {
+            self.watch_draw(touched.sku);
+        }
+    }
+
+    /// For what touches no SKU: the raise to level 14, and a restore.
+    pub(in crate::state) fn watch_all_draws(&mut self) {
+        for sku in self.lines.by_sku.keys().copied().collect::<Vec<_>>() {
+            self.watch_draw(sku);
+        }
+    }
+
+    /// If the SKU has a frozen draw, counts the terms that differ from the last call. The first call begins the counts.
+    pub(super) fn watch_draw(&mut self, sku: SkuId) {
+        let Some(line) = self.lines.running(sku).filter(|line| line.head.frozen.is_some() && self.level >= Level::DRAWS_ARE_WATCHED) else {
+            return;
+        };
+        let seen = self.hash_terms(sku, line);
+        self.lines.change(sku, |line| {
+            let watch = line.record.watch.get_or_insert_with(|| Watch { seen, counts: BTreeMap::new() });
+            let before = std::mem::replace(&mut watch.seen, seen);
+            // A new item brings its own hours, stock and limits, which are no further changes.
+            let kinds = if before[0] == seen[0] { TERMS.len() } else { 1 };
+            (0..kinds).filter(|&at| before[at] != seen[at]).for_each(|at| watch.count(TERMS[at], 1));
+        });
+    }
+
+    /// Counts units that something other than an offer takes from a line's SKU. A `new` order has its buyer and options.
+    ///
+    /// A winner's exchange keeps what she has won. One by staff counts: it can take the size or part the seats that another buyer waits for.
+    #[inline]
+    pub(in crate::state) fn watch_taken(&mut self, lines: &[OrderLine], node: NodeId, new: Option<(&str, &OrderOptions)>) {
+        if self.lines.by_sku.is_empty() || node == BY_THE_LINE {
+            return;
+        }
+        for &OrderLine { sku, units } in lines {
+            if self.skus.get(sku).is_some_and(|sku| sku.waiting > Some(0)) {
+                let won = new.and_then(|(buyer, options)| self.units_won(sku, buyer, options));
+                self.count_if_awaited(sku, DrawChange::Units, units.saturating_sub(won.unwrap_or(0)));
+            }
+        }
+    }
+
+    /// The units of `sku` in the order that a winner of its line replaces with these `options`.
+    #[cold]
+    fn units_won(&self, sku: SkuId, buyer: &str, options: &OrderOptions) -> Option<u32> {
+        let (old, former) = options.replaces().zip(options.former())?;
+        let is_hers = *former.buyer == *buyer && !matches!(options.author(), Author::Operator(_));
+        (is_hers && self.place_of_offer(old, &former.lines)?.sku == sku).then(|| units_of(&self.with_implied(&former.lines), sku))
+    }
+
+    /// Counts returned units that no line had offered. Staff could keep some back, and free them if a friend is next. `offered_by` is the
+    /// line whose record shows the return anyway.
+    pub(super) fn watch_returned(&mut self, lines: &[OrderLine], offered_by: Option<SkuId>, by: &Author) {
+        if *by != Author::Buyer && !self.lines.by_sku.is_empty() {
+            for line in self.with_implied(lines).iter().filter(|line| Some(line.sku) != offered_by) {
+                self.count_if_awaited(line.sku, DrawChange::Returns, line.units);
+            }
+        }
+    }
+
+    /// Counts a change of hours if the number comes after an item has closed, or after two have opened at different times. An earlier draw
+    /// would have served other choices, and the merchant picks the moment.
+    pub(super) fn watch_delay(&mut self, sku: SkuId) {
+        let Some((top, frozen_at)) = self.skus.get(sku).zip(self.lines.get(sku).and_then(|line| line.head.terms.order.draw_at())) else {
+            return;
+        };
+        let has_closed =
+            self.goods_of(top).any(|goods| self.has_closed_by(goods.id, self.clock) && !self.has_closed_by(goods.id, frozen_at));
+        let openings: BTreeSet<_> =
+            self.goods_of(top).map(|goods| self.reach(goods.id).opens_at.max(frozen_at)).filter(|at| *at <= self.clock).collect();
+        self.count_if_awaited(sku, DrawChange::Hours, u32::from(has_closed || openings.len() > 1));
+    }
+
+    /// For what decides nothing while nobody waits.
+    pub(super) fn count_if_awaited(&mut self, sku: SkuId, change: DrawChange, more: u32) {
+        self.lines.change(sku, |line| {
+            let matters = more > 0 && line.places.waiting() > 0;
+            if let Some(watch) = line.record.watch.as_mut().filter(|_| matters) {
+                watch.count(change, more);
+            }
+        });
+    }
+
+    /// The patterns are exhaustive, so that a new field or option does not compile until it has its kind. Snapshots have these hashes: a
+    /// new one must add nothing while it has its default.
+    fn hash_terms(&self, top: SkuId, line: &WaitingLine) -> [u64; TERMS.len()] {
+        let mut hashes = TERMS.map(|_| Keyed::new(self.secret(), Domain::Record));
+        let [items, hours, units, presales, limits, halts, removals] = &mut hashes;
+        limits.bytes(&codec::encode(&line.head.terms));
+        removals.u64(line.record.removed.into());
+        for sku in self.skus.get(top).into_iter().chain(self.under(top)) {
+            #[rustfmt::skip]
+            let Sku {
+                id, settings, stopped, halt, is_short, stock,
+                name: _, version: _, mode: _, changed_at: _, removed: _, retired: _,
+                pool: _, held: _, confirmed: _, slices: _, sliced: _, waiting: _,
+            } = sku;
+            let Settings { title: _, opens_at, closes_at, per_buyer_limit, hold_ttl, late_confirm, options } = &**settings;
+            items.u64(id.0.into());
+            hours.u64(opens_at.map_or(0, |at| at.0)).u64(closes_at.map_or(u64::MAX, |at| at.0));
+            units.u64(*stock);
+            limits.u64(per_buyer_limit.map_or(0, u64::from)).u64(hold_ttl.0).u64(*late_confirm as u64);
+            halts.bytes(&[stopped.is_some(), halt.is_some(), sku.is_called_off(), *is_short].map(u8::from));
+            for option in options.iter() {
+                match option {
+                    SkuOption::InSale(sale) => _ = items.u64(sale.map_or(u64::MAX, |sale| sale.0.into())),
+                    SkuOption::MaxHoldTtl(ttl) => _ = limits.u64(ttl.map_or(0, |ttl| ttl.0)),
+                    SkuOption::Presales(all) => _ = presales.bytes(&codec::encode(all)),
+                    // Fixed at the creation, or only displayed.
+                    SkuOption::IsSale | SkuOption::Plan(_) | SkuOption::Stops(_) | SkuOption::Picture(_) => {}
+                }
+            }
+        }
+        hashes.map(|hash| hash.narrow())
+    }
+}
