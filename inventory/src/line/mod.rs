@@ -4,7 +4,7 @@
 //! the ticket, so a draw stores nothing for each place. The *front* is the first rank whose turn has not come. A served place gets an
 //! ordinary order.
 //!
-//! All of this exists from [`Level::L4_LINES`](crate::Level::L4_LINES) on. The rules are in `state/lines`.
+//! All of this exists from [`Level::L4_LINES`](crate::Level::L4_LINES) on. The rules are in `state/features/lines`.
 //!
 //! | file | holds |
 //! |---|---|

@@ -7,7 +7,7 @@
 //! `apply` picks the seats, so that buyers never race for the same best ones. Seats are options of requests and events, and one unit is
 //! always one seat for one journey. So limits, sales and sums count as they do without seats.
 //!
-//! All of this exists from [`Level::L10_SEATS`](crate::Level::L10_SEATS) on. The rules are in `state/maps`.
+//! All of this exists from [`Level::L10_SEATS`](crate::Level::L10_SEATS) on. The rules are in `state/features/seats`.
 //!
 //! | file | holds |
 //! |---|---|
