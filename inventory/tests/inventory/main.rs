@@ -25,6 +25,7 @@ mod parts;
 mod payments;
 mod precedence;
 mod reconcile_policy;
+mod released_rules;
 mod sales;
 mod scenarios;
 mod seats;
