@@ -93,7 +93,8 @@ fn function(line: &str) -> Option<&str> {
 fn uses(page: &Page, members: &BTreeSet<&str>) -> BTreeSet<String> {
     let code: String = product_lines(page).map(|(_, line)| line.trim()).collect::<Vec<_>>().join(" ").replace(" .", ".");
     let typed = [": &Inventory", ": &mut Inventory", ": Inventory"].into_iter().flat_map(|of| code.match_indices(of));
-    let owners = typed.filter_map(|(at, _)| words(&code[..at]).last()).chain(["state"]).chain(code.contains("impl Inventory").then_some("self"));
+    let owners =
+        typed.filter_map(|(at, _)| words(&code[..at]).last()).chain(["state"]).chain(code.contains("impl Inventory").then_some("self"));
     let prefixes = owners.map(|owner| format!("{owner}.")).chain(["Self::".to_owned(), "Inventory::".to_owned()]);
     let taken = prefixes.flat_map(|prefix| code.split(&prefix).skip(1).filter_map(|rest| words(rest).next()).collect::<Vec<_>>());
     let mut found: BTreeSet<String> = taken.filter(|name| members.contains(name)).map(str::to_owned).collect();
