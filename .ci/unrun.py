@@ -50,8 +50,8 @@ def a_planted_script_is_found() -> None:
 def main() -> None:
     a_planted_script_is_found()
     paths = [path for path in (TOP / "tests").rglob("*") if path.suffix in KINDS | {".rs"}]
-    # A test reads its fixtures as it likes.
-    files = {path.relative_to(TOP): path.read_text() for path in paths if "fixtures" not in path.relative_to(TOP).parts}
+    # A test reads its fixtures as it likes, and the two workspaces in tests/ may hold a build.
+    files = {path.relative_to(TOP): path.read_text() for path in paths if not {"fixtures", "target"} & set(path.relative_to(TOP).parts)}
     lost = unrun("".join((TOP / ".ci" / name).read_text() for name in ("run", "long", "measure")), files)
     for path in lost:
         print(f"{path} is run by none of .ci/run, .ci/long and .ci/measure")

@@ -1,6 +1,6 @@
-//! Fuzz targets for text from outside: see `fuzz/` at the top of the repository.
+//! Fuzz targets for text from outside: see `tests/fuzz`.
 
-#[path = "../../fuzz/target.rs"]
+#[path = "../../tests/fuzz/target.rs"]
 mod target;
 
 pub use target::Target;

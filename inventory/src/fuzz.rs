@@ -1,6 +1,6 @@
-//! Properties that must hold for any untrusted input bytes. The fuzzer in `fuzz/` and the tests below check them.
+//! Properties that must hold for any untrusted input bytes. The fuzzer in `tests/fuzz/` and the tests below check them.
 
-#[path = "../../fuzz/target.rs"]
+#[path = "../../tests/fuzz/target.rs"]
 mod target;
 
 use std::borrow::Cow;

@@ -1,6 +1,6 @@
-//! Fuzz targets for the input of buyers and operators. `fuzz/` at the top of the repository runs them.
+//! Fuzz targets for the input of buyers and operators. `tests/fuzz` runs them.
 
-#[path = "../../fuzz/target.rs"]
+#[path = "../../tests/fuzz/target.rs"]
 mod target;
 
 use std::net::IpAddr;

@@ -1,6 +1,6 @@
-//! Fuzz targets: properties that must hold for arbitrary bytes from a peer or a disk. The repository's `fuzz/` folder runs them.
+//! Fuzz targets: properties that must hold for arbitrary bytes from a peer or a disk. The repository's `tests/fuzz/` folder runs them.
 
-#[path = "../../fuzz/target.rs"]
+#[path = "../../tests/fuzz/target.rs"]
 mod target;
 
 use bytes::{Bytes, BytesMut};

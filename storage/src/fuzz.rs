@@ -1,8 +1,8 @@
-//! Fuzz targets: properties that must hold for arbitrary bytes from a disk or a peer. See `fuzz/` at the root of the repository.
+//! Fuzz targets: properties that must hold for arbitrary bytes from a disk or a peer. See `tests/fuzz`.
 //!
 //! If a format has a checksum, the target first gives the input a correct one. Otherwise only the checksums would be tested.
 
-#[path = "../../fuzz/target.rs"]
+#[path = "../../tests/fuzz/target.rs"]
 mod target;
 
 use std::collections::{BTreeMap, BTreeSet};

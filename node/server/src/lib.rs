@@ -15,7 +15,7 @@
 //! | `runtime` | connects requests, the Desk and Raft |
 //! | `descriptors`, `disk_space`, `last_resort`, `pid_file` | keep a node able to write, and able to end |
 //! | `free_memory`, `memory_room` | measures memory; how much of it a node must keep free |
-//! | `simulated` | a node for `simulation/` |
+//! | `simulated` | a node for `tests/cluster-sim/` |
 
 pub mod config;
 mod descriptors;

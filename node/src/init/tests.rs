@@ -1,4 +1,4 @@
-//! What `init` and `enroll` write, and that a refusal writes nothing. `tests/tests/init.rs` runs such a cluster.
+//! What `init` and `enroll` write, and that a refusal writes nothing. `tests/system/init.rs` runs such a cluster.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -12,7 +12,7 @@
 //! here, `worker` in `log` and `orders`, and in other crates `raft/src/net.rs`, `blocking.rs`, `chance.rs` and
 //! `node/server/src/runtime/clock.rs`. With the feature `simulation` the import names the simulated item, otherwise the operating
 //! system's. There is no trait in between, so the product pays nothing, and a simulation runs the product's own recovery. No product may
-//! be built with that feature, so `simulation/` is outside of the workspace.
+//! be built with that feature, so `tests/cluster-sim/` is outside of the workspace.
 
 pub mod abort;
 pub(crate) mod bell;

@@ -2,7 +2,7 @@
 
 use crate::repository::{Page, none, pages_ending};
 
-/// Commands that change nothing. `tests/tests/fixtures/terminal.sh` defines the first three, `await` and `prints`.
+/// Commands that change nothing. `tests/system/fixtures/terminal.sh` defines the first three, `await` and `prints`.
 const CHECKS: [&str; 9] = [
     "ready",
     "settled",

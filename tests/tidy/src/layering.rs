@@ -38,7 +38,7 @@ const ALLOWED: [(&str, &[&str]); 20] = [
     ("tests/bench", &["client", "harness"]),
     ("tests/harness", &["client"]),
     ("tests/quick", &[]),
-    ("tests/sim", &["inventory", "client"]),
+    ("tests/protocol-sim", &["inventory", "client"]),
     ("tests/tidy", &[]),
     ("tests/workload", &["client"]),
 ];

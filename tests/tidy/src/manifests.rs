@@ -109,8 +109,9 @@ fn every_locked_package_comes_from_the_public_registry() {
 
 /// Manifests of the workspace's packages, by path.
 pub(crate) fn packages() -> Vec<(String, Table)> {
-    let manifests =
-        pages_ending("/Cargo.toml").into_iter().filter(|page| !["fuzz/", "simulation/"].iter().any(|apart| page.path.starts_with(apart)));
+    let manifests = pages_ending("/Cargo.toml")
+        .into_iter()
+        .filter(|page| !["tests/fuzz/", "tests/cluster-sim/"].iter().any(|apart| page.path.starts_with(apart)));
     manifests.map(|page| (page.path.clone(), table(&page))).filter(|(_, manifest)| manifest.contains_key("package")).collect()
 }
 

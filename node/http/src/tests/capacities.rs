@@ -1,5 +1,5 @@
 //! The cluster's capacities, such as the most waiting lines it can have: how health and metrics show their use, and which capacity a
-//! refusal names as full. `tests/tests/capacities.rs` runs the commands that those refusals recommend.
+//! refusal names as full. `tests/system/capacities.rs` runs the commands that those refusals recommend.
 
 use holdfast_inventory::{
     Answer, Command, DrawSecret, Level, LineCommand, LineOrder, LineTerms, LogIndex, MAX_LINES, Refusal, SettingsPatch, SkuId, Stamp,

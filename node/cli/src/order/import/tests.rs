@@ -1,5 +1,5 @@
 //! Tests that a file of orders is parsed correctly, or that the error names the wrong line. Tests that need a cluster are in
-//! `tests/tests/order_import.rs`.
+//! `tests/system/order_import.rs`.
 
 use std::fmt::Write as _;
 

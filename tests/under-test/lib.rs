@@ -1,4 +1,4 @@
-//! Whole-system tests of Holdfast. The tests are in `tests/`; they use `holdfast-harness` through this crate.
+//! Whole-system tests of Holdfast. The tests are in `tests/system`; they use `holdfast-harness` through this crate.
 //!
 //! *Architecture invariant:* only the binary `holdfast-under-test` links the server.
 //!
@@ -7,6 +7,7 @@
 //! | `chaos` | random faults on a real cluster, checked by the oracle |
 //! | `console` | sessions printed in documents |
 
+#[path = "../chaos/mod.rs"]
 pub mod chaos;
 pub mod console;
 

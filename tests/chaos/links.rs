@@ -22,7 +22,7 @@ use crate::command_line::tool;
 /// The address of all doors. Each has the port of its node, which listens at another address of this machine.
 const DOORS: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 2));
 
-const LIBRARY: &str = include_str!("../../support/surroundings.c");
+const LIBRARY: &str = include_str!("../support/surroundings.c");
 
 /// The first byte of a connection with TLS.
 const TLS_HANDSHAKE: u8 = 0x16;

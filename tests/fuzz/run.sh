@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Usage: fuzz/run.sh [SECONDS]. Fuzzes every target for SECONDS, by default 60. With 0 it only builds. Needs cargo-fuzz.
+# Usage: tests/fuzz/run.sh [SECONDS]. Fuzzes every target for SECONDS, by default 60. With 0 it only builds. Needs cargo-fuzz.
 set -euo pipefail
 cd "$(dirname "$0")"
 

@@ -33,7 +33,7 @@ use toml::Table;
 
 use self::going_on::{ensure_pictures, replace_on, sell_on, sell_seats_on};
 
-const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fixtures");
+const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/system/fixtures");
 
 /// A release: its commit, and the level of its clusters.
 type Release = (&'static str, u64);
