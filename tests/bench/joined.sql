@@ -1,5 +1,5 @@
 -- Many purchases in two statements, for pgbench: one holds them all, and one confirms them all. Each is a transaction, and writes for each
--- purchase the rows of hot-row.sql. The stock is updated last and once, so its row is locked only for the commit.
+-- purchase the rows that skip-locked.sql inserts. The stock is updated last and once, so its row is locked only for the commit.
 -- This favours PostgreSQL: the server makes up the requests, and a repeated key, a buyer's limit or the last unit would fail the whole
 -- statement, where the product answers each purchase by itself. With \gset, pgbench fails unless all of them were confirmed.
 \set buyer random(1, 9223372036854770000)

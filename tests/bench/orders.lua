@@ -3,7 +3,7 @@
 dofile(debug.getinfo(1, "S").source:match("@(.*/)") .. "told.lua")
 
 function init(args)
-  orders_of(args[1], args[2], args[3])
+  orders_of(args[1], args[2])
 end
 
 request = order

@@ -1,4 +1,4 @@
--- What hot-row.sql, joined.sql and skip-locked.sql write to. The first two take from `stock`, the last from `units`.
+-- What joined.sql and skip-locked.sql write to. The first takes from `stock`, the second from `units`.
 CREATE TABLE stock (sku text PRIMARY KEY, units bigint NOT NULL CHECK (units >= 0));
 CREATE TABLE units (sku text, number integer, PRIMARY KEY (sku, number));
 -- The limit per buyer.

@@ -1,15 +1,14 @@
 -- Whole purchases: a hold with UUIDs as buyer and key, a reference and metadata, then a confirm with a payment id. Only confirms count.
--- With `bare` as third argument there is no reference, metadata or payment.
 --   wrk -t1 -c512 -d2m --latency -s tests/bench/purchases.lua http://127.0.0.1:7110 -- $RANDOM$RANDOM sku
 dofile(debug.getinfo(1, "S").source:match("@(.*/)") .. "told.lua")
 
 count_purchases()
 
-local random, sku, is_bare = math.random, "bench", false
+local random, sku = math.random, "bench"
 
 function init(args)
   seed_random(args[1])
-  sku, is_bare = args[2] or sku, args[3] == "bare"
+  sku = args[2] or sku
 end
 
 local function uuid()
@@ -20,10 +19,10 @@ end
 function request()
   local id = next_held()
   if id then
-    return post("/v1/orders/" .. id .. "/confirm", is_bare and "" or '{"payment":"pi_' .. uuid() .. '"}')
+    return post("/v1/orders/" .. id .. "/confirm", '{"payment":"pi_' .. uuid() .. '"}')
   end
   local key = uuid()
-  local notes = is_bare and "" or ',"reference":"WEB-' .. key:sub(1, 13) .. '","metadata":{"channel":"web","price":12900}'
+  local notes = ',"reference":"WEB-' .. key:sub(1, 13) .. '","metadata":{"channel":"web","price":12900}'
   local body = '{"buyer":"' .. uuid() .. '","lines":[{"sku":"' .. sku .. '","quantity":1}]' .. notes .. "}"
   return post("/v1/orders", body, "Idempotency-Key: " .. key .. "\r\n")
 end

@@ -1,6 +1,7 @@
 -- One purchase with a row for each unit, for pgbench. No buyer waits for another's lock, so many commits share a sync.
 -- The search begins at a random unit: from the first one, each buyer would step over all locked and deleted rows. It begins again at the
--- first unit only if it finds none. With \gset, pgbench fails if no unit is left. The rest is as in hot-row.sql.
+-- first unit only if it finds none. With \gset, pgbench fails if no unit is left.
+-- The hold is one statement, and the confirm a second one. pgbench makes only numbers, so their hashes serve as UUIDs.
 \set buyer random(1, 9223372036854775806)
 \set key random(1, 9223372036854775806)
 \set from random(1, :units)

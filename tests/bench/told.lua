@@ -27,13 +27,12 @@ function setup(thread)
   end
 end
 
--- Orders of one unit of one SKU, or of `many` numbered ones in turn, each with a buyer and a key that no other order of any run has, given a seed of its own for each run.
-local prefix, sku, skus, n = "0-", "bench", nil, 0
+-- Orders of one unit of one SKU, each with a buyer and a key that no other order of any run has, given a seed of its own for each run.
+local prefix, sku, n = "0-", "bench", 0
 
-function orders_of(seed, of, many)
+function orders_of(seed, of)
   prefix = (seed or "0") .. "-" .. (thread_number or 1) .. "-"
   sku = of or sku
-  skus = tonumber(many)
 end
 
 -- HOLDFAST_BENCH_KEY is the key that they carry, if any.
@@ -43,8 +42,7 @@ local authorization = key and "Bearer " .. key
 function order()
   n = n + 1
   local id = prefix .. n
-  local of = skus and sku .. "-" .. n % skus or sku
-  local body = '{"buyer":"b' .. id .. '","lines":[{"sku":"' .. of .. '","quantity":1}]}'
+  local body = '{"buyer":"b' .. id .. '","lines":[{"sku":"' .. sku .. '","quantity":1}]}'
   local headers = { ["Content-Type"] = "application/json", ["Idempotency-Key"] = "k" .. id, Authorization = authorization }
   return wrk.format("POST", "/v1/orders", headers, body)
 end

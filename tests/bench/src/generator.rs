@@ -10,11 +10,8 @@ use holdfast_harness::nodes::Node;
 use serde_json::Value;
 
 use crate::compare::cell::{GENERATOR, Measured};
-use crate::compare::limits::{BATCH_ORDERS, BATCHES_IN_FLIGHT, FILL_SECONDS, GENERATOR_OVERTIME};
+use crate::compare::limits::GENERATOR_OVERTIME;
 use crate::compare::wrk::Told;
-
-/// The name of the serial part that sets the ceiling, whichever it is.
-pub const LONGEST: &str = "longest";
 
 /// The name of the processor time of all nodes together.
 pub const NODES: &str = "nodes";
@@ -48,22 +45,6 @@ pub fn figure(report: &Value, pointer: &str) -> Result<f64> {
     report.pointer(pointer).and_then(Value::as_f64).with_context(|| format!("no {pointer} in {report}"))
 }
 
-/// The report of batches of `size` without pause, held or confirmed at once.
-pub async fn batches(program: &str, nodes: &[Node], size: u32, seconds: u32, confirm: bool) -> Result<Value> {
-    let (connections, hold) = (nodes.len() * BATCHES_IN_FLIGHT, if confirm { "--hold-ms 0" } else { "" });
-    run(program, nodes, &format!("batch --sizes {size} --connections {connections} {hold}"), seconds).await
-}
-
-/// Confirms at least so many orders, and returns how many. Fails when some batches stored nothing: it would never end.
-pub async fn fill(program: &str, nodes: &[Node], orders: f64) -> Result<f64> {
-    let mut added = 0.0;
-    while added < orders {
-        added += told(&batches(program, nodes, BATCH_ORDERS, FILL_SECONDS, true).await?)?.expected as f64;
-        eprintln!("  {added} orders added");
-    }
-    Ok(added)
-}
-
 /// Purchases with these options.
 pub async fn purchases(program: &str, nodes: &[Node], options: &str, seconds: u32) -> Result<Measured> {
     read_purchases(&run(program, nodes, &format!("purchase {options}"), seconds).await?)
@@ -76,8 +57,6 @@ pub fn read_purchases(report: &Value) -> Result<Measured> {
     let of = |pointer: &str| figure(report, &format!("/points/0/{pointer}"));
     let slower = |name: &str| anyhow::Ok(Some(of(&format!("latency/acknowledged/{name}"))?.max(of(&format!("latency/steps/{name}"))?)));
     let processor_us = [(NODES, of("nodes/cpu_us_per_request")?), (GENERATOR, of("generator/cpu_us_per_request")?)];
-    let mut serial_us = serial_us(report);
-    serial_us.extend(of("serial/ceiling_per_second").ok().map(|ceiling| (LONGEST.to_owned(), 1e6 / ceiling)));
     let longest = ["acknowledged", "steps", "refused", "unknown"].into_iter().filter_map(|kind| of(&format!("latency/{kind}/max_ms")).ok());
     let warm = notes().find_map(|note| note.split_once("the longest call took ")?.1.split(' ').next()?.parse().ok());
     let more = [(P99_9, slower("p99_9_ms")?), (LONGEST_CALL, longest.reduce(f64::max)), (LONGEST_WARM_CALL, warm)];
@@ -91,9 +70,8 @@ pub fn read_purchases(report: &Value) -> Result<Measured> {
         p99_ms: slower("p99_ms")?,
         unexpected,
         processor_us: processor_us.map(|(name, us)| (name.to_owned(), us)).into(),
-        serial_us,
+        serial_us: serial_us(report),
         more: more.into_iter().filter_map(|(name, ms)| Some((name, ms?))).collect(),
-        ..Measured::default()
     })
 }
 
@@ -107,11 +85,6 @@ pub fn told(report: &Value) -> Result<Told> {
     let expected = counts["acknowledged"].as_u64().context("no count of orders")?;
     let [p50_ms, p99_ms] = ["p50_ms", "p99_ms"].map(|name| report["points"][0]["latency"]["acknowledged"][name].as_f64());
     Ok(Told { expected, unexpected, seconds: expected as f64 / per_second, p50_ms, p99_ms })
-}
-
-/// The orders in that row that were refused as `overloaded`. A node may do that to batches without pause.
-pub fn shed(report: &Value) -> u64 {
-    ["refused", "unknown"].into_iter().filter_map(|kind| report["points"][0]["counts"][kind]["overloaded"].as_u64()).sum()
 }
 
 /// Microseconds for an order in each serial part, in the first row of a report.

@@ -1,4 +1,4 @@
-//! Holdfast beside its peers: `target/shipped/compare --rounds 5`.
+//! Holdfast beside its peers: `target/shipped/compare --only joined`.
 //!
 //! The bare handler and the service before Redis are this same program, started as `compare bare …` and `compare shop …`. Each ends when
 //! its standard input does, so that it does not outlive a comparison that was killed. Other servers are left behind after a SIGKILL.
@@ -10,12 +10,12 @@ use std::thread;
 
 use anyhow::{Context, Result};
 use clap::{Parser, ValueEnum};
-use holdfast_bench::compare::{Compare, Growth, Part, Side, bare, stack};
+use holdfast_bench::compare::{Compare, Part, Side, bare, stack};
 use holdfast_bench::start::{self, Program, Verdict};
 use holdfast_harness::proc;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Measure Holdfast, a bare handler, its peers and the disk in turn, and tell their ratios.
+/// Measure Holdfast, its peers and another build in turn, and tell their ratios.
 ///
 /// Exit code 1: an error, failed requests, or a collapse under --floor. 3: the whole interval of a ratio misses its bound.
 #[derive(Debug, Parser)]
@@ -23,44 +23,32 @@ struct Args {
     /// How often everything is measured.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
-    /// How long each cell is.
+    /// How long each round is.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
     seconds: u32,
-    /// How long batches are sent.
-    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..))]
-    batch_seconds: u32,
-    /// Only these parts; all but the long ones if not given.
-    #[arg(long, value_delimiter = ',')]
+    /// What is measured.
+    #[arg(long, value_delimiter = ',', required_unless_present = "floor")]
     only: Vec<Part>,
-    /// Orders that `growth` stores.
-    #[arg(long, default_value_t = 10_000_000)]
-    stored: u64,
-    /// SKUs that `growth` puts on sale.
-    #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u64).range(1..))]
-    skus: u64,
     #[command(flatten)]
     program: Program,
-    /// The `holdfast` that `purchases`, `paid-later`, `joined` and the parts `builds…` divide by.
+    /// The `holdfast` that `purchases`, `joined` and the parts `builds…` divide by.
     #[arg(long)]
     against: Option<String>,
     /// Connections at which `builds` compares.
     #[arg(long, value_delimiter = ',', default_value = "100", value_parser = clap::value_parser!(u32).range(1..))]
     connections: Vec<u32>,
-    /// Milliseconds added to each sync, one after the other: for the peers and `builds`.
+    /// Milliseconds added to each sync, one after the other: for `builds`.
     #[arg(long, value_delimiter = ',', default_value = "0,2,8", value_parser = clap::value_parser!(u32).range(..=100))]
     syncs: Vec<u32>,
-    /// Lets `builds` and `builds-lone` ask a follower instead of the leader.
+    /// Lets `builds` ask a follower instead of the leader.
     #[arg(long)]
     follower: bool,
     /// Lets `purchases`, `joined` and `sustained` ask only the leader. `purchases` then shows a follower's processor time.
     #[arg(long)]
     leader: bool,
-    /// Holds that stay open in `paid-later` and `joined`.
+    /// Holds that stay open in `joined`.
     #[arg(long, default_value_t = 200_000, value_parser = clap::value_parser!(u32).range(1..))]
     open_holds: u32,
-    /// Purchases a second of each build in `builds-sustained`.
-    #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..))]
-    rate: u32,
     /// What `joined` measures in each round. Default: all sides.
     #[arg(long, value_delimiter = ',')]
     sides: Vec<Side>,
@@ -70,7 +58,7 @@ struct Args {
     /// Purchases a second of the sides `rate` and `other-rate`.
     #[arg(long, default_value_t = 15_000, value_parser = clap::value_parser!(u32).range(1..))]
     joined_rate: u32,
-    /// Clients of each database in `joined` and `purchases`. Default: a ladder finds the best number.
+    /// Clients of each database in `joined`, `purchases` and `redis`. Default: a ladder finds the best number.
     #[arg(long, value_parser = clap::value_parser!(u32).range(1..))]
     clients: Option<u32>,
     /// The command of a shop for `sdks`, up to the folder of its SDK. Can be repeated. `tests/sdk/compare.py` passes them.
@@ -89,7 +77,7 @@ struct Args {
     #[arg(long)]
     json: Option<PathBuf>,
     /// Half a minute against the bare handler alone: fails if a ratio is under half of the published one.
-    #[arg(long, conflicts_with_all = ["only", "json", "rounds", "seconds", "batch_seconds"])]
+    #[arg(long, conflicts_with_all = ["only", "json", "rounds", "seconds"])]
     floor: bool,
 }
 
@@ -114,9 +102,7 @@ fn end_with_input() {
 
 fn serve_bare(words: &[String]) -> Result<()> {
     let address = words.first().map_or("127.0.0.1:7099", String::as_str);
-    // A node on two cores has as many.
-    let workers = words.get(1).map_or(Ok(2), |workers| workers.parse())?;
-    Ok(bare::serve(address, workers)?)
+    Ok(bare::serve(address)?)
 }
 
 fn serve_shop(words: &[String]) -> Result<()> {
@@ -151,15 +137,8 @@ fn program() -> Result<String> {
 }
 
 async fn whole(args: &Args) -> Result<Verdict> {
-    let parts = if args.floor {
-        vec![Part::Floor]
-    } else if args.only.is_empty() {
-        Part::USUAL.to_vec()
-    } else {
-        args.only.clone()
-    };
-    let Args { rounds, seconds, batch_seconds, follower, leader, at_least, slower, open_holds, rate, .. } = *args;
-    let growth = Growth { orders: args.stored, skus: args.skus, rounds, seconds };
+    let parts = if args.floor { vec![Part::Floor] } else { args.only.clone() };
+    let Args { rounds, seconds, follower, leader, at_least, slower, open_holds, .. } = *args;
     let (program, holdfast, against, connections) = (program()?, args.program.find()?, args.against.clone(), args.connections.clone());
     let syncs = args.syncs.clone();
     let asked = Compare {
@@ -173,7 +152,6 @@ async fn whole(args: &Args) -> Result<Verdict> {
         at_least,
         slower,
         open_holds,
-        rate,
         sides: if args.sides.is_empty() { Side::value_variants().to_vec() } else { args.sides.clone() },
         purchases: args.purchases,
         joined_rate: args.joined_rate,
@@ -182,17 +160,12 @@ async fn whole(args: &Args) -> Result<Verdict> {
         crowd: args.crowd.clone().unwrap_or_default(),
         rounds,
         seconds,
-        batch_seconds,
         parts,
-        growth,
     };
     let results = asked.run().await?;
-    if !results.rounds.is_empty() {
-        println!("{}\n{}", results.durabilities(), results.cells());
-    }
-    println!("{}", results.table(&asked.parts));
+    println!("{}", results.table());
     if let Some(file) = &args.json {
-        std::fs::write(file, results.json(&asked.parts).to_string()).with_context(|| format!("cannot write {}", file.display()))?;
+        std::fs::write(file, results.json().to_string()).with_context(|| format!("cannot write {}", file.display()))?;
     }
     Ok(results.verdict())
 }

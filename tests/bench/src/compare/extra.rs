@@ -1,4 +1,4 @@
-//! Figures that are not ratios of two cells of one round.
+//! The figures of a run, with their verdicts.
 
 use anyhow::{Result, ensure};
 
@@ -8,7 +8,7 @@ use super::row::Target;
 use super::spread::interval;
 use crate::start::Verdict;
 
-/// One of them, once for each time that it was measured.
+/// One figure, once for each time that it was measured.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Extra {
     /// What it is called, with its unit if it has one.
@@ -87,17 +87,6 @@ impl<T> Pairs<T> {
         }
         Ok(Pairs(pairs))
     }
-
-    /// A figure of two builds: its ratio, and its value on each side.
-    pub fn rows(&self, name: &str, unit: &str, figure: impl Fn(&T) -> Option<f64>) -> [Extra; 3] {
-        let side = |side: usize| self.0.iter().filter_map(|pair| figure(&pair[side])).collect();
-        let ratios = self.0.iter().filter_map(|[one, other]| Some(figure(one)? / figure(other)?)).collect();
-        [
-            Extra::new(format!("{name} ÷ the other build"), ratios, None),
-            Extra::new(format!("… {unit}, this build"), side(0), None),
-            Extra::new(format!("… {unit}, the other build"), side(1), None),
-        ]
-    }
 }
 
 impl Pairs {
@@ -153,9 +142,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn series_add_up_to_all_rounds_and_a_figure_has_its_ratio_and_both_sides() {
+    async fn series_add_up_to_all_rounds() {
         let series = async |rounds: u32| Pairs::in_turn(rounds, async |side| Ok([f64::from(rounds), 4.0][side])).await;
-        let rows = Pairs::in_series(3, 2, series).await.unwrap().rows("start", "s", |seconds| Some(*seconds));
-        assert_eq!(rows.map(|row| row.values), [[0.5, 0.5, 0.25], [2.0, 2.0, 1.0], [4.0; 3]]);
+        assert_eq!(Pairs::in_series(3, 2, series).await.unwrap().0, [[2.0, 4.0], [2.0, 4.0], [1.0, 4.0]]);
     }
 }

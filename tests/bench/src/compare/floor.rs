@@ -1,31 +1,42 @@
 //! The short comparison: whether orders have collapsed beside the bare handler.
 
 use anyhow::{Context, Result};
+use holdfast_harness::ports;
+use holdfast_harness::process::Process;
+use holdfast_harness::turn::Turn;
+use tempfile::TempDir;
+use tokio::process::Command;
 
-use super::bares::Bares;
 use super::cell::{Load, System};
 use super::extra::{Extra, Pairs};
 use super::holdfast::Holdfast;
 use super::limits::{FLOOR_ROUNDS, FLOOR_SECONDS};
-use super::row::{BARE, Target};
+use super::row::Target;
+use super::run::Compare;
+use super::subject::{Subject, listens};
 use crate::start::Verdict;
 
 /// What is left of the last published ratio when it has collapsed.
 const COLLAPSED: f64 = 0.5;
 
-/// The ratio at each number of connections that has a published one.
-pub async fn measure(bares: &Bares, holdfast: &Holdfast) -> Result<Vec<Extra>> {
+/// Orders on the leader ÷ the bare handler, at each number of connections that has a published ratio.
+pub async fn measure(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
+    let dir = TempDir::with_prefix("holdfast-bare-")?;
+    let address = ports::free(1)?[0];
+    let mut command = Command::new(&asked.program);
+    command.args(["bare", &address.to_string()]);
+    let bare = Process::start(command, &dir.path().join("bare.log"))?;
+    listens("the bare handler", address).await?;
+    let holdfast = Holdfast::start(turn, &asked.holdfast).await?;
+    let sides = [holdfast.subject(System::Leader)?, Subject { targets: vec![address], watched: vec![("server".to_owned(), bare.id())] }];
     let mut rows = Vec::new();
     for (connections, published) in published(include_str!("../../published.toml"))? {
-        rows.push(row(connections, published, over_bare(bares, holdfast, connections, FLOOR_ROUNDS, FLOOR_SECONDS).await?));
+        let side = async |side: usize| sides[side].measure(Load::Orders(connections), FLOOR_SECONDS).await;
+        rows.push(row(connections, published, Pairs::measure(FLOOR_ROUNDS, side).await?.ratios()));
     }
-    Ok(rows)
-}
-
-/// Orders on the leader ÷ the bare handler, for each round.
-pub async fn over_bare(bares: &Bares, holdfast: &Holdfast, connections: u32, rounds: u32, seconds: u32) -> Result<Vec<f64>> {
-    let sides = [&holdfast.subject(System::Leader)?, bares.subject(BARE)?];
-    Ok(Pairs::measure(rounds, async |side| sides[side].measure(Load::Orders(connections), 0, seconds).await).await?.ratios())
+    holdfast.moved().await?.inspect(|moved| eprintln!("  {moved}"));
+    bare.kill().await?;
+    holdfast.end().await.map(|()| rows)
 }
 
 fn row(connections: u32, published: f64, ratios: Vec<f64>) -> Extra {

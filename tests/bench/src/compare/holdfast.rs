@@ -1,6 +1,5 @@
 //! Three nodes of the product, as a newcomer starts them.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
 
@@ -16,19 +15,18 @@ use holdfast_harness::turn::Turn;
 use holdfast_harness::{operator, ports, wait};
 use serde_json::json;
 use tempfile::TempDir;
-use tokio::time::sleep;
 
-use super::bare::SOLD_OUT;
-use super::cell::{Measured, System};
+use super::cell::System;
 use super::disk::{self, Disk};
-use super::limits::{BATCHES_IN_FLIGHT, STOCK, TRAILING};
+use super::limits::STOCK;
 use super::refusals;
-use super::subject::{Subject, watch};
-use super::wrk::Told;
-use crate::generator;
+use super::subject::Subject;
 
 /// What is sold.
 pub const SKU: &str = "bench";
+
+/// What is sold out.
+pub const SOLD_OUT: &str = "gone";
 
 /// The names under which the nodes that do not lead are watched.
 pub const FOLLOWERS: [&str; 2] = ["follower", "other follower"];
@@ -79,16 +77,15 @@ impl Holdfast {
         Ok(Holdfast { dev, count, lead, dir })
     }
 
-    /// It, asked at the leader, at a follower, or at all three.
+    /// It, asked at the leader or at all three.
     pub fn subject(&self, system: System) -> Result<Subject> {
         let asked: Vec<u16> = match system {
             System::Leader => vec![self.lead.node],
-            System::Follower => vec![self.follower()],
             _ => (1..=self.count).collect(),
         };
         let targets = asked.into_iter().map(|id| self.dev.api(id)).collect();
         let watched = (1..=self.count).map(|id| Ok((self.role(id).to_owned(), self.dev.pid(id)?))).collect::<Result<_>>()?;
-        Ok(Subject { system, targets, watched })
+        Ok(Subject { targets, watched })
     }
 
     /// All nodes, or only the leader.
@@ -106,19 +103,6 @@ impl Holdfast {
         let without_key = http::call(self.dev.api(self.lead.node), &Wanted::one("ann", "mode", SKU).call()).await?;
         ensure!(without_key.status == 401, "the cluster asks for no key: {without_key:?}");
         Ok((admissions, shop))
-    }
-
-    /// Orders a second in batches of `size` to all nodes, sent by the generator of `program`.
-    pub async fn batches(&self, program: &str, size: u32, seconds: u32) -> Result<Measured> {
-        let (watched, nodes, mut serial_us) = (self.subject(System::Spread)?.watched, self.nodes(System::Spread), BTreeMap::new());
-        let load = async {
-            let report = generator::batches(program, &nodes, size, seconds, false).await?;
-            serial_us = generator::serial_us(&report);
-            sleep(TRAILING).await;
-            generator::told(&report).map(|told| Told { unexpected: told.unexpected - generator::shed(&report), ..told })
-        };
-        let measured = watch(&watched, load).await?;
-        Ok(Measured { how: format!("{BATCHES_IN_FLIGHT} in flight at each node"), serial_us, ..measured })
     }
 
     /// The node that leads at this moment, or one that follows it.
@@ -149,7 +133,7 @@ impl Holdfast {
         }
     }
 
-    /// Ends them and removes their data. Waits until the disk has done it too: gigabytes after batches.
+    /// Ends them and removes their data. Waits until the disk has done it too.
     pub async fn end(self) -> Result<()> {
         self.dev.kill().await?;
         self.dir.close()?;
@@ -170,15 +154,6 @@ impl Holdfast {
     /// Where they keep what they keep.
     pub fn data(&self) -> &Path {
         self.dev.data()
-    }
-
-    /// Kills all of them and starts them again on what their disks hold; they take the same ports.
-    pub async fn restart(self, turn: &Turn, program: &str) -> Result<Holdfast> {
-        let (data, base) = (self.dev.data().to_owned(), self.dev.base());
-        self.dev.kill_nodes().await?;
-        let dev = Dev::start(turn, program, &data, base).await?;
-        let lead = lead(&dev).await?;
-        Ok(Holdfast { dev, count: self.count, lead, dir: self.dir })
     }
 
     fn follower(&self) -> u16 {

@@ -14,7 +14,7 @@ pub const TRAILING: Duration = Duration::from_millis(200);
 /// Buyers whose prepared requests `wrk` sends in turn.
 pub const PREPARED_BUYERS: u32 = 20_000;
 
-/// Between two cells: what the one before left to write must not fall to the next.
+/// Between two loads: what the one before left to write must not fall to the next.
 pub const SETTLES_WITHIN: Duration = Duration::from_millis(300);
 
 /// How long one of two interleaved sides sends at a time.
@@ -32,9 +32,6 @@ pub const ROUNDS_A_CLUSTER: u32 = 10;
 /// A statement that prepares a database.
 pub const LONG_STEP_WITHIN: Duration = Duration::from_mins(15);
 
-/// Stock of each of many SKUs: more than a cell sells of it.
-pub const UNITS_EACH: u64 = 1_000_000;
-
 /// Connections that are tried for a plateau.
 pub const LADDER: [u32; 5] = [64, 256, 512, 1024, 2048];
 
@@ -49,6 +46,9 @@ pub const STOCK: u64 = 100_000_000_000;
 
 /// Units that one buyer may have in a purchase, as in `postgresql-schema.sql`. Each system checks it, and no buyer reaches it.
 pub const BUYER_LIMIT: u32 = 4;
+
+/// Connections of refusals, and of reads of availability.
+pub const REFUSAL_CONNECTIONS: u32 = 256;
 
 /// Connections of long runs of purchases.
 pub const PURCHASE_CONNECTIONS: u32 = 512;
@@ -80,12 +80,6 @@ pub const JOINED_POSTGRESQL_LADDER: [u32; 5] = [2, 4, 8, 16, 32];
 /// Buyers that are tried with pipelined calls of Redis.
 pub const JOINED_REDIS_LADDER: [u32; 3] = [256, 2048, 8192];
 
-/// Connections of the rush of bare holds beside them.
-pub const RUSH_CONNECTIONS: u32 = 1024;
-
-/// How long that rush is.
-pub const RUSH_SECONDS: u32 = 3;
-
 /// A writer of the order log has caught up when it takes no processor time for this long.
 pub const WRITER_RESTS_FOR: Duration = Duration::from_secs(1);
 
@@ -94,9 +88,6 @@ pub const LAST_WINDOW_MARGIN_SECONDS: u32 = 2;
 
 /// Warnings of the nodes that are printed. All are counted.
 pub const WARNINGS_SHOWN: usize = 20;
-
-/// Stadiums that are on sale together, for each second of a round: more seats than any run sells.
-pub const STADIUMS_PER_SECOND: u32 = 4;
 
 /// Connections of a crowd of readers.
 pub const CROWD_READERS: u32 = 500;
@@ -107,32 +98,14 @@ pub const CROWD_BUYERS: u32 = 10;
 /// The crowd reads for this long before they prepare to begin.
 pub const CROWD_LEAD: Duration = Duration::from_millis(500);
 
-/// Bytes of the file that each writer syncs into.
-pub const SYNCED_FILE_BYTES: u64 = 4 * 1024 * 1024;
-
-/// Bytes of one synced write.
-pub const SYNCED_BYTES: usize = 4096;
-
 /// Rounds of the short comparison: half a minute in all.
 pub const FLOOR_ROUNDS: u32 = 6;
 
-/// How long each of its cells is.
+/// How long each of them is.
 pub const FLOOR_SECONDS: u32 = 1;
-
-/// Orders in a batch: the most that one call takes.
-pub const BATCH_ORDERS: u32 = 8192;
-
-/// Batches under way at each node: one is read and answered while the other is committed.
-pub const BATCHES_IN_FLIGHT: usize = 2;
 
 /// Files that a process may have open at least: twice the most connections that are tried, since a node keeps some for itself.
 pub const OPEN_FILES: u64 = 4096;
-
-/// How long batches fill a cluster between two looks at how much it holds.
-pub const FILL_SECONDS: u32 = 2;
-
-/// SKUs that are created side by side.
-pub const CREATED_AT_ONCE: usize = 64;
 
 /// Connections of the service before Redis.
 pub const REDIS_CONNECTIONS: usize = 8;
@@ -140,10 +113,7 @@ pub const REDIS_CONNECTIONS: usize = 8;
 /// Orders that wait on each of them at most.
 pub const REDIS_QUEUED: usize = 1024;
 
-/// Clients of pgbench that are tried on one hot row; more of them only wait longer for it.
-pub const HOT_ROW_LADDER: [u32; 4] = [2, 4, 8, 16];
-
-/// The same with a row for each unit. Slow syncs need many, so that many commits share one.
+/// Clients of pgbench that are tried with a row for each unit.
 pub const SKIP_LOCKED_LADDER: [u32; 7] = [8, 32, 64, 128, 256, 512, 1024];
 
 /// So many new connections of `PostgreSQL` need a second to start and to fill their caches.

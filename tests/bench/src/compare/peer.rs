@@ -4,7 +4,6 @@ use anyhow::{Context, Result};
 use holdfast_harness::turn::Turn;
 
 use super::cell::{Measured, System};
-use super::disk::Disk;
 use super::limits::{LADDER_SECONDS, PAST_THE_PLATEAU};
 
 /// What a system is started with.
@@ -16,8 +15,6 @@ pub struct Site<'a> {
     pub program: &'a str,
     /// The program under test.
     pub holdfast: &'a str,
-    /// Where it syncs.
-    pub disk: &'a Disk,
 }
 
 /// A system that is started, measured at its plateau, and ended.
@@ -65,7 +62,7 @@ mod tests {
     async fn the_plateau_is_where_the_rate_is_highest_and_a_small_dip_does_not_end_the_search() {
         let of = async |rates: &[f64]| {
             let measure = async |rung: u32| Ok(Measured { per_second: rates[rung as usize], ..Measured::default() });
-            best(System::Etcd, &[0, 1, 2, 3], measure).await.ok()
+            best(System::Redis, &[0, 1, 2, 3], measure).await.ok()
         };
         assert_eq!(of(&[10.0, 30.0, 28.0, 31.0]).await, Some(3));
         assert_eq!(of(&[10.0, 30.0, 20.0, 99.0]).await, Some(1));

@@ -1,4 +1,4 @@
-//! `PostgreSQL` with one hot row, with a row for each unit, or with many purchases in a statement, driven by its own `pgbench`.
+//! `PostgreSQL` with a row for each unit or with many purchases in a statement, driven by its own `pgbench`.
 
 use std::fs::Permissions;
 use std::os::unix::fs::{PermissionsExt, chown};
@@ -14,10 +14,9 @@ use tempfile::TempDir;
 use tokio::process::Command;
 
 use super::cell::{Measured, System};
-use super::disk::Disk;
 use super::limits::{
-    HOT_ROW_LADDER, JOINED_IN_A_STATEMENT, JOINED_POSTGRESQL_LADDER, LOAD_OVERTIME, LONG_STEP_WITHIN, POSTGRESQL_WARMED_A_SECOND,
-    SKIP_LOCKED_LADDER, UNIT_ROWS_A_SECOND,
+    JOINED_IN_A_STATEMENT, JOINED_POSTGRESQL_LADDER, LOAD_OVERTIME, LONG_STEP_WITHIN, POSTGRESQL_WARMED_A_SECOND, SKIP_LOCKED_LADDER,
+    UNIT_ROWS_A_SECOND,
 };
 use super::peer::{Peer, Site};
 use super::subject::watch;
@@ -38,9 +37,6 @@ const SETTINGS: [&str; 6] = [
     "max_wal_size=8GB",
     "plan_cache_mode=force_generic_plan",
 ];
-
-/// With one row for the stock.
-pub type HotRow = PostgreSql<false>;
 
 /// With a row for each unit.
 pub type SkipLocked = PostgreSql<true>;
@@ -69,21 +65,17 @@ impl<const HAS_UNIT_ROWS: bool, const JOINED: u32, const STANDBYS: usize> Peer f
         missing.map(|error| format!("{error:#}"))
     }
 
-    async fn start(site: &Site<'_>) -> Result<Self> {
+    async fn start(_: &Site<'_>) -> Result<Self> {
         let (programs, owner) = (programs()?, owner()?);
         let dir = TempDir::with_prefix("holdfast-postgresql-")?;
         std::fs::set_permissions(dir.path(), Permissions::from_mode(0o755))?;
         let data = create_data_dir(dir.path().join("data"), owner)?;
-        let mut command = as_owner(&Disk::default(), &programs.join("initdb"), &data, owner);
+        let mut command = as_owner(&programs.join("initdb"), &data, owner);
         command.args(["--username", USER, "--auth", "trust", "--no-locale", "--encoding", "UTF8"]);
         succeed(&mut command, READY_WITHIN).await?;
-        let mut command = server_command(site.disk, &programs, &data, owner);
+        let mut command = server_command(&programs, &data, owner);
         if STANDBYS > 0 {
             command.arg("--synchronous_standby_names=ANY 1 (*)");
-        }
-        if HAS_UNIT_ROWS {
-            // A commit waits a quarter of a slow sync for others to share it. On a hot row there are no others.
-            command.arg(format!("--commit_delay={}", (site.disk.added_ms * 250).min(100_000)));
         }
         if JOINED > 1 {
             // A plan that is made while the table is small would scan all of it for each list of ids, however large it grows.
@@ -92,7 +84,7 @@ impl<const HAS_UNIT_ROWS: bool, const JOINED: u32, const STANDBYS: usize> Peer f
         let server = Process::start(command, &dir.path().join("postgresql.log"))?;
         let mut started = PostgreSql { server, standbys: Vec::new(), programs, dir };
         wait::until("postgresql", READY_WITHIN, async || succeed(&mut started.client("pg_isready"), READY_WITHIN).await.ok()).await?;
-        started.start_standbys(site.disk, owner).await?;
+        started.start_standbys(owner).await?;
         let mut command = started.client("psql");
         command.args(["--quiet", "--set", "ON_ERROR_STOP=1", "--file"]).arg(bench_file("postgresql-schema.sql"));
         succeed(&mut command, READY_WITHIN).await?;
@@ -120,8 +112,7 @@ impl<const HAS_UNIT_ROWS: bool, const JOINED: u32, const STANDBYS: usize> Peer f
                 .with_context(|| format!("pgbench failed: {said:?}"))
         };
         let standbys = self.standbys.iter().map(|standby| ("standbys".to_owned(), standby.id()));
-        let measured = watch(&standbys.chain([("server".to_owned(), self.server.id())]).collect(), load).await?;
-        Ok(Measured { how: format!("{clients} clients of pgbench"), ..measured })
+        watch(&standbys.chain([("server".to_owned(), self.server.id())]).collect(), load).await
     }
 
     async fn end(mut self) -> Result<()> {
@@ -136,21 +127,21 @@ impl<const HAS_UNIT_ROWS: bool, const JOINED: u32, const STANDBYS: usize> Peer f
 
 impl<const HAS_UNIT_ROWS: bool, const JOINED: u32, const STANDBYS: usize> PostgreSql<HAS_UNIT_ROWS, JOINED, STANDBYS> {
     /// Who it is, its ladder and its script.
-    const FORM: (System, &'static [u32], &'static str) = match (HAS_UNIT_ROWS, JOINED) {
-        (true, _) => (System::SkipLocked, &SKIP_LOCKED_LADDER, "skip-locked.sql"),
-        (false, 1) => (System::HotRow, &HOT_ROW_LADDER, "hot-row.sql"),
-        (false, _) => (System::JoinedPostgreSql, &JOINED_POSTGRESQL_LADDER, "joined.sql"),
+    const FORM: (System, &'static [u32], &'static str) = if HAS_UNIT_ROWS {
+        (System::SkipLocked, &SKIP_LOCKED_LADDER, "skip-locked.sql")
+    } else {
+        (System::JoinedPostgreSql, &JOINED_POSTGRESQL_LADDER, "joined.sql")
     };
 
-    async fn start_standbys(&mut self, disk: &Disk, owner: Option<(u32, u32)>) -> Result<()> {
+    async fn start_standbys(&mut self, owner: Option<(u32, u32)>) -> Result<()> {
         for number in 0..STANDBYS {
             let data = create_data_dir(self.dir.path().join(format!("standby-{number}")), owner)?;
-            let mut copy = as_owner(&Disk::default(), &self.programs.join("pg_basebackup"), &data, owner);
+            let mut copy = as_owner(&self.programs.join("pg_basebackup"), &data, owner);
             copy.arg("--host").arg(self.dir.path().join("data")).args(["--username", USER, "--write-recovery-conf", "--checkpoint=fast"]);
             succeed(&mut copy, READY_WITHIN).await?;
             // The copy includes the lock of the primary's socket, which would keep the standby from starting.
             std::fs::remove_file(data.join(".s.PGSQL.5432.lock"))?;
-            self.standbys.push(Process::start(server_command(disk, &self.programs, &data, owner), &data.with_extension("log"))?);
+            self.standbys.push(Process::start(server_command(&self.programs, &data, owner), &data.with_extension("log"))?);
         }
         self.wait_for_standbys().await
     }
@@ -193,15 +184,15 @@ fn create_data_dir(data: PathBuf, owner: Option<(u32, u32)>) -> Result<PathBuf> 
 }
 
 /// A server that listens only on a socket in `data`.
-fn server_command(disk: &Disk, programs: &Path, data: &Path, owner: Option<(u32, u32)>) -> Command {
-    let mut command = as_owner(disk, &programs.join("postgres"), data, owner);
+fn server_command(programs: &Path, data: &Path, owner: Option<(u32, u32)>) -> Command {
+    let mut command = as_owner(&programs.join("postgres"), data, owner);
     command.args(SETTINGS.map(|setting| format!("--{setting}"))).arg(format!("--unix_socket_directories={}", data.display()));
     command
 }
 
-/// A program of the server, which owns its data. The user changes last, so that the disk's helper keeps the priority that root gives it.
-fn as_owner(disk: &Disk, program: &Path, data: &Path, owner: Option<(u32, u32)>) -> Command {
-    let mut command = disk.command("setpriv");
+/// A program of the server, which owns its data.
+fn as_owner(program: &Path, data: &Path, owner: Option<(u32, u32)>) -> Command {
+    let mut command = Command::new("setpriv");
     if let Some((user, group)) = owner {
         command.args([format!("--reuid={user}"), format!("--regid={group}")]).arg("--clear-groups");
     }

@@ -9,7 +9,7 @@ use super::cell::Measured;
 use super::extra::Pairs;
 use super::holdfast::SKU;
 use super::limits::{IDLE_SLICES, PREPARED_BUYERS, SETTLES_WITHIN, SLICE_MS, TRAILING};
-use super::subject::Subject;
+use super::subject::{Subject, watch};
 use super::wrk::{Told, Wrk};
 
 /// A file for `prepared.lua`, with one request for each buyer.
@@ -33,7 +33,7 @@ pub(super) fn order_of(sku: &str, buyer: u32, key: &str) -> String {
 /// Sends them without a pause.
 pub(super) async fn send(to: &Subject, requests: &NamedTempFile, connections: u32, seconds: u32) -> Result<Measured> {
     let wrk = wrk(to, requests, connections, seconds);
-    to.watch_wrk(&wrk, run(&wrk)).await
+    watch(&to.watched, run(&wrk)).await
 }
 
 /// Rounds in which the two sides alternate in short slices of time, after one that only warms up.
@@ -57,7 +57,7 @@ pub(super) async fn interleave(
             let start_ms = launch_ms + u128::from((2 * IDLE_SLICES + place) * SLICE_MS);
             wrk.words.extend([start_ms.to_string(), SLICE_MS.to_string(), slices.to_string()]);
             let load = async { run(&wrk).await.map(|told| Told { seconds: f64::from(slices * SLICE_MS) / 1e3, ..told }) };
-            to[side].watch_wrk(&wrk, load).await
+            watch(&to[side].watched, load).await
         };
         let (one, other) = tokio::try_join!(side(0, round % 2), side(1, 1 - round % 2))?;
         if round > 0 {

@@ -6,6 +6,7 @@ use holdfast_harness::operator::{create_sku_with, granted, peers_encrypted};
 use serde_json::json;
 
 use super::cell::{Load, Measured, System};
+use super::disk::Disk;
 use super::holdfast::Holdfast;
 use super::limits::{BUYER_LIMIT, LADDER, STOCK};
 use super::peer::{Peer, Site};
@@ -23,7 +24,7 @@ pub struct Recommended {
 impl Recommended {
     /// Starts a cluster of `nodes` nodes.
     pub(super) async fn start_nodes(site: &Site<'_>, nodes: u16) -> Result<Recommended> {
-        let holdfast = Holdfast::start_nodes(site.turn, site.holdfast, site.disk, nodes).await?;
+        let holdfast = Holdfast::start_nodes(site.turn, site.holdfast, &Disk::default(), nodes).await?;
         ensure!(peers_encrypted(holdfast.admin()).await?, "the nodes do not encrypt their traffic");
         create_sku_with(holdfast.admin(), &json!({ "sku": LIMITED_SKU, "stock": STOCK, "per_buyer_limit": BUYER_LIMIT })).await?;
         granted(holdfast.admin(), LIMITED_SKU, nodes.into()).await?;
@@ -48,7 +49,7 @@ impl Peer for Recommended {
     }
 
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured> {
-        let measured = self.holdfast.subject(Self::SYSTEM)?.measure(Load::Purchases(clients), 0, seconds).await;
+        let measured = self.holdfast.subject(Self::SYSTEM)?.measure(Load::Purchases(clients), seconds).await;
         self.holdfast.with_testimony(measured).await
     }
 

@@ -1,25 +1,43 @@
-//! Refusals of a SKU that is sold out. `wrk` knows only that orders are refused: for what, the node that is asked says.
+//! What a refusal and a read cost a node. `wrk` knows only that orders are refused: for what, the node that is asked says.
 
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result, ensure};
 use holdfast_harness::buyer::Wanted;
 use holdfast_harness::http::{self, Call};
+use holdfast_harness::turn::Turn;
 
-use super::bare::SOLD_OUT;
 use super::cell::{Load, Measured, System};
-use super::holdfast::Holdfast;
+use super::extra::{Extra, Pairs};
+use super::holdfast::{Holdfast, SOLD_OUT};
+use super::run::Compare;
+use super::sides::{failed, nodes_us};
+use super::subject::watch;
 use super::wrk::Told;
 
 /// Where a node counts them.
 const SERIES: &str = "holdfast_problems_total{type=\"sold-out\"}";
 
+/// The nodes' processor time for a sold-out refusal and for a read of availability, both at the leader.
+pub async fn measure(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
+    let holdfast = Holdfast::start(turn, &asked.holdfast).await?;
+    let leader = holdfast.subject(System::Leader)?;
+    let side = async |side: usize| match side {
+        0 => sold_out(&holdfast, asked.seconds).await,
+        _ => leader.measure(Load::Availability, asked.seconds).await,
+    };
+    let pairs = holdfast.with_testimony(Pairs::measure(asked.rounds, side).await).await?;
+    let cost = |name, side: usize| Extra::new(name, pairs.0.iter().map(|pair| nodes_us(&pair[side])).collect(), None);
+    let rows = vec![cost("µs for a sold-out refusal, all nodes", 0), cost("µs for a read of availability, all nodes", 1), failed(&pairs)];
+    holdfast.end().await.map(|()| rows)
+}
+
 /// Refusals a second by the leader. Fails unless the SKU is sold out there, before and after.
-pub async fn measure(holdfast: &Holdfast, seconds: u32) -> Result<Measured> {
+async fn sold_out(holdfast: &Holdfast, seconds: u32) -> Result<Measured> {
     let (subject, admin) = (holdfast.subject(System::Leader)?, holdfast.admin());
     refuses(subject.targets[0]).await.context("before the refusals")?;
-    let wrk = subject.wrk(Load::SoldOut, 0, seconds);
-    let measured = subject.watch_wrk(&wrk, async {
+    let wrk = subject.wrk(Load::SoldOut, seconds);
+    let measured = watch(&subject.watched, async {
         let before = counted(admin).await?;
         let told = wrk.run().await?;
         confirmed(told, counted(admin).await?.saturating_sub(before), wrk.connections)
@@ -30,7 +48,7 @@ pub async fn measure(holdfast: &Holdfast, seconds: u32) -> Result<Measured> {
 }
 
 /// Fails unless an order at this node is refused since the SKU is sold out.
-pub async fn refuses(node: SocketAddr) -> Result<()> {
+async fn refuses(node: SocketAddr) -> Result<()> {
     let refused = http::call(node, &order(&format!("probe-{}", rand::random::<u64>()))).await?;
     ensure!(refused.status == 409 && refused.problem().as_deref() == Some("sold-out"), "not sold out: {refused:?}");
     Ok(())

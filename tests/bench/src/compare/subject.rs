@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use anyhow::Result;
-use holdfast_harness::proc;
+use holdfast_harness::limits::READY_WITHIN;
+use holdfast_harness::{proc, wait};
+use tokio::net::TcpStream;
 use tokio::time::sleep;
 
-use super::bare::SOLD_OUT;
-use super::cell::{GENERATOR, Load, Measured, System};
-use super::holdfast::SKU;
-use super::limits::SETTLES_WITHIN;
+use super::cell::{GENERATOR, Load, Measured};
+use super::holdfast::{SKU, SOLD_OUT};
+use super::limits::{REFUSAL_CONNECTIONS, SETTLES_WITHIN};
 use super::recommended::LIMITED_SKU;
-use super::row::USUAL_CONNECTIONS;
 use super::wrk::{Told, Wrk};
 
 /// Processes under a name each.
@@ -21,8 +21,6 @@ pub type Watched = Vec<(String, u32)>;
 /// Where a running system is asked, and which processes do its work.
 #[derive(Clone, Debug)]
 pub struct Subject {
-    /// Who it is.
-    pub system: System,
     /// Asked all at once.
     pub targets: Vec<SocketAddr>,
     /// Whose processor time counts.
@@ -30,61 +28,26 @@ pub struct Subject {
 }
 
 impl Subject {
-    /// Asks it for `load` over HTTP, by `wrk`, with so many connections at the plateau.
-    pub async fn measure(&self, load: Load, plateau: u32, seconds: u32) -> Result<Measured> {
-        let wrk = self.wrk(load, plateau, seconds);
-        let mut measured = self.watch_wrk(&wrk, wrk.run()).await?;
-        // A pair is two requests.
-        if load == Load::Pairs {
-            measured = per_pair(measured);
-        }
-        if matches!(load, Load::Plateau | Load::Purchases(_)) {
-            measured.how = format!("{} connections", wrk.connections);
-        }
-        Ok(measured)
+    /// Asks it for `load` over HTTP, by `wrk`.
+    pub async fn measure(&self, load: Load, seconds: u32) -> Result<Measured> {
+        watch(&self.watched, self.wrk(load, seconds).run()).await
     }
 
     /// The run of `wrk` that asks it so.
-    pub(super) fn wrk(&self, load: Load, plateau: u32, seconds: u32) -> Wrk {
-        let (script, words) = script(self.system, load);
-        Wrk { script, connections: connections(load, plateau), seconds, targets: self.targets.clone(), words }
-    }
-
-    /// Measures it while `load` runs this `wrk`.
-    pub(super) async fn watch_wrk(&self, wrk: &Wrk, load: impl Future<Output = Result<Told>>) -> Result<Measured> {
-        Ok(Measured { wrk_threads: Some(wrk.threads()), ..watch(&self.watched, load).await? })
-    }
-}
-
-/// Script and what it is told.
-fn script(system: System, load: Load) -> (&'static str, Vec<String>) {
-    let (script, words) = match (system, load) {
-        (System::Etcd, _) => ("etcd", String::new()),
-        (_, Load::Purchases(_)) => ("purchases", LIMITED_SKU.to_owned()),
-        (_, Load::BarePurchases(_)) => ("purchases", format!("{LIMITED_SKU} bare")),
-        (_, Load::SoldOut) => ("sold-out", SOLD_OUT.to_owned()),
-        (_, Load::Availability) => ("availability", SKU.to_owned()),
-        (_, Load::Pairs) => ("pairs", SKU.to_owned()),
-        (_, Load::ReadOrders) => ("pairs", format!("{SKU} read")),
-        (_, Load::ManySkus(skus)) => ("orders", format!("{SKU} {skus}")),
-        _ => ("orders", SKU.to_owned()),
-    };
-    (script, words.split_whitespace().map(str::to_owned).collect())
-}
-
-fn connections(load: Load, plateau: u32) -> u32 {
-    match load {
-        Load::Orders(connections) | Load::Purchases(connections) | Load::BarePurchases(connections) => connections,
-        Load::Plateau => plateau,
-        Load::Single => 1,
-        _ => USUAL_CONNECTIONS,
+    pub(super) fn wrk(&self, load: Load, seconds: u32) -> Wrk {
+        let (script, sku, connections) = match load {
+            Load::Orders(connections) => ("orders", SKU, connections),
+            Load::Purchases(connections) => ("purchases", LIMITED_SKU, connections),
+            Load::SoldOut => ("sold-out", SOLD_OUT, REFUSAL_CONNECTIONS),
+            Load::Availability => ("availability", SKU, REFUSAL_CONNECTIONS),
+        };
+        Wrk { script, connections, seconds, targets: self.targets.clone(), words: vec![sku.to_owned()] }
     }
 }
 
-fn per_pair(mut measured: Measured) -> Measured {
-    measured.per_second /= 2.0;
-    measured.processor_us.values_mut().for_each(|each| *each *= 2.0);
-    measured
+/// Waits until somebody listens there.
+pub async fn listens(what: &str, address: SocketAddr) -> Result<()> {
+    wait::until(what, READY_WITHIN, async || TcpStream::connect(address).await.ok().map(drop)).await
 }
 
 /// Runs a load and shares the processor time that it took among the answers; nothing else of this program runs meanwhile.

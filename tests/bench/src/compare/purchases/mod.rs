@@ -1,4 +1,4 @@
-//! Whole purchases in the recommended set-up, beside other builds, other forms and other systems.
+//! Whole purchases in the recommended set-up, beside other builds and other systems.
 //!
 //! The cost of a purchase grows with what a system has stored, and some of it comes seconds late. So each figure has a new system to itself,
 //! and the sides do not alternate in slices. Such rounds are too few for an interval: the ratios have aims, and only the counts are bounds.
@@ -27,7 +27,6 @@ use super::holdfast::FOLLOWERS;
 use super::row::Target;
 use super::run::Compare;
 use super::sides::nodes_us;
-use crate::generator::LONGEST;
 use crate::start::Verdict;
 
 type Figure = fn(&Measured) -> Option<f64>;
@@ -37,10 +36,9 @@ const P99: Figure = |one| one.p99_ms;
 const NODES: Figure = |one| Some(nodes_us(one));
 const CLIENT: Figure = |one| one.processor_us.get(GENERATOR).copied();
 
-/// Single requests beside bare ones, the other build if there is one, and `PostgreSQL` if it is installed.
-pub(super) async fn compared(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
-    let sides = [Side::Purchases, Side::BarePurchases, Side::Rush, Side::OtherBuild, Side::PostgreSql];
-    Ok(rows(&Table(rounds(asked, turn, &sides).await?), asked.at_least, asked.leader))
+/// Single requests beside the other `sides`.
+pub(super) async fn single(asked: &Compare, turn: &Turn, sides: &[Side]) -> Result<Vec<Extra>> {
+    Ok(rows(&Table(rounds(asked, turn, sides).await?), asked.at_least, asked.leader))
 }
 
 /// `at_least` is the aim for the ratio to the other build. A follower has a time of its own only if nobody asks it.
@@ -57,30 +55,15 @@ fn rows(table: &Table, at_least: Option<f64>, asks_leader: bool) -> Vec<Extra> {
         table.of("… a second, the other build", Side::OtherBuild, RATE),
         over("writer's time a purchase ÷ the other build", Side::OtherBuild, writer, None),
         table.of("… µs, the other build", Side::OtherBuild, writer),
-        over("purchases ÷ bare hold and confirm", Side::BarePurchases, RATE, Some(Target::AtLeast(0.8))),
-        table.of("… bare ones a second", Side::BarePurchases, RATE),
         over("purchases ÷ PostgreSQL, SKIP LOCKED", Side::PostgreSql, RATE, Some(Target::AtLeast(2.7))),
         table.of("… a second, PostgreSQL", Side::PostgreSql, RATE),
-        table.of("bare holds a second, in a rush", Side::Rush, RATE),
+        over("purchases ÷ axum + Redis", Side::Redis, RATE, Some(Target::AtLeast(2.0))),
+        table.of("… a second, axum + Redis", Side::Redis, RATE),
     ];
     if asks_leader {
         rows.extend(table.of_builds("a follower's µs a purchase", [Side::Purchases, Side::OtherBuild], follower));
     }
     table.finish(rows)
-}
-
-/// Purchases that are paid in random order while many holds are open, beside the other build if there is one.
-pub(super) async fn paid_later(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
-    let sides = [Side::PaidLater, Side::OtherBuildPaidLater];
-    let table = Table(rounds(asked, turn, &sides).await?);
-    let figures: [(&str, Figure); 5] = [
-        (&format!("purchases a second with {} open holds", asked.open_holds), RATE),
-        ("p99 of their requests, ms", P99),
-        ("µs each, all nodes", NODES),
-        ("µs each, serial time of apply", |one| one.serial_us.get("apply").copied()),
-        ("µs each, longest serial part", |one| one.serial_us.get(LONGEST).copied()),
-    ];
-    Ok(table.finish(figures.into_iter().flat_map(|(name, figure)| table.of_builds(name, sides, figure)).collect()))
 }
 
 /// One process of each shop.
@@ -142,7 +125,7 @@ mod tests {
         let sides = [
             (Side::Purchases, measured(90.0, 6.0, 1)),
             (Side::OtherBuild, measured(45.0, 24.0, 8)),
-            (Side::BarePurchases, measured(120.0, 2.0, 2)),
+            (Side::Redis, measured(120.0, 2.0, 2)),
         ];
         let rows = rows(&Table(vec![sides.into()]), Some(0.97), false);
         let judged: Vec<_> = rows
@@ -153,7 +136,7 @@ mod tests {
         let expected = [
             ("purchases ÷ the other build", 2.0),
             ("writer's time a purchase ÷ the other build", 0.25),
-            ("purchases ÷ bare hold and confirm", 0.75),
+            ("purchases ÷ axum + Redis", 0.75),
             ("failed requests", 3.0),
         ];
         assert_eq!(judged, expected);

@@ -10,15 +10,15 @@ use tokio::time::sleep;
 
 use super::{long_run, shop};
 use crate::compare::cell::{Load, Measured, System};
-use crate::compare::disk::{self, Disk};
+use crate::compare::disk;
 use crate::compare::holdfast::Holdfast;
-use crate::compare::limits::{JOINED_BUYERS, PURCHASE_CONNECTIONS, RUSH_CONNECTIONS, RUSH_SECONDS, WRITER_RESTS_FOR};
+use crate::compare::limits::{JOINED_BUYERS, PURCHASE_CONNECTIONS, WRITER_RESTS_FOR};
 use crate::compare::peer::{Peer, Site};
 use crate::compare::postgresql::{JoinedPostgreSql, ReplicatedPostgreSql, SkipLocked};
 use crate::compare::recommended::Recommended;
 use crate::compare::run::{Compare, in_turn};
 use crate::compare::stack::{JoinedRedis, Redis};
-use crate::compare::subject::Subject;
+use crate::compare::subject::{Subject, watch};
 use crate::generator;
 
 /// The name of the thread that writes the order log, in every release.
@@ -64,18 +64,6 @@ pub enum Side {
     /// The same with the other build.
     #[value(skip)]
     OtherBuild,
-    /// Single requests without reference, metadata and payment.
-    #[value(skip)]
-    BarePurchases,
-    /// Holds that nobody confirms, for some seconds.
-    #[value(skip)]
-    Rush,
-    /// Single requests among open holds.
-    #[value(skip)]
-    PaidLater,
-    /// The same with the other build.
-    #[value(skip)]
-    OtherBuildPaidLater,
     /// The shop at this position of `--shop`.
     #[value(skip)]
     Shop(usize),
@@ -85,10 +73,7 @@ pub(super) type Round = BTreeMap<Side, Measured>;
 
 impl Side {
     pub(super) fn is_other_build(self) -> bool {
-        matches!(
-            self,
-            Side::OtherBuild | Side::OtherBuildPaidLater | Side::OtherThree | Side::OtherOne | Side::OtherRate | Side::OtherClient
-        )
+        matches!(self, Side::OtherBuild | Side::OtherThree | Side::OtherOne | Side::OtherRate | Side::OtherClient)
     }
 }
 
@@ -96,13 +81,12 @@ impl Side {
 pub(super) async fn rounds(asked: &Compare, turn: &Turn, sides: &[Side]) -> Result<Vec<Round>> {
     let sides: Vec<Side> = sides.iter().copied().filter(|side| asked.against.is_some() || !side.is_other_build()).collect();
     ensure!(!sides.is_empty(), "name the other build with --against");
-    let (disk, mut rounds, mut plateaus) = (Disk::default(), Vec::new(), BTreeMap::new());
+    let (mut rounds, mut plateaus) = (Vec::new(), BTreeMap::new());
     for number in 0..asked.rounds as usize {
         let mut round = Round::new();
         for side in in_turn(&sides, number) {
             let holdfast = if side.is_other_build() && side != Side::OtherClient { asked.builds()?[1] } else { &asked.holdfast };
-            let (site, clients) =
-                (Site { turn, program: &asked.program, holdfast, disk: &disk }, plateaus.entry(side).or_insert(asked.clients));
+            let (site, clients) = (Site { turn, program: &asked.program, holdfast }, plateaus.entry(side).or_insert(asked.clients));
             let measured = match side {
                 Side::PostgreSql => peer::<SkipLocked>(&site, clients, asked.seconds).await?,
                 Side::JoinedPostgreSql => peer::<JoinedPostgreSql>(&site, clients, asked.seconds).await?,
@@ -152,19 +136,16 @@ async fn own(asked: &Compare, side: Side, cluster: &Recommended) -> Result<Measu
     let program = if side == Side::OtherClient { asked.builds()?[1] } else { &asked.holdfast };
     let bench = async |options: String| generator::purchases(program, &nodes, &options, asked.seconds).await;
     match side {
-        Side::PaidLater | Side::OtherBuildPaidLater => bench(format!("--open-holds {}", asked.open_holds)).await,
         Side::Three | Side::OtherThree | Side::One | Side::OtherOne => long_run::measure(asked, &cluster.holdfast, None).await,
         Side::Rate | Side::OtherRate => long_run::measure(asked, &cluster.holdfast, Some(asked.joined_rate)).await,
         Side::Client | Side::OtherClient => bench(format!("--joined --buyers {JOINED_BUYERS}")).await,
         Side::Shop(place) => shop::measure(&asked.shops[place], &nodes, asked.seconds).await,
-        Side::BarePurchases => sell(asked, cluster, Load::BarePurchases(PURCHASE_CONNECTIONS), asked.seconds).await,
-        Side::Rush => sell(asked, cluster, Load::Orders(RUSH_CONNECTIONS), RUSH_SECONDS).await,
-        _ => sell(asked, cluster, Load::Purchases(PURCHASE_CONNECTIONS), asked.seconds).await,
+        _ => sell(asked, cluster).await,
     }
 }
 
 /// Load by `wrk`. Processor time counts until the writers of the order logs have caught up, and that of the busiest is kept.
-async fn sell(asked: &Compare, cluster: &Recommended, load: Load, seconds: u32) -> Result<Measured> {
+async fn sell(asked: &Compare, cluster: &Recommended) -> Result<Measured> {
     let subject = subject(asked, cluster)?;
     let writers = || subject.watched.iter().map(|(_, id)| proc::thread_seconds(*id, WRITER)).fold(0.0, f64::max);
     let rests = async || {
@@ -172,16 +153,16 @@ async fn sell(asked: &Compare, cluster: &Recommended, load: Load, seconds: u32) 
         sleep(WRITER_RESTS_FOR).await;
         (writers() <= before).then_some(())
     };
-    let wrk = subject.wrk(load, 0, seconds);
+    let wrk = subject.wrk(Load::Purchases(PURCHASE_CONNECTIONS), asked.seconds);
     let whole = async {
         let told = wrk.run().await?;
         wait::until("the writers of the order logs to catch up", READY_WITHIN, rests).await.map(|()| told)
     };
-    let mut measured = subject.watch_wrk(&wrk, whole).await?;
+    let mut measured = watch(&subject.watched, whole).await?;
     ensure!(subject.watched.iter().all(|(_, id)| has_writer(*id)), "a node has no thread named {WRITER}");
     // In a short round it may stay below one tick of the kernel's clock.
     if writers() > 0.0 {
-        measured.serial_us.insert(WRITER.to_owned(), writers() * 1e6 / (measured.per_second * f64::from(seconds)));
+        measured.serial_us.insert(WRITER.to_owned(), writers() * 1e6 / (measured.per_second * f64::from(asked.seconds)));
     }
     if let Some(moved) = cluster.holdfast.moved().await? {
         eprintln!("  {moved}");

@@ -12,7 +12,6 @@ use tokio::time::{Instant, sleep_until};
 use super::none_of;
 use super::side::subject;
 use crate::compare::cell::Load;
-use crate::compare::disk::Disk;
 use crate::compare::extra::Extra;
 use crate::compare::limits::{LAST_WINDOW_MARGIN_SECONDS, PURCHASE_CONNECTIONS, WARNINGS_SHOWN};
 use crate::compare::peer::{Peer, Site};
@@ -25,11 +24,11 @@ use crate::compare::subject::Subject;
 /// One run without a pause. Each round is a window of it.
 pub(in crate::compare) async fn measure(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     ensure!(asked.rounds > 1, "it compares the last round with the first, so it needs --rounds 2 or more");
-    let cluster = Recommended::start(&Site { turn, program: &asked.program, holdfast: &asked.holdfast, disk: &Disk::default() }).await?;
+    let cluster = Recommended::start(&Site { turn, program: &asked.program, holdfast: &asked.holdfast }).await?;
     let (holdfast, subject) = (&cluster.holdfast, subject(asked, &cluster)?);
     let (earlier, empty) = (holdfast.warnings()?, space::memory(holdfast)?);
     let seconds = asked.rounds.saturating_mul(asked.seconds).saturating_add(LAST_WINDOW_MARGIN_SECONDS);
-    let wrk = subject.wrk(Load::Purchases(PURCHASE_CONNECTIONS), 0, seconds);
+    let wrk = subject.wrk(Load::Purchases(PURCHASE_CONNECTIONS), seconds);
     let (told, windows) = holdfast.with_testimony(tokio::try_join!(wrk.run(), windows(asked, &cluster, &subject))).await?;
     let bytes = (space::memory(holdfast)? - empty) / told.expected as f64;
     let warnings: Vec<String> = holdfast.warnings()?.into_iter().filter(|line| !earlier.contains(line)).collect();

@@ -10,12 +10,11 @@ use tokio::process::Command;
 
 use super::replies::Reply;
 use super::resp::Resp;
-use crate::compare::bares::listens;
 use crate::compare::cell::{Load, Measured, System};
 use crate::compare::limits::{LADDER, STOCK};
 use crate::compare::peer::{Peer, Site};
 use crate::compare::recommended::LIMITED_SKU;
-use crate::compare::subject::Subject;
+use crate::compare::subject::{Subject, listens};
 
 /// Redis, as Debian has it in `redis-server`, and the service before it. Dropped: killed.
 #[derive(Debug)]
@@ -40,7 +39,7 @@ impl Peer for Redis {
         let dir = TempDir::with_prefix("holdfast-redis-")?;
         let found = ports::free(2)?;
         let (at, shop_at) = (found[0], found[1]);
-        let mut command = site.disk.command("redis-server");
+        let mut command = Command::new("redis-server");
         command.args(["--bind", "127.0.0.1", "--port", &at.port().to_string(), "--daemonize", "no"]).arg("--dir").arg(dir.path());
         command.args(["--appendonly", "yes", "--appendfsync", "always"]);
         // Snapshots and rewrites of its file would only take time from it.
@@ -55,12 +54,12 @@ impl Peer for Redis {
         let shop = Process::start(command, &dir.path().join("shop.log"))?;
         listens("the service before redis", shop_at).await.context("it does not start")?;
         let watched = vec![("service".to_owned(), shop.id()), ("redis".to_owned(), store.id())];
-        let subject = Subject { system: System::Redis, targets: vec![shop_at], watched };
+        let subject = Subject { targets: vec![shop_at], watched };
         Ok(Redis { store, shop, at, subject, _dir: dir })
     }
 
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured> {
-        self.subject.measure(Load::Purchases(clients), 0, seconds).await
+        self.subject.measure(Load::Purchases(clients), seconds).await
     }
 
     async fn end(self) -> Result<()> {

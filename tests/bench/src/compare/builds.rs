@@ -1,21 +1,23 @@
-//! Rate and processor time of orders ÷ those of the other build.
+//! Rate and processor time of orders ÷ those of the other build. Side 0 is that of `--program`.
 
 use anyhow::Result;
 use holdfast_harness::turn::Turn;
 
-use super::both;
-use crate::compare::disk::Disk;
-use crate::compare::extra::{Extra, Pairs};
-use crate::compare::held_back::slow_down;
-use crate::compare::limits::ROUNDS_A_CLUSTER;
-use crate::compare::prepared::{interleave, order, prepare, send};
-use crate::compare::run::Compare;
-use crate::compare::sides::{end, judged, processor_time, warm};
+use super::cell::{Load, System};
+use super::disk::Disk;
+use super::extra::{Extra, Pairs};
+use super::held_back::slow_down;
+use super::holdfast::Holdfast;
+use super::limits::ROUNDS_A_CLUSTER;
+use super::prepared::{interleave, order, prepare, send};
+use super::run::Compare;
+use super::sides::{end, judged, processor_time, warm};
 
 /// Rate and processor time of single orders, on each disk.
-pub async fn single(asked: &Compare, turn: &Turn, disks: &[Disk]) -> Result<Vec<Extra>> {
+pub async fn orders(asked: &Compare, turn: &Turn) -> Result<Vec<Extra>> {
     let (requests, mut rows) = (prepare(|buyer| Some(order(buyer, "")))?, Vec::new());
-    for disk in disks {
+    for &added_ms in &asked.syncs {
+        let disk = &Disk::slowed_by(added_ms).await?;
         for &connections in &asked.connections {
             let series = async |rounds: u32| {
                 let sides = both(asked, turn, disk).await?;
@@ -38,4 +40,16 @@ pub async fn single(asked: &Compare, turn: &Turn, disks: &[Disk]) -> Result<Vec<
         }
     }
     Ok(rows)
+}
+
+/// A new cluster of each build on `disk`.
+pub(super) async fn both(asked: &Compare, turn: &Turn, disk: &Disk) -> Result<[Holdfast; 2]> {
+    let [one, other] = asked.builds()?;
+    let sides = [Holdfast::start_on(turn, one, disk).await?, Holdfast::start_on(turn, other, disk).await?];
+    if disk.added_ms > 0 {
+        for side in &sides {
+            disk.confirm(&side.subject(System::Leader)?.measure(Load::Orders(1), 1).await?)?;
+        }
+    }
+    Ok(sides)
 }
