@@ -7,7 +7,8 @@
 #   (GROUP, 5 min, aside)   It only computes, and installs no Debian package. It runs at the lowest priority beside the ordinary parts.
 #   (GROUP, 5 min, quiet)   It judges times, or needs all builds done. It runs alone, after all others.
 #   prepare_NAME()          Optional: the part's builds. They run ahead of it, beside the ordinary parts. The part must not rely on that.
-#   depends_on PATH...      Optional, on a line of its own in the part: git's pathspecs of all that can change its result.
+#   depends_on PATH...      Optional, on a line of its own in the part: git's pathspecs of all that can change its result. Without it, that is
+#                           every file but the manual, *.md. So a part that runs the commands of a page needs `depends_on .`.
 self=$(realpath "$0")
 # shellcheck source=.ci/needs.sh
 source "$(dirname "$self")/needs.sh"
@@ -47,63 +48,19 @@ ensure_headings() {
     exit 2
 }
 
-# Prints the part's function, and the functions and constants that it uses, directly or not.
-code_of() {
-    local names=("part_$1") count=0 code
-    while [ ${#names[@]} != "$count" ]; do
-        count=${#names[@]} code=$(declare -f "${names[@]}")
-        mapfile -t names < <(grep -oE '[a-z][a-z_0-9.-]*' <<<"$code" | grep -xFf <(compgen -A function) | sort -u)
-    done
-    echo "$code"
-    mapfile -t names < <(grep -oE '\b[A-Z][A-Z_]+\b' <<<"$code" | sort -u)
-    declare -p PART_GROUPS "${names[@]}" 2>/dev/null | grep -E '^declare -a?r ' || true
-}
-
-# with_modules SCRIPT...: prints them, and the files beside them that they import or name, directly or not.
-with_modules() {
-    local found
-    mapfile -t found < <(
-        printf '%s\n' "$@"
-        grep -HE '^(from|import) ' "$@" | sed -E 's|[^/]*:[a-z]+ ([a-z_0-9]+).*|\1.py|' | xargs ls 2>/dev/null || true
-        grep -oHE '["/][a-z_0-9]+\.py"' "$@" | sed -E 's|[^/]*:.(.*)"|\1|' | xargs -r ls 2>/dev/null
-    )
-    mapfile -t found < <(printf '%s\n' "${found[@]}" | sort -u)
-    if [ ${#found[@]} = $# ]; then printf '%s\n' "$@"; else with_modules "${found[@]}"; fi
-}
-
-# files_of CODE: prints git's hashes of the files that a part with this code depends on.
-#
-# Without `depends_on` that is every file but the pages, the Python tests, and the Rust tests that it does not build. A part that names a
-# script also depends on the SDKs, on that script's folder less the scripts of other parts, and on the pages that it or its modules name.
-# So a new kind of file counts for every part.
+# files_of NAME: prints git's hashes of the files that the part depends on. The scripts of this folder are always among them.
 files_of() {
-    local paths scripts unused=()
-    mapfile -t paths < <(sed -n 's/^ *depends_on \([^(;][^;]*\);\?$/\1/p' <<<"$1" | xargs -r printf '%s\n')
-    if [ ${#paths[@]} = 0 ]; then
-        [[ $1 = *simulation/* ]] || unused+=(':!simulation')
-        [[ $1 = *fuzz/* ]] || unused+=(':!fuzz')
-        [[ $1 =~ cargo\ (test|run|quick)|--workspace|holdfast-tests|needs_benchmarks ]] || unused+=(':!*tests/*.rs')
-        git ls-files --stage -- . ':!*.md' ':!docs' ':!.github' ':!.ci' ':!tests/*.py' ':!tests/*.ts' ':!sdk/*/*' "${unused[@]}"
-        git ls-files --stage -- 'tests/tests/*.py' .ci/requirements.txt
-        mapfile -t scripts < <(grep -oE 'tests/[a-z_]+/[a-z_0-9]+\.py' <<<"$1" | sort -u)
-        [ ${#scripts[@]} != 0 ] || return 0
-        mapfile -t paths < <(
-            printf '%s\n' "${scripts[@]%/*}" 'sdk/*/*' ':!tests/*.md' ':!sdk/*.md'
-            grep -ohE 'tests/[a-z_]+/[a-z_0-9]+\.py' .ci/{run,long,measure} | grep -vxFf <(with_modules "${scripts[@]}") | sed 's/^/:!/'
-            find "${scripts[@]%/*}" -type l -exec realpath --relative-to=. {} +
-            with_modules "${scripts[@]}" | xargs grep -ohE 'docs/[a-z/-]+\.md'
-        )
-    fi
-    git ls-files --stage -- "${paths[@]}"
+    local paths
+    mapfile -t paths < <(declare -f "part_$1" | sed -n 's/^ *depends_on \([^;]*\);\?$/\1/p' | xargs -r printf '%s\n')
+    [ ${#paths[@]} != 0 ] || paths=(. ':!*.md')
+    git ls-files --stage -- .ci "${paths[@]}"
 }
 
 # Prints the folder of the part's result. Prints nothing unless the result would be that of the commit: no file differs from it, and no
 # variable hands in a program or changes a part.
 result_folder() {
-    local code
     has_results || return 0
-    code=$(code_of "$1")
-    echo "$kept/results/$1-$({ echo "$code" && files_of "$code"; } | git hash-object --stdin)"
+    echo "$kept/results/$1-$(files_of "$1" | git hash-object --stdin)"
 }
 
 has_results() {
