@@ -9,8 +9,6 @@ import re
 import secrets
 import shlex
 import shutil
-import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 from urllib.parse import urlencode
 
@@ -18,31 +16,11 @@ from going_live import FOUNDERS, NEWCOMER, Operator, a_node_joins, start_selling
 from going_live import PAGE as GOING_LIVE
 from harness import TOP, Checks, Site, arguments, blocks, call, isolate, until
 from machines import Machine, Network, address
+from receiver import receive
 
 PAGE = "docs/operating/disaster.md"
 # The machines of the pages.
 AROUND, ELSEWHERE, OWN = 9, (11, 12, 13), 100
-
-
-class Receiver(HTTPServer):
-    """Takes webhooks, and remembers their buyers."""
-
-    def __init__(self, site: Site) -> None:
-        super().__init__((address(OWN), 0), Handler)
-        self.url = f"http://{address(OWN)}:{self.server_port}/hooks"
-        self.buyers: set[str] = set()
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-        site.callback(self.shutdown)
-
-
-class Handler(BaseHTTPRequestHandler):
-    server: Receiver
-
-    def do_POST(self) -> None:
-        event = json.loads(self.rfile.read(int(self.headers["content-length"])))
-        self.server.buyers.add(event["data"].get("order", {}).get("buyer", ""))
-        self.send_response_only(204)
-        self.end_headers()
 
 
 def steps(heading: str) -> list[str]:
@@ -132,12 +110,14 @@ def main() -> None:
     with Site(args.holdfast, args.base_port) as site:
         network = Network(site)
         machines = {number: Machine(network, number) for number in (*FOUNDERS, NEWCOMER, AROUND, *ELSEWHERE)}
-        operator, around, receiver = Operator(site, network), machines[AROUND], Receiver(site)
+        operator, around = Operator(site, network), machines[AROUND]
+        buyers: set[str] = set()
+        url = receive(site, lambda body, _: buyers.add(json.loads(body)["data"].get("order", {}).get("buyer", "")), address(OWN))
         start_selling(checks, operator)
         shop, nodes = Shop(operator), {node: node for node in FOUNDERS}
         surround(checks, operator, around, nodes, "at first")
-        around.types(blocks(GOING_LIVE, "Surround it")[3].replace("https://shop.example/hooks", receiver.url))
-        until("a webhook", lambda: shop.sells() and receiver.buyers)
+        around.types(blocks(GOING_LIVE, "Surround it")[3].replace("https://shop.example/hooks", url))
+        until("a webhook", lambda: shop.sells() and buyers)
 
         a_node_joins(checks, operator)
         operator.types(f"holdfast member drain {NEWCOMER}")
@@ -148,7 +128,7 @@ def main() -> None:
 
         lose_the_folder(checks, operator, machines, nodes)
         order = shop.sells()
-        until("a webhook with the new authority", lambda: order["buyer"] in receiver.buyers)
+        until("a webhook with the new authority", lambda: order["buyer"] in buyers)
         await_backup(operator, around, order)
         shutil.copy(site.dir / "cluster/ca.pem", site.dir / "callers.pem")
         for machine in nodes:

@@ -13,25 +13,13 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from harness import HOST, Checks, Cluster, arguments, http, run, running, until
+from harness import Checks, Cluster, arguments, http, run, running, until
 from monitoring import firing, start_prometheus
+from receiver import receive
 
 WATCHED = {"BackupBaseOld", "BackupDamaged", "BackupFollowerBehind", "OffsiteBehind", "WebhookBehind", "NodesDiffer", "BackupBehind"}
 WITHIN = "--within=15s"
-
-
-class Receiver(BaseHTTPRequestHandler):
-    status = 204
-
-    def do_POST(self) -> None:
-        self.rfile.read(int(self.headers["content-length"]))
-        self.send_response(Receiver.status)
-        self.end_headers()
-
-    def log_message(self, *_: object) -> None:
-        pass
 
 
 class Scene:
@@ -49,8 +37,8 @@ class Scene:
     def follow(self, name: str, base_every: str) -> subprocess.Popen[bytes]:
         return self.start(name, "backup", "backup", "--follow", name, "--name", name, "--every=2s", "--base-every", base_every)
 
-    def send(self) -> subprocess.Popen[bytes]:
-        options = [f"--url=http://{HOST}:{self.cluster.base_port + 2}/", "--secret-file=webhook.secret", "--cursor=cursor", "--retry-after=1s"]
+    def send(self, url: str) -> subprocess.Popen[bytes]:
+        options = [f"--url={url}", "--secret-file=webhook.secret", "--cursor=cursor", "--retry-after=1s"]
         return self.start("webhook", "viewer", "webhook", *options, WITHIN)
 
     def copy(self) -> None:
@@ -116,18 +104,18 @@ def backups(scene: Scene) -> None:
 
 
 def webhooks(scene: Scene) -> None:
-    server = scene.cluster.enter_context(ThreadingHTTPServer((HOST, scene.cluster.base_port + 2), Receiver))
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    statuses = [204]
+    url = receive(scene.cluster, lambda *_: statuses[-1])
     (scene.cluster.dir / "webhook.secret").write_text("whsec_" + "QUJD" * 10)
-    sender = scene.send()
+    sender = scene.send(url)
     until("its report", lambda: any(monitor["kind"] == "webhook" for monitor in scene.cluster.ask("monitor", "list")))
 
     def answer(status: int) -> None:
-        Receiver.status = status
+        statuses.append(status)
         scene.buy(1)
 
     scene.shows("WebhookBehind", "webhooks: a receiver that refuses", lambda: answer(500), lambda: answer(204))
-    scene.shows("WebhookBehind", "webhooks: a dead sender", lambda: sender.send_signal(signal.SIGKILL), scene.send)
+    scene.shows("WebhookBehind", "webhooks: a dead sender", lambda: sender.send_signal(signal.SIGKILL), lambda: scene.send(url))
 
 
 def nodes(scene: Scene) -> None:

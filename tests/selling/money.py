@@ -7,20 +7,20 @@ then. At the end an event is called off while notices still come. money_rules.py
 import json
 import secrets
 import subprocess
-import threading
 from base64 import b64encode
 from concurrent.futures import Executor, Future, ThreadPoolExecutor
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from email.message import Message
 from itertools import takewhile
 from random import Random
 
-from harness import HOST, PATIENCE_SECONDS, SKU, Checks, Cluster, arguments, running, until
+from harness import PATIENCE_SECONDS, SKU, Checks, Cluster, arguments, running, until
 from holdfast import Holdfast, verify_webhook
 from holdfast.models import Order
 from money_buyers import Buyer
 from money_provider import BOOTS, GIG, SIZES, Provider
 from money_rules import RULES, Account, by_buyer
 from money_shop import Shop, Warehouse
+from receiver import receive
 
 KILLS = 5
 BUYERS_AT_ONCE = 8
@@ -30,7 +30,6 @@ LARGEST_BASKET = 6
 GIG_EVERY = 4
 # The share of webhooks that get a 500. A third of those were processed, as when an answer is lost.
 FAILING_WEBHOOKS = 0.15
-RECEIVER_PORT_OFFSET = 50
 CALL_OFF_RUNS = 5
 SHOWN_VIOLATIONS = 3
 
@@ -45,29 +44,21 @@ def put_on_sale(operator: Holdfast) -> None:
 
 def send_webhooks(cluster: Cluster, shop: Shop, warehouse: Warehouse, random: Random) -> None:
     """Starts the receiver, and `holdfast webhook`."""
-    secret, port = f"whsec_{b64encode(secrets.token_bytes(32)).decode()}", cluster.base_port + RECEIVER_PORT_OFFSET
+    secret = f"whsec_{b64encode(secrets.token_bytes(32)).decode()}"
 
-    class Receiver(BaseHTTPRequestHandler):
-        protocol_version = "HTTP/1.1"
+    def take(body: bytes, headers: Message) -> int:
+        webhook = verify_webhook(body, headers, secret)
+        luck = random.random() / FAILING_WEBHOOKS
+        if luck > 2 / 3:
+            warehouse.take(webhook)
+        shop.count("webhooks failed" if luck < 1 else "webhooks accepted")
+        return 500 if luck < 1 else 200
 
-        def do_POST(self) -> None:
-            webhook = verify_webhook(self.rfile.read(int(self.headers["content-length"])), self.headers, secret)
-            luck = random.random() / FAILING_WEBHOOKS
-            if luck > 2 / 3:
-                warehouse.take(webhook)
-            shop.count("webhooks failed" if luck < 1 else "webhooks accepted")
-            self.send_response_only(500 if luck < 1 else 200)
-            self.send_header("content-length", "0")
-            self.end_headers()
-
-    server = cluster.enter_context(ThreadingHTTPServer((HOST, port), Receiver))
-    server.socket.listen(4 * RACERS)
-    threading.Thread(target=server.serve_forever).start()
-    cluster.callback(server.shutdown)
     (cluster.dir / "webhook.secret").touch(0o600)
     (cluster.dir / "webhook.secret").write_text(secret)
     environment = cluster.environment() | {"HOLDFAST_KEY": cluster.run("key", "create", "hooks", "--role", "viewer")}
-    options = [f"--url=http://{HOST}:{port}/", "--secret-file=webhook.secret", "--cursor=webhook.cursor", "--from=0", "--retry-after=500ms"]
+    url = receive(cluster, take)
+    options = [f"--url={url}", "--secret-file=webhook.secret", "--cursor=webhook.cursor", "--from=0", "--retry-after=500ms"]
     cluster.start("webhook", "env", "-i", *map("=".join, environment.items()), cluster.program, "webhook", *options)
 
 

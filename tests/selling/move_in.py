@@ -10,16 +10,15 @@ import re
 import secrets
 import shlex
 import subprocess
-import threading
 import time
 from base64 import b64encode
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
 from buyers import buying
-from harness import HOST, NODES, TOP, Checks, Cluster, arguments, http, running, until
+from harness import NODES, TOP, Checks, Cluster, arguments, http, running, until
+from receiver import receive
 
 PAID, LEFT, OVER_LIMIT, LATE = 5000, 3000, 100, 10
 SEATS = [f"{row}-{seat}" for row in range(1, 31) for seat in range(1, 21)]
@@ -50,21 +49,9 @@ def confirmed(cluster: Cluster, sku: str) -> Iterator[dict[str, str]]:
 def listen(cluster: Cluster) -> list[Any]:
     """Starts a webhook sender for all history, and returns the list of what it delivers."""
     events: list[Any] = []
-
-    class Receiver(BaseHTTPRequestHandler):
-        def do_POST(self) -> None:
-            events.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
-            self.send_response(204)
-            self.end_headers()
-
-        def log_message(self, *_: object) -> None:
-            pass
-
-    server = cluster.enter_context(ThreadingHTTPServer((HOST, cluster.base_port), Receiver))
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    cluster.callback(server.shutdown)
+    url = receive(cluster, lambda body, _: events.append(json.loads(body)))
     (cluster.dir / "webhook.secret").write_text(f"whsec_{b64encode(secrets.token_bytes(32)).decode()}")
-    options = [f"--url=http://{HOST}:{cluster.base_port}/", "--secret-file=webhook.secret", "--cursor=webhook.cursor", "--from=0"]
+    options = [f"--url={url}", "--secret-file=webhook.secret", "--cursor=webhook.cursor", "--from=0"]
     cluster.start("webhook", "env", "-i", cluster.program, "webhook", *options, *cluster.endpoints())
     return events
 
