@@ -1,4 +1,8 @@
-"""A new member gets a long log in time, on slow networks and slow disks too, while the cluster sells and its leader is killed."""
+"""A new member gets a long log in time, on slow networks and slow disks too, while the cluster sells and its leader is killed.
+
+The log has a million orders. The leader is killed when the new node has a tenth of it. With a round trip R and syncs of S, that node must sell
+within 15 s + 2 (1 s + 10 (R + S)) of the kill, and every node must have every acknowledged order. Needs a C compiler and a quiet machine.
+"""
 
 import argparse
 import time
