@@ -110,8 +110,11 @@ impl Level {
     /// A line keeps the time and the [tag](crate::OrderOption::Tag) of each join, and a [notice](crate::Notice). A served buyer can be barred.
     pub const L14_REMEDIES: Self = Self(14);
 
+    /// The level of release 0.8.0. Its formats and rules are those of level 14.
+    pub const L15_PAYMENTS: Self = Self(15);
+
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::L14_REMEDIES;
+    pub const NEWEST: Self = Self::L15_PAYMENTS;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {
