@@ -8,7 +8,7 @@ shared=$scratch kept=$target/long part=''
 mkdir -p "$kept"
 
 # Every release as VERSION=COMMIT, oldest first.
-readonly RELEASES=(0.1.0=6df38a6 0.2.0=d2a2593 0.3.0=5fd77aa 0.4.0=c2ccf60 0.5.0=c5c77d5 0.6.0=d247f4d)
+readonly RELEASES=(0.1.0=6df38a6 0.2.0=d2a2593 0.3.0=5fd77aa 0.4.0=c2ccf60 0.5.0=c5c77d5 0.6.0=d247f4d 0.7.0=207d49d)
 readonly NEWEST_RELEASE=${RELEASES[-1]%=*}
 [ "${LONG_FROM:-}" != newest ] || LONG_FROM=$NEWEST_RELEASE
 # LONG_PROFILE=optimized is for development: it builds again incrementally. `programs` is the folder of the build.

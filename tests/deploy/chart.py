@@ -16,7 +16,8 @@ RENDER = ["helm", "template", "holdfast", "deploy/helm/holdfast"]
 CHART = TOP / RENDER[-1]
 MANIFEST = "deploy/kubernetes/holdfast.yaml"
 OLDEST_KUBERNETES = "1.31"
-RELEASE_0_6_0 = "d247f4de"
+# The releases that have a chart: 0.6.0 and later.
+RELEASED = ("d247f4d", "207d49d")
 VALUES_OF_0_6_0 = """
 image: { tag: other, pullSecrets: [registry] }
 members: { 2: { id: 4, options: --join --replace 2 }, 4: { id: 5, options: --join } }
@@ -115,9 +116,14 @@ def every_pod_takes_the_usual_values() -> None:
             assert spec["nodeSelector"] == own["nodeSelector"] and pod["metadata"]["annotations"]["mesh"] == "off"
 
 
-def an_installation_of_0_6_0_keeps_its_names_and_immutable_fields() -> None:
+def a_released_installation_keeps_its_names_and_immutable_fields() -> None:
+    for commit in RELEASED:
+        compare_with_chart_of(commit)
+
+
+def compare_with_chart_of(commit: str) -> None:
     with tempfile.TemporaryDirectory() as folder:
-        run("sh", "-c", 'git archive "$0" deploy | tar -x -C "$1"', RELEASE_0_6_0, folder, cwd=TOP)
+        run("sh", "-c", 'git archive "$0" deploy | tar -x -C "$1"', commit, folder, cwd=TOP)
         released, reusing = Path(folder, RENDER[-1]), Path(folder, "reusing")
         # `--reuse-values` keeps the older chart's defaults.
         shutil.copy(released / "values.yaml", shutil.copytree(CHART, reusing))
@@ -177,7 +183,7 @@ def main() -> None:
         the_plain_manifest_is_what_the_chart_renders,
         every_value_renders_valid_objects,
         every_pod_takes_the_usual_values,
-        an_installation_of_0_6_0_keeps_its_names_and_immutable_fields,
+        a_released_installation_keeps_its_names_and_immutable_fields,
         a_parent_chart_keeps_its_objects,
         a_release_waits_for_the_checks_and_its_chart_names_its_image,
         every_key_of_the_configuration_is_accepted,

@@ -15,7 +15,7 @@ from venue import SMALL_HALL, legend, sell_file, written
 
 RELEASE_0_2, RELEASE_0_3 = "d2a2593", "5fd77aa"
 # The releases whose page is a bundle: 0.4.0 and later.
-BUNDLED = ("c2ccf60", "c5c77d5", "d247f4d")
+BUNDLED = ("c2ccf60", "c5c77d5", "d247f4d", "207d49d")
 
 
 def released(release: str, path: str) -> str:
