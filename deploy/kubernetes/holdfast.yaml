@@ -404,7 +404,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: holdfast-job-df97d2a6
+  name: holdfast-job-09fc1316
   labels:
     app.kubernetes.io/component: job
     app.kubernetes.io/instance: holdfast
@@ -598,7 +598,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: holdfast-check-df97d2a6
+  name: holdfast-check-09fc1316
   labels:
     app.kubernetes.io/component: check
     app.kubernetes.io/instance: holdfast
