@@ -123,7 +123,7 @@ def a_released_installation_keeps_its_names_and_immutable_fields() -> None:
 
 def compare_with_chart_of(commit: str) -> None:
     with tempfile.TemporaryDirectory() as folder:
-        run("sh", "-c", 'git archive "$0" deploy | tar -x -C "$1"', commit, folder, cwd=TOP)
+        run("sh", "-c", 'git archive "$0" deploy cluster.toml | tar -x -C "$1"', commit, folder, cwd=TOP)
         released, reusing = Path(folder, RENDER[-1]), Path(folder, "reusing")
         # `--reuse-values` keeps the older chart's defaults.
         shutil.copy(released / "values.yaml", shutil.copytree(CHART, reusing))

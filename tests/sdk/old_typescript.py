@@ -34,7 +34,8 @@ def use_of_every_type(dist: Path) -> str:
     declarations = "".join(file.read_text() for file in dist.glob("*.d.ts"))
     public = (dist / "index.d.ts").read_text() + (dist / "types.d.ts").read_text()
     lines = [HEAD]
-    for kind, name in re.findall(r"^export (interface|type|declare class) (\w+)", declarations, re.MULTILINE):
+    # A class may extend a generated one of the same name.
+    for kind, name in sorted(set(re.findall(r"^export (interface|type|declare class) (\w+)", declarations, re.MULTILINE))):
         if re.search(rf"[{{,] (type )?{name}\b(?=[^;]* from )|^export \w+ {name}\b", public, re.MULTILINE):
             lines.append(f"export const take{name} = (now: Shape<Known<New.{name}, Old.{name}>>): Shape<Old.{name}> => now;")
             if kind != "declare class":
