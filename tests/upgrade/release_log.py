@@ -48,6 +48,7 @@ class Log(Upgrade):
         self.uses_chains = True
         self.data = cluster.dir / "node-1"
         self.paid: list[str] = []
+        self.has_dropped = False
         self.keys: dict[str, str] = {}
         # Releases before 0.7.0 answer some calls of the scenes differently, so they write only the steps of this file.
         self.has_scenes = knows(cluster.program, "order", "take-back")
@@ -262,6 +263,7 @@ class Log(Upgrade):
             self.aging.end()
             self.walk.go(self.level, WALK_CALLS)
         self.ask("cluster/history/drop", before=self.tickets[0]["created_at"], all_skus=True)
+        self.has_dropped = True
 
 
 @contextmanager

@@ -44,16 +44,18 @@ def differences(one: Parts, other: Parts) -> list[str]:
 
 
 def compare(log: Log, newer: Path, what: str) -> Parts:
-    """Stops the cluster. The standard is what the release makes of its whole directory."""
+    """Stops the cluster. The standard is what the release makes of its whole directory. Returns the standard for the log alone."""
     index = log.ask(f"skus/{SKU}/audit", "GET")["index"]
     log.cluster.kill_all()
-    due = replay(log.cluster.program, log.data, is_log_alone=False)
-    print(f"{what}: {index} entries up to level {log.level}; bytes:", {name: len(part) for name, part in due.items()})
     assert any(log.data.glob("snapshots/*.snap"))
-    for start, is_log_alone in (("the log alone", True), ("the release's snapshot", False)):
+    whole = replay(log.cluster.program, log.data, is_log_alone=False)
+    print(f"{what}: {index} entries up to level {log.level}; bytes:", {name: len(part) for name, part in whole.items()})
+    # After a drop of history, the release itself may make other pages from the log alone than from its order log.
+    alone = whole | {"pages": replay(log.cluster.program, log.data, is_log_alone=True)["pages"]} if log.has_dropped else whole
+    for start, is_log_alone, due in (("the log alone", True, alone), ("the release's snapshot", False, whole)):
         wrong = differences(due, replay(newer, log.data, is_log_alone))
         log.checks.that(not wrong, f"from {start}, the new program differs in {wrong or 'nothing'}")
-    return due
+    return alone
 
 
 def notices_another_payment(log: Log, newer: Path, due: Parts) -> None:
