@@ -201,8 +201,8 @@ impl OperatorCommand {
             | Self::SetSale { .. }
             | Self::RemoveSku { .. }
             | Self::RaiseLevel { .. }
-            | Self::Member(_)
-            | Self::SetPolicy(_) => Level::AUDIT_LOG,
+            | Self::Member(_) => Level::AUDIT_LOG,
+            Self::SetPolicy(_) => Level::ACCESS_POLICY,
             Self::Line(command) => command.level(),
             Self::AcceptGaps(_) => Level::ACCEPTED_GAPS,
             Self::CreateSkuWith { options, .. } | Self::PatchSkuWith { options, .. } => options.level().max(Level::OPTION_LISTS),

@@ -22,6 +22,8 @@ impl Level {
     pub const FORGETS_QUIET_BUYERS: Self = Self::L1_SHOPS;
     /// Remembered adjustments are limited by a constant instead of `max_skus`.
     pub const ADJUSTMENTS_HAVE_OWN_LIMIT: Self = Self::L1_SHOPS;
+    /// The highest level of a cluster that has no member records.
+    pub const LAST_WITHOUT_MEMBER_RECORDS: Self = Self::L1_SHOPS;
 
     /// The state has member records, and members can change.
     pub const MEMBER_RECORDS: Self = Self::L2_MEMBERS;
@@ -181,6 +183,8 @@ impl Level {
     pub const OPEN_KEEPS_HALT: Self = Self::L14_REMEDIES;
     /// A closing time that passes during a pause ends no turn, no presale and no buyer's count.
     pub const PAUSES_STOP_CLOSING: Self = Self::L14_REMEDIES;
+    /// A line keeps the turns of those who wait for paused goods, and holds back the goods that compete with them.
+    pub const LINES_HOLD_BACK: Self = Self::L14_REMEDIES;
     /// Postponing a sale leaves past times alone.
     pub const POSTPONING_SPARES_PAST: Self = Self::L14_REMEDIES;
     /// An entered order settles its buyer's place in a line.

@@ -78,7 +78,7 @@ impl Inventory {
     }
 
     /// Changes a SKU and marks it as *touched* by this entry. At the end of the entry, the unit counts of each touched SKU are checked and
-    /// added to the digest. This is the only way to change a SKU after its creation, until it is retired.
+    /// added to the digest. An entry changes a SKU only through this function, or through `EntryContext::touch` if it may be retired.
     pub(super) fn touch<R>(&mut self, cx: &mut EntryContext, id: SkuId, change: impl FnOnce(&mut Sku) -> R) -> Option<R> {
         self.skus.get_mut(id).map(|sku| change(cx.touch(sku)))
     }

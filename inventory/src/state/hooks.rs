@@ -1,5 +1,5 @@
-//! All that the core asks of the features, and all that it tells them. In a cluster that uses no feature, each function does nothing or
-//! gives the plain answer that its comment names.
+//! All that the core asks of the features, and all that it tells them. In a cluster that uses no feature, each function does nothing, or
+//! returns the default that its comment names.
 //!
 //! These are plain functions and no registry, because the order of the calls decides the bytes of history and must stay visible. A new
 //! feature goes through this list, and adds its call to each function that concerns it.
@@ -19,23 +19,23 @@ type AllLines<'a> = Cow<'a, [OrderLine]>;
 
 // What the core asks.
 
-/// Whether the SKU's waiting line gives this reason not to sell. Plainly false.
+/// Whether the SKU's waiting line gives this reason not to sell. Default: false.
 pub(super) fn line_claims(state: &Inventory, sku: &Sku, reason: Reason, clock: Stamp) -> bool {
     state.line_claims(sku, reason, clock)
 }
 
-/// Since when the goods have not been served because other goods are paused. Plainly None.
+/// Since when the goods have not been served because other goods are paused. Default: None.
 pub(super) fn held_back_since(state: &Inventory, goods: SkuId) -> Option<Stamp> {
     state.held_back_since(goods)
 }
 
-/// Whether any order can have seats. Plainly false.
+/// Whether any order can have seats. Default: false.
 #[inline]
 pub(super) fn has_seats(state: &Inventory) -> bool {
     !state.maps.is_empty()
 }
 
-/// Adds seats to the validated lines of a new order, or refuses it. Changes no seat. Plainly `by_lines`, without seats.
+/// Adds seats to the validated lines of a new order, or refuses it. Changes no seat. Default: `by_lines`, without seats.
 #[inline]
 pub(super) fn pick_seats<'a>(
     state: &Inventory,
@@ -50,29 +50,29 @@ pub(super) fn pick_seats<'a>(
     state.validate_seats(&mut cx.scanned, (lines, options.seat_preferences()), by_lines)
 }
 
-/// Checks the seats that a request claims for an order with these lines: they must fit the lines, and be in the state `used`. Plainly
-/// there are none.
+/// Checks the seats that a request claims for an order with these lines: they must fit the lines, and be in the state `used`.
+/// Default: there must be none.
 pub(super) fn validate_seats(state: &Inventory, lines: &[OrderLine], seats: &[Seated], used: Use) -> Result<(), Refusal> {
     if state.could_have(lines, seats) { state.validate_use(seats, used) } else { Err(Refusal::OrderChanged) }
 }
 
-/// When a hold ends. Never before its own deadline, `held.until`, and plainly then.
+/// When a hold ends. Never before its own deadline, `held.until`, which is the default.
 #[inline]
 pub(super) fn deadline(state: &Inventory, held: &HeldOrder) -> Deadline {
     state.deadline(held)
 }
 
-/// Whether the state must remember how many units each buyer has of the SKU, however old they are. Plainly false.
+/// Whether the state must remember how many units each buyer has of the SKU, however old they are. Default: false.
 pub(super) fn keeps_counts(state: &Inventory, sku: SkuId) -> bool {
     state.remedies.is_unsold(sku)
 }
 
-/// Whether the features agree with the SKU's unit counts. Plainly true.
+/// Whether the features agree with the SKU's unit counts. Default: true.
 pub(super) fn is_conserved(state: &Inventory, sku: &Sku) -> bool {
     state.maps.adds_up(sku)
 }
 
-/// The earliest cluster time at which a feature needs an entry. Plainly None.
+/// The earliest cluster time at which a feature needs an entry. Default: None.
 pub(super) fn next_work(state: &Inventory) -> Option<Stamp> {
     state.lines.next_due()
 }

@@ -127,11 +127,11 @@ pub struct Inventory {
     held: Pages<Hold>,
     /// The seats of each held order that has any. For all other orders the state keeps only a fingerprint of the seats.
     held_seats: Pages<Seats>,
-    /// The payments from before [`Level::L13_JOURNALS`]. Empty below [`Level::L6_SAFEGUARDS`].
+    /// The payments from before [`Level::PAYMENT_IN_RECORD`]. Empty below [`Level::PAYMENT_IDS`].
     payments: Pages<Fingerprint>,
     buyers: GradualMap<BuyerHash, Buyer>,
     adjustments: GradualMap<KeyHash, Adjustment>,
-    /// Idempotency keys of partial returns. Empty below [`Level::L1_SHOPS`].
+    /// Idempotency keys of partial returns. Empty below [`Level::PARTIAL_RETURNS`].
     parts: GradualMap<KeyHash, PartEntry>,
     hold_deadlines: Deadlines<Packed>,
     key_deadlines: Deadlines<KeyHash>,
@@ -143,31 +143,31 @@ pub struct Inventory {
     /// The shard of the hash map `buyers` in which the next tick looks for buyers to forget.
     buyer_cursor: usize,
     level: Level,
-    /// Maps cluster time to log indexes. Empty below [`Level::L1_SHOPS`].
+    /// Maps cluster time to log indexes. Empty below [`Level::FORGETS_QUIET_BUYERS`].
     timeline: Timeline,
-    /// The member record of each member id. Empty below [`Level::L2_MEMBERS`].
+    /// The member record of each member id. Empty below [`Level::MEMBER_RECORDS`].
     member_records: Arc<MemberRecords>,
-    /// The encoded access policy. Empty below [`Level::L3_ACCESS`].
+    /// The encoded access policy. Empty below [`Level::ACCESS_POLICY`].
     policy: Policy,
-    /// Ranges of history that an operator has accepted as lost. Empty below [`Level::L5_REPAIRS`].
+    /// Ranges of history that an operator has accepted as lost. Empty below [`Level::ACCEPTED_GAPS`].
     gaps: Arc<AcceptedGaps>,
-    /// Which SKUs belong to each sale. Empty below [`Level::L7_SALES`].
+    /// Which SKUs belong to each sale. Empty below [`Level::SALES`].
     sales: Sales,
     /// The cancel slots: an upper bound on when each order was last cancelled, for validating cancels of forgotten orders. Empty below
-    /// [`Level::L9_YEARS`], like the next two fields.
+    /// [`Level::CANCEL_AT_ANY_AGE`], like the next two fields.
     slots: Slots,
     erased: ErasedOrders,
     latest: Latest,
     /// For each erased order, the hash of its buyer's name, so that a cancel can still lower the units counted towards that buyer's limits.
-    /// Empty below [`Level::L11_CHANGES`], like the next field.
+    /// Empty below [`Level::ERASED_ORDERS_STAY`].
     erased_buyers: Pages<BuyerHash>,
-    /// For each held or expired order that named a presale, the hash of the presale's name.
+    /// For each held or expired order that named a presale, the hash of the presale's name. See [`Level::HOLDS_KEEP_PRESALE`].
     presales: Pages<Fingerprint>,
-    /// Parameters that were added after the first release. They have their defaults below [`Level::L11_CHANGES`].
+    /// Parameters that were added after the first release. They have their defaults below [`Level::MORE_PARAMS`].
     more_params: MoreParams,
-    /// Where history begins, if an operator has dropped its older part. None below [`Level::L12_CHAINS`].
+    /// Where history begins, if an operator has dropped its older part. None below [`Level::DROP_HISTORY`].
     history_begin: Option<HistoryBegin>,
-    /// Sorted by kind and name. Empty below [`Level::L13_JOURNALS`].
+    /// Sorted by kind and name. Empty below [`Level::MONITORS`].
     monitors: Arc<[Monitor]>,
 
     // The state of the features. The fields of each type are private to its folder.

@@ -1,5 +1,7 @@
 //! The core of the replicated state does not know its features: it names neither their state nor their functions, and reaches them only
 //! through a short file of hooks.
+//!
+//! The check reads text. It does not follow a call from the core into one of the few files that may name a feature.
 
 use std::collections::BTreeSet;
 
@@ -50,26 +52,30 @@ fn the_hooks_are_few() {
 
 fn breaches(pages: &[Page]) -> Vec<String> {
     let state = pages.iter().find(|page| page.path.strip_prefix(STATE) == Some("mod.rs")).expect("the state has moved");
-    let fields = fields_of_features(state);
+    let types = types_of_features(state);
+    let fields = fields_of_features(state, &types);
     assert!(!fields.is_empty(), "the state has no field of a feature");
     let methods = pages.iter().filter(|page| page.path.starts_with(FEATURES)).flat_map(methods_of_state);
     let members: BTreeSet<&str> = methods.chain(fields).collect();
     let is_core = |page: &&Page| page.path.strip_prefix(STATE).is_some_and(|file| !NOT_CORE.iter().any(|other| file.starts_with(other)));
-    let named =
-        |page: &Page| uses(page, &members).into_iter().map(|name| format!("{} names `{name}`: use a hook", page.path)).collect::<Vec<_>>();
+    let named = |page: &Page| {
+        uses(page, &members, &types).into_iter().map(|name| format!("{} names `{name}`: use a hook", page.path)).collect::<Vec<_>>()
+    };
     pages.iter().filter(is_core).flat_map(named).collect()
 }
 
+/// The names that the state's `mod.rs` takes from `features`.
+fn types_of_features(state: &Page) -> Vec<&str> {
+    let uses = product_lines(state).filter_map(|(_, line)| line.split_once("use features::"));
+    uses.flat_map(|(_, path)| words(path)).filter(|word| word.starts_with(char::is_uppercase)).collect()
+}
+
 /// The fields of `Inventory` whose types come from `features`.
-fn fields_of_features(state: &Page) -> Vec<&str> {
-    let lines = || product_lines(state).map(|(_, line)| line.trim());
-    let types: Vec<&str> = lines().filter(|line| line.starts_with("use features::")).flat_map(words).collect();
-    let fields = lines().skip_while(|line| *line != "pub struct Inventory {").take_while(|line| *line != "}");
-    fields
-        .filter_map(|line| line.split_once(": "))
-        .filter(|(_, of)| words(of).any(|word| types.contains(&word)))
-        .map(|(name, _)| name)
-        .collect()
+fn fields_of_features<'a>(state: &'a Page, types: &[&str]) -> Vec<&'a str> {
+    let lines = product_lines(state).map(|(_, line)| line.trim());
+    let fields = lines.skip_while(|line| *line != "pub struct Inventory {").take_while(|line| *line != "}");
+    let is_of_feature = |of: &str| words(of).any(|word| word == "features" || types.contains(&word));
+    fields.filter_map(|line| line.split_once(": ")).filter(|(_, of)| is_of_feature(of)).map(|(name, _)| name).collect()
 }
 
 fn methods_of_state(page: &Page) -> Vec<&str> {
@@ -89,17 +95,19 @@ fn function(line: &str) -> Option<&str> {
     words(line).skip_while(|word| *word != "fn").nth(1)
 }
 
-/// The module `features`, and those `members` that the code takes from the state, whatever it calls the state.
-fn uses(page: &Page, members: &BTreeSet<&str>) -> BTreeSet<String> {
+/// The module `features`, its `types`, and those `members` that the code takes from the state, whatever it calls the state.
+fn uses(page: &Page, members: &BTreeSet<&str>, types: &[&str]) -> BTreeSet<String> {
     let code: String = product_lines(page).map(|(_, line)| line.trim()).collect::<Vec<_>>().join(" ").replace(" .", ".");
-    let typed = [": &Inventory", ": &mut Inventory", ": Inventory"].into_iter().flat_map(|of| code.match_indices(of));
-    let owners =
-        typed.filter_map(|(at, _)| words(&code[..at]).last()).chain(["state"]).chain(code.contains("impl Inventory").then_some("self"));
+    let is_reference = |between: &str| words(between).count() <= 2 && !between.contains([',', '(', ')']);
+    let typed = code.match_indices("Inventory").filter_map(|(at, _)| code[..at].rsplit_once(": ").filter(|(_, rest)| is_reference(rest)));
+    let has_impl = code.contains("impl Inventory");
+    let owners = typed.filter_map(|(before, _)| words(before).last()).chain(["state"]).chain(has_impl.then_some("self"));
     let prefixes = owners.map(|owner| format!("{owner}.")).chain(["Self::".to_owned(), "Inventory::".to_owned()]);
     let taken = prefixes.flat_map(|prefix| code.split(&prefix).skip(1).filter_map(|rest| words(rest).next()).collect::<Vec<_>>());
-    let mut found: BTreeSet<String> = taken.filter(|name| members.contains(name)).map(str::to_owned).collect();
-    found.extend(words(&code).find(|word| *word == "features").map(str::to_owned));
-    found
+    let patterns = ["let Inventory {"].into_iter().chain(has_impl.then_some("let Self {")).flat_map(|start| code.split(start).skip(1));
+    let bound = patterns.flat_map(|rest| words(rest.split('}').next().unwrap_or_default()));
+    let named = words(&code).filter(|word| *word == "features" || types.contains(word));
+    taken.chain(bound).filter(|name| members.contains(name)).chain(named).map(str::to_owned).collect()
 }
 
 fn words(code: &str) -> impl Iterator<Item = &str> {
@@ -119,7 +127,9 @@ fn a_core_file_that_names_a_feature_is_found() {
         assert_eq!(found(&format!("self.{field}.is_empty()")), 1, "{field}");
     }
     assert_eq!(found("self\n    .serve_lines(cx);"), 1);
-    assert_eq!(found("fn f(all: &Inventory) { all.board(sku); }"), 1);
+    assert_eq!(found("fn f(all: &'a mut Inventory) { all.board(sku); }"), 1);
+    assert_eq!(found("let Self { orders, lines, .. } = self;"), 1);
+    assert_eq!(found("use crate::state::SeatParty;"), 1);
     assert_eq!(found("use crate::state::features::seats::Map;"), 1);
     assert_eq!(found("hooks::tick(self, cx); order.lines.len(); // self.maps"), 0);
 }

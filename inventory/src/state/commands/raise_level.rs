@@ -11,7 +11,7 @@ impl Inventory {
     /// Raises the level. Without member records it stays below [`Level::L2_MEMBERS`], because that level needs the id of each member's
     /// disk.
     pub(in crate::state) fn raise_level(&mut self, to: Level) -> CommandOutcome {
-        let most = if self.member_records.is_empty() { Level::LEVEL_IS_STORED } else { to };
+        let most = if self.member_records.is_empty() { Level::LAST_WITHOUT_MEMBER_RECORDS } else { to };
         let had_remedies = self.level >= Level::REMEDIES_ARE_STORED;
         self.level = self.level.max(to.min(most));
         if self.level >= Level::REMEDIES_ARE_STORED && !had_remedies {

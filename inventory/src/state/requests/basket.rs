@@ -102,7 +102,7 @@ impl Inventory {
                     stop => stop.map(|_| in_line(sku)),
                 }
             }
-            Hours::Any => self.stop_by_line(sku, Caller::LateConfirm, self.clock, |_| false).map(|_| in_line(sku)),
+            Hours::Any => self.stop_by_line(sku, Caller::Order, self.clock, |_| false).map(|_| in_line(sku)),
         };
         validate_limit(sku, buyer, units)?;
         presale.map_or(Ok(()), |presale| presales::validate_limit(sku, presale, buyer, units))?;

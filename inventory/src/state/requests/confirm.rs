@@ -54,6 +54,7 @@ impl Inventory {
                     self.keep_payment(found.at, refunded);
                 }
             })?,
+            // The node has found that a call-off cancelled the order. It records its first payment, so that the list of refunds names it.
             Phase::Cancelled if options.iter().any(|option| *option == OrderOption::InCallOff) => {
                 if let Some(first) = payment.filter(|_| self.kept_payment(found.at, &found.record).is_none()) {
                     self.amend(cx, found.at, first, Status::Cancelled, options);
@@ -88,7 +89,7 @@ impl Inventory {
                 self.end_hold(cx, found.at, Phase::Released);
                 return Err(Refusal::OrderState { status: Status::Released });
             }
-            // History has only the deadline from before a pause, and would take this for a late confirm whose expiry is missing.
+            // A feature has moved the deadline without an event. Record the new one, or history would show a late confirm without an expiry.
             if held.until <= cx.clock {
                 self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());
             }

@@ -42,7 +42,7 @@ impl Inventory {
     /// The first reason for which this SKU itself does not sell to `caller` at `clock`. `is_met` says which exceptions the request has.
     #[inline]
     pub(super) fn stop(&self, sku: &Sku, caller: Caller, clock: Stamp, is_met: impl Fn(Exception) -> bool) -> Option<Reason> {
-        let stops = |reason: &Reason| sku.has(*reason, clock) && self.stops(cell(*reason, caller), sku, clock, &is_met);
+        let stops = |reason: &Reason| sku.has(*reason, clock) && self.stops(*reason, caller, sku, clock, &is_met);
         Reason::OF_SKU.into_iter().find(stops).or_else(|| self.stop_by_line(sku, caller, clock, is_met))
     }
 
@@ -52,14 +52,13 @@ impl Inventory {
         let is_planted = planted::is(if caller == Caller::Exchange { Planted::SwapPastLine } else { Planted::SellPastTheLine });
         sku.waiting.filter(|_| !is_planted)?;
         // The cell comes first, because asking the line costs more.
-        let stops =
-            |reason: &Reason| self.stops(cell(*reason, caller), sku, clock, &is_met) && hooks::line_claims(self, sku, *reason, clock);
+        let stops = |reason: &Reason| self.stops(*reason, caller, sku, clock, &is_met) && hooks::line_claims(self, sku, *reason, clock);
         Reason::OF_LINE.into_iter().find(stops)
     }
 
     /// Whether goods sell to a caller who has no exception, considering the sales above them too.
     ///
-    /// A closing time that has passed during a pause makes goods over only when the pause ends, because the merchant may still move it.
+    /// If the closing time passes during a pause, the merchant may still move it. So such goods are over only when the pause has ended.
     #[inline]
     pub(super) fn selling(&self, goods: SkuId, caller: Caller, clock: Stamp) -> Selling {
         let stops = self.upwards(goods).filter_map(|sku| self.stop(sku, caller, clock, |_| false));
@@ -67,7 +66,7 @@ impl Inventory {
         let paused_since = || self.paused_since(goods).or_else(|| hooks::held_back_since(self, goods));
         if first == Reason::Ended && paused_since().is_none_or(|since| self.has_closed_by(goods, since)) {
             Selling::Over(Reason::Ended)
-        } else if self.is_called_off(goods) && cell(Reason::CalledOff, caller) == Cell::Stops {
+        } else if self.is_called_off(goods) && cell(Reason::CalledOff, caller, self.level) == Cell::Stops {
             Selling::Over(Reason::CalledOff)
         } else {
             Selling::Waiting(first)
@@ -89,23 +88,22 @@ impl Inventory {
         self.upwards(sku).filter_map(Sku::paused_at).map(|began| began.stamp).min().filter(|_| self.level >= Level::PAUSES_STOP_CLOSING)
     }
 
-    fn stops(&self, cell: Cell, sku: &Sku, clock: Stamp, is_met: &impl Fn(Exception) -> bool) -> bool {
-        // A line serves nobody before the opening or after a close, so then it need not keep the units.
-        let has_presale = || self.level >= Level::PRESALES_BESIDE_LINES && presales::any_to_end(sku, clock);
-        match cell {
+    #[inline]
+    fn stops(&self, reason: Reason, caller: Caller, sku: &Sku, clock: Stamp, is_met: &impl Fn(Exception) -> bool) -> bool {
+        match cell(reason, caller, self.level) {
             Cell::Stops => true,
             Cell::Passes | Cell::ByRank => false,
             Cell::Unless(exceptions) => !exceptions.iter().copied().any(is_met),
-            Cell::AfterPresales => !has_presale(),
-            Cell::AfterPresalesUntilClosed => !has_presale() && sku.closed_since(self.clock).is_none(),
+            Cell::During { after_presales: true, .. } if presales::any_to_end(sku, clock) => false,
+            Cell::During { until_closed, .. } => !until_closed || sku.closed_since(self.clock).is_none(),
         }
     }
 }
 
 impl Sku {
     /// For a caller who plans ahead, as a waiting line does.
-    pub(super) fn hours_for(&self, caller: Caller) -> OpeningHours {
-        let stops = |reason| cell(reason, caller) == Cell::Stops;
+    pub(super) fn hours_for(&self, caller: Caller, level: Level) -> OpeningHours {
+        let stops = |reason| cell(reason, caller, level) == Cell::Stops;
         let is_stopped = Reason::LASTING.into_iter().any(|reason| stops(reason) && self.has(reason, Stamp(0)));
         OpeningHours {
             opens_at: self.settings.opens_at.filter(|_| stops(Reason::NotOpen)),

@@ -1,6 +1,7 @@
 //! The manual's page on what stops a sale, made from the table.
 
 use super::table::{Caller, Cell, Exception, Reason, cell};
+use crate::Level;
 
 const HEAD: &str = "# What stops a sale
 
@@ -23,7 +24,8 @@ pub fn selling_reference() -> String {
     let row = |first: &str, cells: [String; 8]| format!("| {first} | {} |\n", cells.join(" | "));
     let columns = row("reason", Caller::ALL.map(|caller| title(caller).to_owned()));
     let reasons = Reason::OF_SKU.into_iter().chain(Reason::OF_LINE);
-    let rows: String = reasons.map(|reason| row(label(reason), Caller::ALL.map(|caller| text(cell(reason, caller))))).collect();
+    let rows: String =
+        reasons.map(|reason| row(label(reason), Caller::ALL.map(|caller| text(cell(reason, caller, Level::NEWEST))))).collect();
     format!("{HEAD}{columns}|{}\n{rows}{FOOT}", "---|".repeat(Caller::ALL.len() + 1))
 }
 
@@ -61,8 +63,9 @@ fn text(cell: Cell) -> String {
         Cell::Stops => "stops".to_owned(),
         Cell::Passes => String::new(),
         Cell::Unless(exceptions) => format!("stops, unless it {}", exceptions.iter().copied().map(words).collect::<Vec<_>>().join(" or ")),
-        Cell::AfterPresales => "stops after the presales".to_owned(),
-        Cell::AfterPresalesUntilClosed => "stops after the presales, until closed".to_owned(),
+        Cell::During { after_presales, until_closed } => {
+            ["stops", if after_presales { " after the presales" } else { "" }, if until_closed { ", until closed" } else { "" }].concat()
+        }
         Cell::ByRank => "by rank".to_owned(),
     }
 }

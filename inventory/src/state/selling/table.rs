@@ -1,6 +1,8 @@
 //! Which reason stops which caller. The manual's table is made from this one.
 //!
-//! A cell decides outcomes of `apply`, so changing one requires a new level.
+//! A cell decides outcomes of `apply`, so it may change only with a new level: make it depend on `level`.
+
+use crate::Level;
 
 /// Why a SKU may not sell. If several apply, the first one is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -70,10 +72,12 @@ pub(super) enum Cell {
     Passes,
     /// It stops a request that has none of these.
     Unless(&'static [Exception]),
-    /// It stops the caller once the SKU's presales have ended.
-    AfterPresales,
-    /// The same, but no longer once the SKU is closed or past its closing time.
-    AfterPresalesUntilClosed,
+    /// It stops the caller, but maybe only once the SKU's presales have ended, or only until the SKU is closed or past its closing time. A
+    /// line serves nobody before the opening or after a close, so then it need not keep the units.
+    During {
+        after_presales: bool,
+        until_closed: bool,
+    },
     /// The caller has a rank in the line, whose own rules protect the earlier ranks.
     ByRank,
 }
@@ -98,34 +102,35 @@ impl Caller {
 #[inline]
 #[rustfmt::skip]
 #[allow(clippy::match_same_arms, reason = "each reason has a row of its own")]
-pub(super) fn cell(reason: Reason, caller: Caller) -> Cell {
+pub(super) fn cell(reason: Reason, caller: Caller, level: Level) -> Cell {
     use Exception::{AddsNothing, BringsUnits, InPresale, OverridesHours, OverridesLine, OverridesPresale};
     const STOP: Cell = Cell::Stops;
     const PASS: Cell = Cell::Passes;
     const RANK: Cell = Cell::ByRank;
-    const PUBLIC: Cell = Cell::AfterPresales;
-    const OPEN: Cell = Cell::AfterPresalesUntilClosed;
     const PRESALE: Cell = Cell::Unless(&[InPresale]);
-    const SAME: Cell = Cell::Unless(&[AddsNothing]);
+    const SWAP: Cell = Cell::Unless(&[AddsNothing]);
+    const BROUGHT: Cell = Cell::Unless(&[BringsUnits]);
     const LINE: Cell = Cell::Unless(&[OverridesLine]);
     const HOURS: Cell = Cell::Unless(&[OverridesHours]);
-    const LATE: Cell = Cell::Unless(&[OverridesHours, AddsNothing]);
-    const EARLY: Cell = Cell::Unless(&[OverridesHours, OverridesPresale, InPresale]);
-    const BROUGHT: Cell = Cell::Unless(&[BringsUnits]);
+    const HOURS_SWAP: Cell = Cell::Unless(&[OverridesHours, AddsNothing]);
+    const HOURS_PRESALE: Cell = Cell::Unless(&[OverridesHours, OverridesPresale, InPresale]);
+    let after_presales = level >= Level::PRESALES_BESIDE_LINES;
+    let public = Cell::During { after_presales, until_closed: false };
+    let on_sale = Cell::During { after_presales, until_closed: true };
 
     let row = match reason {
-        //                       Order    Confirm LateConfirm Exchange ChangedOffer Entered  Join  Line
-        Reason::Ended       => &[STOP,    PASS,   PASS,       SAME,    SAME,        LATE,    STOP, STOP],
-        Reason::CalledOff   => &[STOP,    STOP,   STOP,       STOP,    STOP,        STOP,    STOP, STOP],
-        Reason::Paused      => &[STOP,    PASS,   PASS,       STOP,    STOP,        STOP,    PASS, STOP],
-        Reason::Shortfall   => &[STOP,    PASS,   STOP,       STOP,    STOP,        BROUGHT, PASS, STOP],
-        Reason::Closed      => &[STOP,    PASS,   PASS,       STOP,    STOP,        HOURS,   PASS, STOP],
-        Reason::NotOpen     => &[PRESALE, PASS,   PRESALE,    PRESALE, PRESALE,     EARLY,   PASS, STOP],
-        Reason::Draw        => &[PUBLIC,  PASS,   OPEN,       PUBLIC,  RANK,        LINE,    PASS, RANK],
-        Reason::HeldBack    => &[PUBLIC,  PASS,   PUBLIC,     PUBLIC,  RANK,        LINE,    PASS, RANK],
-        Reason::Queue       => &[PUBLIC,  PASS,   OPEN,       PASS,    RANK,        LINE,    PASS, RANK],
-        Reason::Turn        => &[PUBLIC,  PASS,   OPEN,       PUBLIC,  RANK,        LINE,    PASS, RANK],
-        Reason::LeftWaiting => &[PASS,    PASS,   PASS,       PASS,    RANK,        LINE,    PASS, RANK],
+        //                      Order    Confirm LateConfirm Exchange ChangedOffer Entered        Join  Line
+        Reason::Ended       => [STOP,    PASS,   PASS,       SWAP,    SWAP,        HOURS_SWAP,    STOP, STOP],
+        Reason::CalledOff   => [STOP,    STOP,   STOP,       STOP,    STOP,        STOP,          STOP, STOP],
+        Reason::Paused      => [STOP,    PASS,   PASS,       STOP,    STOP,        STOP,          PASS, STOP],
+        Reason::Shortfall   => [STOP,    PASS,   STOP,       STOP,    STOP,        BROUGHT,       PASS, STOP],
+        Reason::Closed      => [STOP,    PASS,   PASS,       STOP,    STOP,        HOURS,         PASS, STOP],
+        Reason::NotOpen     => [PRESALE, PASS,   PRESALE,    PRESALE, PRESALE,     HOURS_PRESALE, PASS, STOP],
+        Reason::Draw        => [on_sale, PASS,   on_sale,    public,  RANK,        LINE,          PASS, RANK],
+        Reason::HeldBack    => [public,  PASS,   public,     public,  RANK,        LINE,          PASS, RANK],
+        Reason::Queue       => [on_sale, PASS,   on_sale,    PASS,    RANK,        LINE,          PASS, RANK],
+        Reason::Turn        => [on_sale, PASS,   on_sale,    public,  RANK,        LINE,          PASS, RANK],
+        Reason::LeftWaiting => [PASS,    PASS,   PASS,       PASS,    RANK,        LINE,          PASS, RANK],
     };
     row[caller as usize]
 }

@@ -15,6 +15,7 @@ impl Inventory {
             let Some(at) = self.hold_deadlines.pop_due(clock) else { return };
             // The deadline may be stale: the hold may have ended, or been extended to a later deadline.
             let Some(held) = self.held.get(at).filter(|held| self.hold_deadlines.is_due(held.until, clock)) else { continue };
+            // A paused hold is parked under its SKU. The end of the pause files it under a deadline again.
             match hooks::deadline(self, held) {
                 Deadline { paused_by: Some(sku), .. } => self.hold_deadlines.park(sku.0, at),
                 Deadline { until, .. } if !self.hold_deadlines.is_due(until, clock) => self.hold_deadlines.push(until, at),

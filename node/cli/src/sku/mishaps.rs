@@ -45,7 +45,12 @@ pub(super) async fn pause(client: &Client, name: &str, json: bool) -> Result<(),
         output::warning(&format!("note: while buyers wait for {name}, a line also holds back the goods of {sale} that compete with it"));
     }
     hours::note_next_end(client, sku).await;
-    warn_below(client, Level::OPEN_KEEPS_HALT, "any `open` ends the pause, and a line passes over paused goods").await;
+    warn_below(
+        client,
+        Level::OPEN_KEEPS_HALT.max(Level::LINES_HOLD_BACK),
+        "any `open` ends the pause, and a line passes over paused goods",
+    )
+    .await;
     Ok(())
 }
 

@@ -100,7 +100,7 @@ impl Inventory {
             Exception::BringsUnits => brought > 0,
             Exception::OverridesHours => passes.has(Passes::HOURS),
             Exception::OverridesPresale => overrides_presale,
-            Exception::OverridesLine => passes.has(Passes::LINE) || credit.is_offer,
+            Exception::OverridesLine => passes.has(Passes::LINE),
         });
         let by_line = refuse_by_hours(sku, stop, clock, named.is_some())?;
         let presale = named.filter(|_| !passes.has(Passes::HOURS) && !overrides_presale);

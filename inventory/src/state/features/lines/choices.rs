@@ -120,7 +120,7 @@ impl WaitingLine {
 impl Inventory {
     pub(super) fn reach(&self, goods: SkuId) -> Reach {
         self.upwards(goods).fold(Reach { free: u64::MAX, opens_at: Stamp(0), closes_at: None }, |reach, sku| {
-            let hours = sku.hours_for(Caller::Line);
+            let hours = sku.hours_for(Caller::Line, self.level);
             Reach {
                 free: reach.free.min(self.most_at_once(sku)),
                 opens_at: reach.opens_at.max(hours.opens_at.unwrap_or_default()),

@@ -9,7 +9,7 @@
 use super::line::WaitingLine;
 use crate::planted::{self, Planted};
 use crate::state::{Inventory, Sku};
-use crate::{MAX_LINE_SKUS, SkuId, Stamp};
+use crate::{Level, MAX_LINE_SKUS, SkuId, Stamp};
 
 const _: () = assert!(MAX_LINE_SKUS < 128);
 
@@ -32,7 +32,7 @@ impl Inventory {
     /// Time alone never makes the result smaller, so the line needs no timer for it.
     pub(super) fn held_back(&self, sku: SkuId) -> HeldBack {
         let mut held = HeldBack::default();
-        let has_pauses = !self.pauses.is_empty() && !planted::is(Planted::PausedIsSoldOut);
+        let has_pauses = !self.pauses.is_empty() && self.level >= Level::LINES_HOLD_BACK && !planted::is(Planted::PausedIsSoldOut);
         let is_paused = |line: &&WaitingLine| has_pauses && line.numbered(sku).any(|(_, goods)| self.paused_since(goods).is_some());
         let Some(line) = self.lines.get(sku).filter(is_paused) else { return held };
         let fits = |&(number, goods): &(u8, SkuId)| !self.is_called_off(goods) && line.places.any_fits(number, self.reach(goods).free);
