@@ -3,37 +3,32 @@
 //! Each `released-COMMIT.tar.gz` has the directories of two clusters of `holdfast dev` of that commit, `clean` stopped by Ctrl-C and
 //! `killed` by SIGKILL, each with a JSON file that says what it holds. Those of 0.2.0 are at level 4, with lines, throw-away access keys,
 //! an order with deeply nested metadata, and a backup. Those of 0.3.0 are at level 10, and add sales, seats, payments and a retired SKU.
-//! Those of 0.4.0 are at level 11, with packed history, and add replaced orders, a house seat and a picture. Those of 0.5.0 are at level
-//! 12, and those of 0.6.0 at level 13.
+//! Those of 0.4.0 are at level 11, with packed history, and add replaced orders, a house seat and a picture. Later releases each have a module.
 
 mod going_on;
 mod journals;
+mod remedies;
+mod starting;
 mod volumes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
-use holdfast_tests::cluster::{Cluster, Start};
+use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call, Connection};
 use holdfast_tests::ledger::Entry;
 use holdfast_tests::limits::{AGREED_WITHIN, CALL_WITHIN, LEDGER_PAGE, READY_WITHIN};
 use holdfast_tests::operator::Audit;
-use holdfast_tests::options::Member;
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{command_line, program, wait};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
-use tempfile::TempDir;
-use tokio::process::Command;
-use toml::Table;
 
 use self::going_on::{ensure_pictures, replace_on, sell_on, sell_seats_on};
-
-const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/system/fixtures");
+use self::starting::{restore, start, unpack};
 
 /// A release: its commit, and the level of its clusters.
 type Release = (&'static str, u64);
@@ -42,8 +37,6 @@ const FIRST: Release = ("6df38a6", 0);
 const SECOND: Release = ("d2a2593", 4);
 const THIRD: Release = ("5fd77aa", 10);
 const FOURTH: Release = ("c2ccf60", 11);
-const FIFTH: Release = ("c5c77d5", 12);
-const SIXTH: Release = ("d247f4d", 13);
 
 /// Stands for the [`nested`] arrays, which a `Value` cannot read inside a list.
 const NESTED: &str = r#""nested arrays""#;
@@ -146,10 +139,7 @@ async fn a_backup_with_replaced_orders_is_restored_whole() -> Result<()> {
 async fn is_restored_whole(release: Release, backup: &str) -> Result<()> {
     let (turn, room) = (Turn::share().await?, unpack(release).await?);
     let (written, dir) = (Written::read(room.path(), "clean")?, room.path().join("clean"));
-    (1..=3).try_for_each(|id| std::fs::remove_dir_all(dir.join(format!("node-{id}"))))?;
-    let mut restore = command_line::holdfast(program!(), &["restore", backup, "--out", ".", "--json"]);
-    restore.current_dir(&dir);
-    command_line::run_within(restore, READY_WITHIN).await?.json()?;
+    restore(&dir, backup).await?;
     let cluster = start(&turn, &dir).await?;
     // A restore closes the SKUs that have seats.
     for sku in written.skus_with_seats() {
@@ -242,58 +232,6 @@ impl Written {
                 && (was.reference.as_deref(), metadata) == (now["reference"].as_str(), now.get("metadata"))
         }))
     }
-}
-
-/// Every machine that builds Rust has `tar` and `gzip`.
-async fn unpack((commit, _): Release) -> Result<TempDir> {
-    let (room, archive) = (tempfile::tempdir()?, format!("{FIXTURES}/released-{commit}.tar.gz"));
-    let mut tar = Command::new("tar");
-    tar.args(["-xzf", &archive, "-C"]).arg(room.path());
-    let said = command_line::run(tar).await?;
-    ensure!(said.code == Some(0), "cannot unpack {archive}: {}", said.stderr);
-    Ok(room)
-}
-
-/// Starts the cluster with its own `cluster.toml`, changed to free ports, at the time when it was written: later its holds would be
-/// over.
-async fn start(turn: &Turn, dir: &Path) -> Result<Cluster> {
-    let mut options = crate::options();
-    options.data_roots = vec![dir.to_owned(); 3];
-    let mut cluster = Cluster::prepare(turn, options)?;
-    let config: Table = std::fs::read_to_string(dir.join("cluster.toml"))?.parse()?;
-    std::fs::write(cluster.config(), on_ports_of(cluster.members(), config)?.to_string())?;
-    if dir.join("access.secret").exists() {
-        std::fs::copy(dir.join("access.secret"), cluster.dir().join("access.secret"))?;
-    }
-    spawn_all(&mut cluster, &clock_of(dir)?).await?;
-    Ok(cluster)
-}
-
-fn clock_of(dir: &Path) -> Result<Start> {
-    let millis = |time: SystemTime| anyhow::Ok(i64::try_from(time.duration_since(UNIX_EPOCH)?.as_millis())?);
-    let offset = millis(std::fs::metadata(dir.with_extension("json"))?.modified()?)? - millis(SystemTime::now())?;
-    Ok(Start { more: vec![format!("--clock-offset-ms={offset}")], ..Start::default() })
-}
-
-async fn spawn_all(cluster: &mut Cluster, how: &Start) -> Result<()> {
-    for id in cluster.ids() {
-        cluster.spawn_as(id, how)?;
-    }
-    for id in cluster.ids() {
-        cluster.ready(id).await?;
-    }
-    Ok(())
-}
-
-fn on_ports_of(members: &[Member], mut config: Table) -> Result<Table> {
-    let written = config.get_mut("members").and_then(|members| members.as_array_mut()).context("no members")?;
-    ensure!(written.len() == members.len(), "{} members", written.len());
-    for (written, member) in written.iter_mut().zip(members) {
-        for (listener, address) in [("api", member.api), ("admin", member.admin), ("peer", member.peer)] {
-            written[listener] = address.to_string().into();
-        }
-    }
-    Ok(config)
 }
 
 /// Node `id` has every SKU's units, every order and every place, and lists no other orders than those of served places and of `reads`.

@@ -3,7 +3,9 @@
 use anyhow::Result;
 
 use super::volumes::opens_whole_after_a_raise_and_a_kill;
-use super::{SIXTH, is_restored_whole, opens_whole_and_sells_on};
+use super::{Release, is_restored_whole, opens_whole_and_sells_on};
+
+const SIXTH: Release = ("d247f4d", 13);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stopped_cluster_opens_whole_and_sells_on() -> Result<()> {

@@ -6,9 +6,10 @@ use holdfast_tests::command_line;
 use holdfast_tests::turn::Turn;
 
 use super::going_on::sell_on;
-use super::{
-    FIFTH, Release, Written, clock_of, ensure_verified, ensure_whole, is_restored_whole, opens_whole_and_sells_on, spawn_all, start, unpack,
-};
+use super::starting::{clock_of, spawn_all, start, unpack};
+use super::{Release, Written, ensure_verified, ensure_whole, is_restored_whole, opens_whole_and_sells_on};
+
+const FIFTH: Release = ("c5c77d5", 12);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stopped_cluster_opens_whole_and_sells_on() -> Result<()> {
