@@ -2,6 +2,7 @@
 
 import asyncio
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -83,6 +84,21 @@ def test_each_call_is_a_span_in_its_own_trace_and_a_joined_request_in_none(nodes
     ids = [calls[buyer].context for buyer in "01"]
     alone = [f"00-{each.trace_id:032x}-{each.span_id:016x}-{each.trace_flags:02x}" for each in ids]
     assert [seen.headers.get("traceparent") for seen in node.seen] == alone + [None] * (BUYERS - 2)
+
+
+def test_an_order_that_fails_at_first_is_one_span_from_its_beginning(nodes: Nodes, spans: InMemorySpanExporter) -> None:
+    def step(exchange: Exchange) -> None:
+        arrivals.append(time.time_ns())
+        exchange.act("no leader" if len(arrivals) == 1 else "held")
+
+    async def run() -> None:
+        async with AsyncHoldfast(nodes.start(step).url, attempt_timeout=5) as client:
+            await buy_in_a_task(client, "ann")
+
+    arrivals: list[int] = []
+    asyncio.run(run())
+    (span,) = [span for span in spans.get_finished_spans() if span.parent]
+    assert len(arrivals) == 2 and (span.start_time or 0) < arrivals[0] < arrivals[1] < (span.end_time or 0)
 
 
 def with_id(name: str) -> Step:

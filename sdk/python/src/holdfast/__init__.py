@@ -7,7 +7,7 @@ all threads, event loops and forked processes.
     _async                                    the calls, and the loop that repeats them
     _request, _reply, _fate, _batch, _pace    what that loop decides, without IO
     _flow                                     budgets of retries, and whether the cluster sheds load
-    _join_queue, _joined                      which calls share a request, and its form
+    _call, _join_queue, _joined               calls that may share a request, which of them do, and its form
     _nodes, _clock, _feed, _subject           what it learns from answers
     _trace                                    its span and request id
     _async_io, _sync_io                       what differs between the two clients

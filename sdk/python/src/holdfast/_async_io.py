@@ -30,6 +30,7 @@ __all__ = [
     "default_transport",
     "detach",
     "is_over",
+    "let_others_run",
     "may_wait",
     "new_lock",
     "result",
@@ -70,15 +71,13 @@ class Signal:
         if self._woken and not self._woken.done():
             self._woken.set_result(None)
 
-    async def wait(self, seconds: float | None) -> None:
-        loop = asyncio.get_running_loop()
-        self._woken = loop.create_future()
-        timer = None if seconds is None else loop.call_later(seconds, self.set)
-        try:
-            await self._woken
-        finally:
-            if timer:
-                timer.cancel()
+    def wait(self, seconds: float | None) -> Awaitable[None]:
+        woken: asyncio.Future[None] = asyncio.Future()
+        self._woken = woken
+        if seconds is not None:
+            timer = woken.get_loop().call_later(seconds, self.set)
+            woken.add_done_callback(lambda _: timer.cancel())
+        return woken
 
 
 def new_lock() -> Lock:
@@ -87,6 +86,11 @@ def new_lock() -> Lock:
 
 def may_wait() -> bool:
     return True
+
+
+async def let_others_run() -> None:
+    """The tasks that are ready run first, so that their calls can share a request with this one."""
+    await asyncio.sleep(0)
 
 
 async def sleep(seconds: float) -> None:

@@ -34,15 +34,14 @@ class SharedRetries:
 class Pace:
     """The timing of one call."""
 
-    def __init__(self, retry_for: float, flow: Flow) -> None:
-        self._began, self._retry_for = monotonic(), retry_for
+    def __init__(self, retry_for: float, flow: Flow, began: float) -> None:
+        self._began, self._retry_for = began, retry_for
         self._last_start = self._began + retry_for
         self._longest = FIRST_PAUSE_SECONDS
         self.flow = flow
         self._shared: SharedRetries | None = None
         self._shared_retries = 0
         self.credit = MAX_QUEUED_SECONDS
-        flow.note_call(self._began)
 
     @property
     def left(self) -> float:

@@ -2,15 +2,14 @@
 
 import json
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from enum import Enum, auto
-from functools import cached_property
 from typing import Any
 
 from .models import Problem
 
 
-@dataclass
+@dataclass(slots=True)
 class Reply:
     node: str
     status: int
@@ -26,6 +25,7 @@ class Reply:
     """The deadline under which the fates have its attempt."""
     stream: Any = None
     """Only of a feed: the open response."""
+    _problem: Problem | None = field(default=None, init=False)
 
     @staticmethod
     def of(node: str, status: int, fields: Iterable[tuple[str, str]], body: Any) -> "Reply":
@@ -47,9 +47,14 @@ class Reply:
         """Nodes before 0.6.0 have it only in problems."""
         return (None if self.is_success else self.problem.request_id) or self.headers.get("x-request-id")
 
-    @cached_property
+    @property
     def problem(self) -> Problem:
         """The problem of an answer other than 2xx. Its type is `about:blank` if a proxy answered."""
+        # Not `cached_property`: in Python 3.11 all replies share its lock, which a forked worker could inherit locked.
+        self._problem = self._problem or self._read_problem()
+        return self._problem
+
+    def _read_problem(self) -> Problem:
         status = self.status
         try:
             problem = Problem.from_json(self.body)

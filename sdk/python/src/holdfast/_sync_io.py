@@ -30,6 +30,7 @@ __all__ = [
     "default_transport",
     "detach",
     "is_over",
+    "let_others_run",
     "may_wait",
     "new_lock",
     "result",
@@ -93,6 +94,10 @@ def new_lock() -> Lock:
 def may_wait() -> bool:
     """Whether a call may wait for another. Not with cooperative sockets and native locks: the wait would stop the other call too."""
     return not socket.socket.__module__.startswith(("gevent", "eventlet")) or threading.Lock.__module__ != "_thread"
+
+
+def let_others_run() -> None:
+    """Threads do so anyway."""
 
 
 def sleep(seconds: float) -> None:

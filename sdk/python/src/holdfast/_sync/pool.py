@@ -11,8 +11,9 @@ from .._errors import ClosedError
 from .._flow import Traffic
 from .._fork import LOCK
 from .._join_queue import JoinQueue
-from .._joined import CONFIRMS, CREATES
+from .._joined import CONFIRMS, CREATES, Kind
 from .._limits import MAX_ATTEMPTS, MAX_POLLS
+from .._model import Model
 from .._nodes import Trust
 from .given import GivenTransport, MockedTransport, may_be_mocked
 from .transport import Transport
@@ -28,7 +29,7 @@ class Pool:
         self.key_lock = _sync_io.new_lock()
         # The user's client may add to each request what belongs to one call, such as a credential. A mock expects single requests.
         may_join = may_wait and not isinstance(transport, GivenTransport)
-        self.queues = {kind: JoinQueue() for kind in (CREATES, CONFIRMS) if may_join}
+        self.queues: dict[Kind[Model], JoinQueue] = {kind: JoinQueue() for kind in (CREATES, CONFIRMS) if may_join}
 
 
 class Pools:
