@@ -78,7 +78,7 @@ class Exchange(BaseHTTPRequestHandler):
         with suppress(ConnectionError):
             self.act(step)
 
-    do_POST = do_PATCH = do_DELETE = do_GET
+    do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
 
     def act(self, step: "Step") -> None:
         """Each item of a joined request gets the answer."""

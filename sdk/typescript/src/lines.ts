@@ -1,11 +1,14 @@
 // The calls of lines, and of places in them.
 
 import type { Caller } from "./caller.js";
+import { needsRound, withRound } from "./drand.js";
+import { RefusedError } from "./errors.js";
 import { POLL_PAUSE_MS } from "./limits.js";
 import { type CallOptions, only, whole } from "./options.js";
 import { sleep } from "./pace.js";
 import { walk } from "./pages.js";
 import * as plain from "./plain.js";
+import { prepare } from "./request.js";
 import { timers } from "./timers.js";
 import type { JoinLine, LineBoard, LinePlace, ListPlacesQuery, PlacePage, ReadRollQuery, RollPage, SetLine } from "./types.js";
 
@@ -39,9 +42,25 @@ export class Lines extends plain.Lines {
     return this.#caller.call("readRoll", { id: sku, query }, options);
   }
 
-  /** Gives a SKU a line, or replaces the settings of its line. For operators. */
-  set(sku: string, body: SetLine, options?: CallOptions): Promise<LineBoard> {
-    return this.#caller.call("setLine", { id: sku, body }, options);
+  /**
+   * Gives a SKU a line, or replaces the settings of its line. For operators. The beacon `drand` becomes the first round of drand that is
+   * ten minutes after `draw_at`, and only that round's signature draws the line.
+   */
+  async set(sku: string, body: SetLine, options?: CallOptions): Promise<LineBoard> {
+    const rounded = body && needsRound(body) ? withRound(body) : undefined;
+    // A line that has this text already keeps it, because its beacon cannot change once a buyer has joined.
+    const isNew = rounded && (await this.#beacon(sku, options)) !== body.beacon;
+    return this.#caller.call("setLine", { id: sku, body: isNew ? rounded : body }, options);
+  }
+
+  async #beacon(sku: string, options?: CallOptions): Promise<string | null | undefined> {
+    try {
+      const { body } = await this.#caller.reply({ ...prepare("readBoard", { id: sku }, options), admin: true });
+      return (body as LineBoard).draw?.beacon;
+    } catch (error) {
+      if (error instanceof RefusedError) return undefined;
+      throw error;
+    }
   }
 
   /** Draws a line with the public number that its beacon names. For operators. */

@@ -6,7 +6,7 @@ import { createServer, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
-import type { AdjustStock, CreateLine, CreateOrder, PlanRow, Problem } from "../src/index.js";
+import type { AdjustStock, CreateLine, CreateOrder, PlanRow, Problem, SetLine } from "../src/index.js";
 
 export interface Answer {
   status: number;
@@ -76,9 +76,12 @@ export type Step = string | ((response: ServerResponse) => void);
 export const NOW_MS = 1_000_000;
 export const ORDER = { buyer: "ann", lines: [{ sku: "tee", quantity: 1 }] };
 /** The tests run at the top of the repository. */
-export const FILE: { answers: Record<string, Answer>; scenarios: Scenario[]; joined_scenarios: JoinedScenario[] } = JSON.parse(
-  readFileSync("sdk/scenarios.json", "utf8"),
-);
+export const FILE: {
+  answers: Record<string, Answer>;
+  scenarios: Scenario[];
+  joined_scenarios: JoinedScenario[];
+  beacons: { name: string; line: SetLine; present?: string; sent?: Partial<SetLine> }[];
+} = JSON.parse(readFileSync("sdk/scenarios.json", "utf8"));
 
 /** A node that follows `steps` and then repeats the last one. All items of a joined request get the same step. */
 export async function node(test: TestContext, steps: Step[], time = "time"): Promise<ScriptedNode> {

@@ -13,6 +13,7 @@ all threads, event loops and forked processes.
     _async_io, _sync_io                       what differs between the two clients
     _async_http, _sync_http                   their default transports: aiohttp and http.client
     _tokens, _webhooks, _puzzle, _seats       what needs no node
+    _drand                                    the round of drand that decides a draw
     _monotonic, testing, pytest_plugin        real time under a fake clock; a cluster for a shop's tests
     _sync, models, params, _contract          generated, as are _arguments and _async/plain
 """

@@ -6,6 +6,8 @@ from typing import Unpack
 
 from .. import _async_io, _contract, models, params
 from .._checks import within
+from .._drand import needs_round, with_round
+from .._errors import RefusedError
 from .._limits import POLL_PAUSE_SECONDS
 from .._monotonic import monotonic
 from . import plain
@@ -27,8 +29,24 @@ class AsyncLines(plain.AsyncLines):
         return await self._caller.call(_contract.READ_ROLL.request(sku, query=query))
 
     async def set(self, sku: str, **body: Unpack[params.SetLine]) -> models.LineBoard:
-        """Gives a SKU a line, or replaces the settings of its line. For operators."""
+        """Gives a SKU a line, or replaces the settings of its line. For operators.
+
+        The beacon `drand` becomes the first round of drand that is ten minutes after `draw_at`. Only that round's signature draws the line.
+        """
+        rounded = with_round(body) if needs_round(body) else None
+        # A line that has this text already keeps it, because its beacon cannot change once a buyer has joined.
+        if rounded and await self._beacon(sku) != body.get("beacon"):
+            body = rounded
         return await self._caller.call(_contract.SET_LINE.request(sku, body=body))
+
+    async def _beacon(self, sku: str) -> str | None:
+        request = _contract.READ_BOARD.request(sku)
+        request.is_admin = True
+        try:
+            draw = (await self._caller.call(request)).draw
+        except RefusedError:
+            return None
+        return draw.beacon if draw else None
 
     async def draw(self, sku: str, beacon: str) -> models.LineBoard:
         """Draws a line with the public number that its beacon names. For operators."""
