@@ -17,6 +17,47 @@ from install import Installed
 
 RUNNERS = "jest@30.5.2 vitest@3.2.4"
 MOST_LINES_OF_SET_UP = 10
+RIGHTS_IN_SCRIPT = """
+import { Holdfast } from "holdfast-sdk";
+test("a shop has the rights of production, also where the cluster began without keys", async () => {
+  const late = await DevCluster.start();
+  try {
+    const keyless = new Holdfast({ admin: late.env.HOLDFAST_ADMIN });
+    expect((await keyless.skus.get("demo")).sku).toBe("demo");
+    for (const { client, shopClient } of [cluster, late]) {
+      await shopClient.orders.create({ buyer: "ann", lines: [{ sku: "demo", quantity: 1 }], confirm: true });
+      await expect(shopClient.skus.get("demo")).rejects.toMatchObject({ code: "forbidden" });
+      expect((await client.skus.get("demo")).sku).toBe("demo");
+    }
+    await expect(keyless.skus.get("demo")).rejects.toMatchObject({ code: "unauthorized" });
+  } finally {
+    await late.stop();
+  }
+}, 60_000);
+"""
+RIGHTS_IN_PYTHON = """
+import asyncio, os, holdfast
+
+def test_a_shop_has_the_rights_of_production(dev_cluster):
+    keyless = holdfast.Holdfast(admin=os.environ["HOLDFAST_ADMIN"])
+    assert keyless.skus.get("demo").sku == "demo"
+    hold = buy(dev_cluster, "ann")
+    for call in (lambda client: client.skus.get("demo"), lambda client: client.orders.history(hold.id)):
+        assert call(dev_cluster.client)
+        assert pytest.raises(RefusedError, call, dev_cluster.shop_client).value.code == "forbidden"
+        assert pytest.raises(RefusedError, call, keyless).value.code == "unauthorized"
+
+def test_a_shop_for_asyncio_has_them_in_each_loop(dev_cluster):
+    client = dev_cluster.async_shop_client
+    hold = asyncio.run(client.orders.create(buyer="ann", lines=[{"sku": "demo", "quantity": 1}]))
+    assert asyncio.run(client.orders.confirm(hold.id, payment="pay-1")).status == "confirmed"
+    assert pytest.raises(RefusedError, asyncio.run, client.skus.get("demo")).value.code == "forbidden"
+
+def test_a_shop_that_reads_the_environment_has_them(dev_cluster_with_keys):
+    client = holdfast.Holdfast(os.environ["HOLDFAST_API"], admin=os.environ["HOLDFAST_ADMIN"], key=os.environ["HOLDFAST_KEY"])
+    assert client.orders.get(buy(dev_cluster_with_keys, "ann").id).status == "held"
+    assert pytest.raises(RefusedError, client.skus.get, "demo").value.code == "forbidden"
+"""
 FAKE_TIMERS = """
 import { Holdfast } from "holdfast-sdk";
 beforeEach(() => void (globalThis.vi ?? jest).useFakeTimers());
@@ -71,7 +112,7 @@ def the_page(installed: Installed, checks: Checks) -> None:
     for code in (script, python):
         lines = sum(map(bool, re.split(r"\n(?:def )?test", code)[0].splitlines()))
         checks.that(lines <= MOST_LINES_OF_SET_UP and not re.search("sleep|setTimeout", code), f"{lines} lines of set-up, and no sleep")
-    run_suites(installed, checks, "page", script, python)
+    run_suites(installed, checks, "page", script + RIGHTS_IN_SCRIPT, python + RIGHTS_IN_PYTHON)
     # Jest fakes its timers before the SDK is imported, and Vitest afterwards.
     run_suites(installed, checks, "faked", script + FAKE_TIMERS, python + FROZEN, """--config '{"fakeTimers":{"enableGlobally":true}}'""")
 

@@ -5,12 +5,13 @@ import json
 import multiprocessing
 import threading
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
 import httpx
 import pytest
-from holdfast import AsyncHoldfast, Holdfast, OutcomeUnknownError, UnavailableError
+from holdfast import AsyncHoldfast, Holdfast, OutcomeUnknownError, RefusedError, UnavailableError, models
 from holdfast._fork import LOCK
 from scripted import FILE, ORDER, Exchange, Nodes
 
@@ -26,8 +27,12 @@ def kept_open(exchange: Exchange) -> None:
 
 
 def port_in_child(holdfast: Holdfast) -> object:
+    return in_child(lambda: holdfast.orders.create(**ORDER).raw["port"])
+
+
+def in_child(work: Callable[[], object]) -> object:
     receiving, sending = multiprocessing.Pipe()
-    child = multiprocessing.get_context("fork").Process(target=lambda: sending.send(holdfast.orders.create(**ORDER).raw["port"]))
+    child = multiprocessing.get_context("fork").Process(target=lambda: sending.send(work()))
     child.start()
     try:
         assert receiving.poll(20)
@@ -70,6 +75,60 @@ def test_each_call_may_have_a_new_event_loop(nodes: Nodes, is_given: bool) -> No
     holdfast = AsyncHoldfast(node.url, http_client=http, attempt_timeout=5, retry_for=0)
     assert [asyncio.run(holdfast.orders.create(**ORDER)).id for _ in range(4)] == ["o-1"] * 4
     assert len(node.seen) == 4 and len(holdfast._caller.sender.pools._pools) == 1
+
+
+def test_an_application_may_start_and_end_with_its_client_again(nodes: Nodes) -> None:
+    url = nodes.start(kept_open).url
+    blocking, other = Holdfast(url, attempt_timeout=5, retry_for=0), AsyncHoldfast(url, attempt_timeout=5, retry_for=0)
+
+    async def lifespans() -> None:
+        for _ in range(2):
+            async with other:
+                assert len({(await other.orders.get("o-1")).raw["port"] for _ in range(2)}) == 1
+            with pytest.raises(RuntimeError, match="is closed"):
+                await other.orders.get("o-1")
+
+    for _ in range(2):
+        asyncio.run(lifespans())
+        with blocking:
+            assert len({blocking.orders.get("o-1").raw["port"] for _ in range(2)}) == 1
+
+
+def test_a_forked_worker_with_a_loop_of_its_own_leaves_the_connection_to_its_parent(nodes: Nodes) -> None:
+    holdfast = AsyncHoldfast(nodes.start(kept_open).url, attempt_timeout=5, retry_for=0)
+
+    async def port() -> object:
+        return (await holdfast.orders.create(**ORDER)).raw["port"]
+
+    async def in_worker() -> object:
+        async with holdfast:
+            return await port()
+
+    with asyncio.Runner() as parent:
+        before = parent.run(port())
+        assert in_child(lambda: asyncio.run(in_worker())) != before
+        assert parent.run(port()) == before
+
+
+def test_a_forked_worker_reads_a_refusal_while_a_thread_of_its_parent_reads_one(nodes: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
+    inside, forked, read = threading.Event(), threading.Event(), models.Problem.from_json
+
+    def slowly(raw: object) -> models.Problem:
+        if not inside.is_set():
+            inside.set()
+            forked.wait(30)
+        return read(raw)
+
+    def refusal() -> object:
+        return pytest.raises(RefusedError, holdfast.orders.create, **ORDER).value.code
+
+    monkeypatch.setattr(models.Problem, "from_json", slowly)
+    with Holdfast(nodes.start("sold out").url, attempt_timeout=5) as holdfast, ThreadPoolExecutor() as threads:
+        in_parent = threads.submit(refusal)
+        inside.wait()
+        assert in_child(refusal) == "sold-out"
+        forked.set()
+        assert in_parent.result() == "sold-out"
 
 
 def test_event_loops_in_several_threads_share_a_client(nodes: Nodes) -> None:

@@ -16,6 +16,7 @@ import { abortable, Pace, type SharedRetries } from "./pace.js";
 import { search } from "./puzzle.js";
 import { type Parts, prepare, type Request, waitMsOf } from "./request.js";
 import { CALLS_CAN_VANISH, canShareFetch } from "./runtime.js";
+import { frameworkSignal } from "./signals.js";
 import { foreignField } from "./subject.js";
 import { timers } from "./timers.js";
 import { type Trace, traced } from "./trace.js";
@@ -179,6 +180,7 @@ export class Caller {
   /** Sends the request to the current node, and once more if that refuses a token that can be renewed. */
   async #attempt(request: Request, fates: Fate[], mayRenew = true, group?: Group): Promise<Attempt> {
     const node = this.nodes(request).current();
+    const isShared = this.#key.isAsked;
     // A call with a token of its own leaves the client's key alone.
     const key = request.headers.authorization ? undefined : this.#key.header();
     const headers = { ...request.headers };
@@ -186,6 +188,10 @@ export class Caller {
       if (key) headers.authorization = await (request.signal ? abortable(key, request.signal) : key);
     } catch (cause) {
       request.signal?.throwIfAborted();
+      const signal = !group && frameworkSignal(cause);
+      // It belongs to the incoming request in which the function ran. Any other call runs the function itself.
+      if (signal && isShared) return this.#attempt(request, fates, mayRenew);
+      if (signal) throw signal;
       return { detail: "the function for the key failed", waitMs: Infinity, cause };
     }
     let untilMs = request.operation.method === "GET" ? 0 : Infinity;

@@ -97,6 +97,33 @@ export class WebhookError extends HoldfastError {
   override name = "WebhookError";
 }
 
+const CLASSES = {
+  HoldfastError,
+  RefusedError,
+  UnavailableError,
+  OutcomeUnknownError,
+  ProtocolError,
+  UsageError,
+  ClusterChangedError,
+  WebhookError,
+};
+for (const [name, kind] of Object.entries(CLASSES)) share(kind, name);
+
+/**
+ * Makes `instanceof` recognize this class's errors from every copy of the package. Bundlers and hot reloading make copies, while a client
+ * on `globalThis` keeps throwing those of the first.
+ */
+function share(kind: { prototype: Error }, name: string): void {
+  const mark = Symbol.for(`holdfast-sdk.${name}`);
+  Object.defineProperty(kind.prototype, mark, { value: true });
+  Object.defineProperty(kind, Symbol.hasInstance, {
+    // A program's own subclass inherits this function, and must not match the errors of its parent.
+    value(this: { prototype: Error }, value: unknown): boolean {
+      return this === kind ? mark in Object(value) : Function.prototype[Symbol.hasInstance].call(this, value);
+    },
+  });
+}
+
 export function codeOf(problem: Problem): ProblemType | undefined {
   return problem.type?.startsWith(URN) ? problem.type.slice(URN.length) : undefined;
 }

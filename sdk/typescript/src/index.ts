@@ -9,8 +9,8 @@
 // transport, dispatch, trust                one attempt: through `fetch`, or more cheaply in Node
 // nodes, clock, key                         its node, its deadline and its credential
 // flow, turns, subject                      when it may start, and whether its answer is its own
-// runtime, trace                            what differs between runtimes; spans and request ids
-// tokens, webhooks, puzzle, crypto          what needs no node
+// runtime, signals, trace                   what differs between runtimes; what frameworks throw; spans and request ids
+// tokens, webhooks, puzzle, drand, crypto   what needs no node
 // timers, testing                           real time under fake timers; a cluster for a shop's tests
 // types, contract, plain                    generated
 

@@ -25,6 +25,11 @@ export class Key {
     return this.#mayBeToken;
   }
 
+  /** Whether `header` would return what an earlier call has asked for. */
+  get isAsked(): boolean {
+    return this.#header !== undefined;
+  }
+
   /** The `Authorization` header. Calls that ask at the same time share one call of the function, unless its owner can vanish. */
   header(): Promise<string> | undefined {
     if (!this.#source || this.#header) return this.#header;

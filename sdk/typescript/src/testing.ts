@@ -29,6 +29,7 @@ interface Description {
   api: string[];
   admin: string[];
   clock: string;
+  dir: string;
   webhook_secret: string;
   shop_key?: string;
   operator_key?: string;
@@ -58,8 +59,10 @@ interface Modules {
 
 /** A temporary `holdfast dev` on free ports, with a clock to advance. It ends with this process at the latest. */
 export class DevCluster {
-  /** An operator's client, which can make every call. */
+  /** An operator's client, which can make every call. Use it to set a test up, and to look at the result. */
   readonly client: Holdfast;
+  /** For the shop under test: it has a shop's rights, as in production. From its first call on, the cluster requires keys. */
+  readonly shopClient: Holdfast;
   /** The settings for the shop under test. With `keys`, they include a shop's key. */
   readonly env: { HOLDFAST_API: string; HOLDFAST_ADMIN: string; WEBHOOK_SECRET: string; HOLDFAST_KEY?: string };
   /** Only with `keys`. */
@@ -68,11 +71,13 @@ export class DevCluster {
 
   private constructor(
     { api, admin, clock, webhook_secret, shop_key, operator_key }: Description,
+    rootKey: string,
     private readonly inbox: Inbox | undefined,
     /** Stops the cluster and deletes its data. */
     readonly stop: () => Promise<void>,
   ) {
-    this.client = new Holdfast({ api, admin, key: operator_key });
+    this.client = new Holdfast({ api, admin, key: rootKey });
+    this.shopClient = new Holdfast({ api, admin, key: shop_key ?? (() => requireKeys(admin[0], rootKey)) });
     this.env = { HOLDFAST_API: api.join(), HOLDFAST_ADMIN: admin.join(), WEBHOOK_SECRET: webhook_secret };
     if (shop_key) this.env.HOLDFAST_KEY = shop_key;
     this.operatorKey = operator_key;
@@ -85,12 +90,22 @@ export class DevCluster {
     const inbox = webhookUrl ? undefined : new Inbox();
     const flags = ["--base-port=0", "--bind-host=127.0.0.1", "--json", "--test-clock", "--stop-on-stdin-close", `--nodes=${nodes}`];
     flags.push(`--webhook=${webhookUrl || (await inbox?.listen())}`, ...(keys ? ["--keys"] : []));
-    const child = ofNode("child_process").spawn(program || process?.env.HOLDFAST_PROGRAM || "holdfast", ["dev", ...flags]);
+    const holdfast = program || process?.env.HOLDFAST_PROGRAM || "holdfast";
+    const child = ofNode("child_process").spawn(holdfast, ["dev", ...flags]);
     const ended = new Promise((resolve) => child.on("close", resolve)).then(() => inbox?.close());
-    return new DevCluster(JSON.parse(await firstLine(child)), inbox, () => {
+    const stop = () => {
       child.stdin.destroy();
       return ended;
-    });
+    };
+    try {
+      const described: Description = JSON.parse(await firstLine(child));
+      const asked = ["key", "root", `--secret-file=${described.dir}/access.secret`];
+      const rootKey = described.operator_key ?? (await firstLine(ofNode("child_process").spawn(holdfast, asked))).trim();
+      return new DevCluster(described, rootKey, inbox, stop);
+    } catch (error) {
+      stop();
+      throw error;
+    }
   }
 
   /** Moves cluster time forward by milliseconds, or to a time, and returns that. Everything that was due by then has happened. */
@@ -106,6 +121,22 @@ export class DevCluster {
     if (!this.inbox) throw new UsageError("The webhooks go to webhookUrl.");
     return this.inbox.take(type);
   }
+}
+
+/** Does what `holdfast dev --keys` does, and returns the shop's key. It may be repeated. */
+async function requireKeys(admin: string | undefined, rootKey: string): Promise<string> {
+  const headers = { authorization: `Bearer ${rootKey}`, "content-type": "application/json" };
+  const change = async (method: string, path: string, body: object) => {
+    const response = await fetch(admin + path, { method, headers, body: JSON.stringify(body) });
+    if (!response.ok) throw new Error(await response.text());
+    return response.json();
+  };
+  // Together, because each waits for seconds until all nodes have the change.
+  const [{ key }] = await Promise.all([
+    change("POST", "/v1/access/keys", { name: "shop", role: "shop" }),
+    change("PATCH", "/v1/access", { mode: "keys" }),
+  ]);
+  return key;
 }
 
 /** Receives webhooks, and keeps the newest. */

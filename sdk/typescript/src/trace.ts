@@ -5,6 +5,7 @@
 import { HoldfastError, RefusedError } from "./errors.js";
 import type { Request } from "./request.js";
 import { builtIn } from "./runtime.js";
+import { frameworkSignal } from "./signals.js";
 import type { Reply } from "./transport.js";
 
 interface Span {
@@ -74,13 +75,16 @@ export class Trace {
   fail(error: unknown): void {
     if (error instanceof HoldfastError && "code" in error && error.code) this.span?.setAttribute("holdfast.problem", String(error.code));
     // A refusal is an answer. The message stays out, because it may quote a buyer's text.
-    if (error instanceof RefusedError) return;
+    if (error instanceof RefusedError || frameworkSignal(error)) return;
     this.span?.setAttribute("error.type", error instanceof Error ? error.name : "_OTHER");
     this.span?.setStatus({ code: STATUS_ERROR });
   }
 
   end(): void {
-    if (this.#parent) ownParents.delete(this.#parent);
+    // Otherwise each copy that hot reloading makes of this module would stay subscribed.
+    if (ownParents.delete(this.#parent) && ownParents.size === 0) {
+      builtIn<Channels>("diagnostics_channel")?.unsubscribe(NEW_REQUEST, dropDuplicates);
+    }
     const id = this.#requestId;
     if (id) this.span?.setAttribute("holdfast.request_id", id);
     this.span?.end();

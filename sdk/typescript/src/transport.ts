@@ -2,6 +2,7 @@
 
 import { MAX_ANSWER_BYTES } from "./limits.js";
 import type { Request } from "./request.js";
+import { frameworkSignal } from "./signals.js";
 import { timers } from "./timers.js";
 import type { Trust } from "./trust.js";
 import type { Problem } from "./types.js";
@@ -126,6 +127,8 @@ export async function send(fetcher: Fetcher, node: string, request: Request, tim
     const isLate = connection.signal.aborted;
     connection.close();
     request.signal?.throwIfAborted();
+    const signal = frameworkSignal(error);
+    if (signal) throw signal;
     return isLate ? lateness(node) : faultOf(node, error);
   }
 }

@@ -127,6 +127,8 @@ class AsyncHoldfast:
         await self._caller.sender.pools.aclose()
 
     async def __aenter__(self) -> Self:
+        """Opens a closed client again. A framework runs an application's start and end once for each of its tests."""
+        self._caller.sender.pools.reopen()
         return self
 
     async def __aexit__(self, *_: object) -> None:

@@ -43,6 +43,11 @@ class AsyncPools:
         if self.is_closed:
             raise ClosedError("The client is closed.")
 
+    def reopen(self) -> None:
+        with LOCK:
+            if self.is_closed:
+                self._pools, self.is_closed = {}, False
+
     def current(self) -> AsyncPool:
         here = _async_io.scope(), may_be_mocked()
         if pool := self._pools.get(here):

@@ -129,6 +129,8 @@ class Holdfast:
         self._caller.sender.pools.close()
 
     def __enter__(self) -> Self:
+        """Opens a closed client again. A framework runs an application's start and end once for each of its tests."""
+        self._caller.sender.pools.reopen()
         return self
 
     def __exit__(self, *_: object) -> None:

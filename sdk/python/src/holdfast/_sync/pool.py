@@ -45,6 +45,11 @@ class Pools:
         if self.is_closed:
             raise ClosedError("The client is closed.")
 
+    def reopen(self) -> None:
+        with LOCK:
+            if self.is_closed:
+                self._pools, self.is_closed = {}, False
+
     def current(self) -> Pool:
         here = _sync_io.scope(), may_be_mocked()
         if pool := self._pools.get(here):
