@@ -164,8 +164,8 @@ def a_train_is_shown_by_journey(stage: Stage) -> None:
     enter(page, {"To": "B & b"})
     says(page, "free from Aa to B & b")
     counts(page, 13, 2, 0)
-    follow(page, "Line or draw")
-    says(page, "A train cannot have a line")
+    follow(page, "Queue")
+    says(page, "A train cannot have a queue")
 
 
 def named_seats_are_cancelled_and_exported(stage: Stage) -> None:
@@ -291,6 +291,7 @@ def a_seated_sale_is_copied_for_another_date_also_if_that_breaks_off(stage: Stag
     seat(stage, "ann", "may-1-adult", "A-1")
 
     page = merchant(stage, "sales/may-1")
+    follow(page, "Settings")
     follow(page, "Copy")
     enter(page, {"Title": "May 3"})
     act(page, "Create the copy")

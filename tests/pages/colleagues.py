@@ -37,7 +37,7 @@ def the_form_of_a_draw_keeps_what_a_colleague_has_changed(stage: Stage) -> None:
     says(page, "may or may not")
     page.unroute("**/line")
     act(page, "Save")
-    says(page, "The draw is saved")
+    says(page, "The raffle is saved")
     board = read(stage, "draw/line")
     assert (board["draw"]["draw_at"], board["max_quantity"], board["per_second"]) == ("2040-01-31T18:00:00.000Z", 2, 5), board
 
@@ -66,7 +66,7 @@ def setting_up_a_line_replaces_no_draw_of_a_colleague(stage: Stage) -> None:
     says(page, "may or may not")
     page.unroute("**/line")
     act(page, "Let buyers join")
-    says(page, "The line is saved")
+    says(page, "The queue is saved")
 
 
 def a_sale_is_not_deleted_with_the_new_item_of_a_colleague(stage: Stage) -> None:
@@ -98,8 +98,8 @@ def a_time_in_the_past_is_asked_about(stage: Stage) -> None:
     enter(page, {"Begins": "2040-01-01T10:00"})
     act(page, "Save the presale")
     says(page, "The presale fans is saved")
-    follow(page, "Line or draw")
-    says(page, "Buyers can join the line or draw during a presale")
+    follow(page, "Queue")
+    says(page, "Buyers can join the queue or raffle during a presale")
 
     visit(page, "sales", "demo", "settings")
     enter(page, {"Closes": "2020-01-01T10:00"})

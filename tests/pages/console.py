@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 from datetime import UTC, datetime, timedelta
 
 from harness import http, until
-from office import act, console, follow, heads, lose_the_answer, says, sign_in, visit
+from office import act, console, follow, heads, lose_the_answer, says, sign_in, stop, visit
 from playwright.sync_api import expect
 from stage import Stage, press, serving, staged
 
@@ -79,12 +79,14 @@ def a_sale_goes_on_while_its_leader_is_killed(stage: Stage) -> None:
         stage.look(page, "console-alarm")
     follow(page, "Sales")
     expect(page).to_have_title(re.compile(r"^2 of 3 nodes selling, \d alarms? · Sales"))
-    act(page, "Close sale: tee-m")
+    act(page, "Stop sale: tee-m", "Close…")
     stage.look(page, "console-stop")
     page.keyboard.press("Enter")
-    expect(page.get_by_role("button", name="Close sale: tee-m")).to_be_focused()
+    says(page, "How do you want to stop")
+    page.keyboard.press("Escape")
+    expect(page.get_by_role("button", name="Stop sale: tee-m")).to_be_focused()
     assert stage.call("GET", "/v1/skus/tee-m")["state"] == "open", "a second Enter must cancel"
-    act(page, "Close sale: tee-m", "Close the sale")
+    stop(page, "tee-m", "Close")
     expect(page.get_by_role("button", name="Reopen sale: tee-m")).to_be_focused()
     audit = stage.call("GET", "/v1/skus/tee-m/audit")
     left = audit["stock"] - audit["confirmed"] - audit["held"]
@@ -202,7 +204,7 @@ def in_mode_keys_a_viewer_watches_and_an_operator_acts(stage: Stage) -> None:
     sign_in(page, viewer)
     heads(page, "Sales")
     page.reload()
-    for view, text in [(["sales"], "The demo SKU"), (["cluster"], "Node 3"), (["sales", "demo", "line"], "has no line")]:
+    for view, text in [(["sales"], "The demo SKU"), (["cluster"], "Node 3"), (["sales", "demo", "line"], "has no queue")]:
         visit(page, *view)
         says(page, text)
         expect(page.locator("main button, main a[href='#/new'], main a[href$=settings]")).to_have_count(0)
@@ -212,7 +214,7 @@ def in_mode_keys_a_viewer_watches_and_an_operator_acts(stage: Stage) -> None:
     stage.run("key", "revoke", "wall")
     heads(page, "Sign in")
     sign_in(page, stage.operator_key)
-    act(page, "Close sale: demo", "Close the sale")
+    stop(page, "demo", "Close")
     expect(page.locator("[data-key=demo] .chip")).to_have_text("closed")
     act(page, "Sign out")
     expect(page.locator("#state")).to_have_text("Locked")

@@ -185,7 +185,7 @@ def a_family_keeps_its_kinds_and_passes_its_notes_on_by_choice(stage: Stage) -> 
     act(page, "Remove: Stalls-A-5", "Remove: Stalls-A-6")
     enter(page, {"Buyer": "ida"})
     says(page, 'The new buyer can then read: {"cart":8}')
-    tick(page, "Pass the reference and the shop’s notes on to another buyer")
+    tick(page, "Give the reference and the shop’s notes to the new buyer")
     act(page, "Review the change", "Change the order")
     heads(page, "Order of ida")
     moved = newest(stage, ORDERS["hal"])
@@ -306,7 +306,8 @@ def the_report_is_read_and_exported(stage: Stage) -> None:
 
 def the_show_is_called_off_and_that_goes_on_after_an_interruption(stage: Stage) -> None:
     page = merchant(stage, "sales/hamlet")
-    follow(page, "Call off")
+    act(page, "Stop sale: hamlet")
+    follow(page, "Call off…")
     act(page, "Call it off")
     says(page, "7 sold and 2 held")
     stage.look(page, "after-call-off")

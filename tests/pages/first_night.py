@@ -96,6 +96,7 @@ def a_hall_of_a_thousand_seats_goes_on_sale(stage: Stage) -> None:
 
 def it_is_copied_and_the_buyer_of_a_seat_is_found(stage: Stage) -> None:
     page = merchant(stage, "sales/tosca")
+    follow(page, "Settings")
     follow(page, "Copy")
     enter(page, {"Title": "Tosca 2"})
     tick(page, "At once")

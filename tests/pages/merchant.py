@@ -19,6 +19,7 @@ from office import (
     heads,
     lose_the_answer,
     says,
+    stop,
     tick,
     visit,
 )
@@ -98,6 +99,7 @@ def it_is_scheduled_in_a_named_zone(stage: Stage) -> None:
 
 def a_presale_lets_in_only_its_buyers(stage: Stage) -> None:
     page = merchant(stage, "sales/court")
+    follow(page, "Settings")
     follow(page, "Presales")
     act(page, "Add a presale")
     enter(page, {"Name": "fans", "Time zone": "UTC", "Begins": "2041-01-01T00:00", "Ceiling": "2", "Most units for one buyer": "1"})
@@ -187,15 +189,15 @@ def a_draw_is_set_up_and_gets_its_number(stage: Stage) -> None:
     enter(page, {"Title": "Runner Raffle", "SKU of the sale": "raffle", "Most units for one buyer": "1"})
     give_file(page, "Size;Stock\r\n42;2\r\n43;1\r\n".encode("utf-16"))
     act(page, "Create the sale")
-    follow(page, "Line or draw")
+    follow(page, "Queue")
     says(page, "Schedule the sale first")
     follow(page, "Settings")
     tick(page, "At a set time")
     enter(page, {"Opens": "2040-01-02T00:00"})
     act(page, "Save")
     says(page, "The settings are saved")
-    follow(page, "Line or draw")
-    tick(page, "A draw")
+    follow(page, "Queue")
+    tick(page, "A raffle")
     tick(page, "A public number")
     enter(page, {"Time zone": "UTC", "Which number": f"The lottery {MARKUP}", "How many numbers": "3", "An offer waits, in minutes": "5"})
     enter(page, {"Joining ends": "2040-01-01T00:00"})
@@ -211,13 +213,13 @@ def a_draw_is_set_up_and_gets_its_number(stage: Stage) -> None:
     follow(page, "Settings")
     tick(page, "At once")
     act(page, "Save")
-    expect(page.locator(".heading .chip")).to_have_text("the draw needs its number", timeout=120_000)
+    expect(page.locator(".heading .chip")).to_have_text("the raffle needs its number", timeout=120_000)
     follow(page, "Enter the number")
     frozen = downloaded(page, "Save the frozen list")
     (stage.dir / "frozen.json").write_text(frozen)
     enter(page, {"The public number": "15 8 4"})
     act(page, "Check and draw")
-    says(page, "This is not written as the draw demands")
+    says(page, "This is not written as the raffle demands")
     stage.look(page, "merchant-number")
     enter(page, {"The public number": "4 8 15"})
     act(page, "Check and draw")
@@ -228,7 +230,7 @@ def a_draw_is_set_up_and_gets_its_number(stage: Stage) -> None:
     assert stage.ask("line", "verify", "raffle", "--frozen", "frozen.json")["draw"]["seed"]
     enter(page, {"An offer waits, in minutes": "7.5"})
     act(page, "Save")
-    says(page, "The draw is saved")
+    says(page, "The raffle is saved")
     board = stage.call("GET", "/v1/skus/raffle/line")
     assert (board["offer_ttl_ms"], board["beacon_format"], board["draw"]["number"]) == (450_000, "ascending:3", "4 8 15")
     follow(page, "Export the buyers")
@@ -240,8 +242,8 @@ def a_line_is_set_up_and_ended(stage: Stage) -> None:
     act(page, "Set it up", "Let buyers join")
     says(page, "in the order in which they joined")
     assert stage.call("GET", "/v1/skus/demo/line")["order"] == "arrival"
-    act(page, "End the line", "End the line")
-    says(page, "The line of this sale was ended")
+    act(page, "End the queue", "End the queue")
+    says(page, "The queue of this sale was ended")
 
 
 def thousands_of_items_are_imported_sorted_and_paged(stage: Stage) -> None:
@@ -282,7 +284,7 @@ def a_sale_is_watched_as_one_thing(stage: Stage) -> None:
     expect(page.locator(".figures b")).to_have_text(["160", "1", "339", "32 %"])
     expect(page.locator("#sales .chip")).to_have_text(["on sale", "on sale", "sold out", "on sale"])
     stage.look(page, "merchant-sale")
-    act(page, "Close sale: tour", "Close the sale")
+    stop(page, "tour", "Close")
     expect(page.locator("#sales .chip")).to_have_text(["its sale is closed"] * 4)
     act(page, "Reopen sale: tour", "Reopen the sale")
     expect(page.locator(".heading .chip")).to_have_text("on sale")
@@ -383,7 +385,7 @@ def orders_and_stock_are_exported(stage: Stage) -> None:
 def a_draw_by_drand_takes_only_its_round(stage: Stage) -> None:
     stage.run("sku", "create", "poster", "--stock", 1)
     page, line = merchant(stage, "sales/poster/line"), "/v1/skus/poster/line"
-    tick(page, "A draw")
+    tick(page, "A raffle")
     enter(page, {"Time zone": "UTC", "Joining ends": "2040-01-01T00:00"})
     stage.look(page, "merchant-drand")
     act(page, "Set it up", "Let buyers join")

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""With a node down, a merchant pauses, puts off and calls off sales, and removes buyers. Buyers watch. Needs chromium, nginx and axe-core."""
+"""With a node down, a merchant pauses, postpones, calls off and removes buyers. Buyers watch. Needs chromium, nginx and axe-core."""
 
 from datetime import datetime, timedelta
 
 import office
 from devices import SHOP, add, device, never_says, pick
 from harness import until
-from office import act, downloaded, enter, field, follow, lose_the_answer, tick
+from office import act, downloaded, enter, field, follow, lose_the_answer, stop, tick
 from playwright.sync_api import Page, Route, expect
 from shopping import choose, join, orders, says, sell, sell_sizes, set_up_shop, start_nginx
 from stage import Stage, staged
@@ -31,9 +31,9 @@ def a_pause_stops_the_time_of_a_hold(stage: Stage) -> None:
     ann, bob, page = device(stage, url, "ann"), device(stage, url, "bob"), merchant(stage, "sales/tee")
     choose(ann, "Hold for me")
     says(ann, "Pay before the time runs out.")
-    act(page, "Close sale: tee")
+    act(page, "Stop sale: tee", "Close…")
     office.says(page, "pause it instead: then nobody loses a hold or an offer")
-    act(page, "Back", "Pause sale: tee")
+    act(page, "Back", "Pause…")
     office.says(page, "It still closes Sun 1 Jan 2040")
     stage.look(page, "pause-question")
     act(page, "Pause the sale")
@@ -63,7 +63,10 @@ def a_pause_stops_the_time_of_a_hold(stage: Stage) -> None:
     office.visit(page, "sales")
     expect(page.locator("[data-key=tee] .chip")).to_have_text("paused")
     stage.look(page, "pause-list")
-    act(page, "Close sale: tee", "Close the sale")
+    follow(page, "Tour shirt, M")
+    stop(page, "tee", "Close", "Other ways to stop")
+    reads(page, "paused and closed")
+    office.visit(page, "sales")
     expect(page.locator("[data-key=tee] .chip")).to_have_text("paused and closed")
     act(page, "Resume sale: tee")
     office.says(page, "it sells again only when you reopen it")
@@ -83,9 +86,10 @@ def a_paused_line_keeps_its_offer_and_its_places(stage: Stage) -> None:
         choose(buyer, "Join the line")
         says(buyer, state)
     page = merchant(stage, "sales/drop/line")
-    act(page, "End the line")
-    office.says(page, "You can pause the sale, put it off or remove single buyers instead.")
-    act(page, "Back", "Pause sale: drop", "Pause the sale")
+    act(page, "End the queue")
+    office.says(page, "You can pause or postpone the sale, or remove single buyers instead.")
+    act(page, "Back")
+    stop(page, "drop", "Pause")
     office.says(page, "It has been paused since")
     says(ann, "Your turn has come. The sale is paused.")
     says(bob, "You keep your place. Keep this page open")
@@ -132,11 +136,11 @@ def stopped_items_are_named_for_what_they_are(stage: Stage) -> None:
     expect(page.locator("#sales .chip")).to_have_text(["called off", "paused"])
     office.says(page, "all items with units left are stopped")
     stage.look(page, "pause-items")
-    act(page, "Resume sale: tour-2", "Resume the sale")
+    act(page, "Resume item: tour-2", "Resume the sale")
     expect(page.locator("#left")).to_contain_text("in called-off items")
 
 
-def a_sale_is_put_off_as_its_preview_says(stage: Stage) -> None:
+def a_sale_is_postponed_as_its_preview_says(stage: Stage) -> None:
     presale = {"name": "fans", "opens_at": "2040-03-01T09:00:00Z", "closes_at": "2040-03-02T09:00:00Z"}
     url = sell_sizes(stage, "gig", {"1": 5, "2": 5}, opens_at="2040-03-10T11:00:00Z", closes_at="2040-03-20T11:00:00Z", presales=[presale])
     stage.run("line", "set", "gig", "--draw-at", "2040-03-09T11:00:00Z")
@@ -146,9 +150,9 @@ def a_sale_is_put_off_as_its_preview_says(stage: Stage) -> None:
     says(ann, "You may close this page until Mar 10, 2040")
     page = merchant(stage, "sales/gig/settings")
     enter(page, {"Time zone": "Europe/Berlin", "Opens": "2040-03-12T12:00"})
-    act(page, "Put off")
+    act(page, "Stop sale: gig", "Postpone…")
     enter(page, {"New opening": "2040-03-10T11:59"})
-    act(page, "Put the sale off")
+    act(page, "Postpone the sale")
     office.says(page, "Choose a time after the present opening, Sat 10 Mar 2040, 12:00 UTC+1.")
     # The clocks change between the new opening and the new closing.
     enter(page, {"New opening": "2040-03-17T12:00"})
@@ -160,18 +164,18 @@ def a_sale_is_put_off_as_its_preview_says(stage: Stage) -> None:
             "It keeps its time: Fri 9 Mar 2040, 12:00 UTC+1.",
         ]
     )
-    stage.look(page, "put-off-question")
+    stage.look(page, "postpone-question")
     page.route("**/postpone", lose_the_answer, times=1)
-    act(page, "Put the sale off")
+    act(page, "Postpone the sale")
     office.says(page, "may or may not")
-    act(page, "Put the sale off")
-    office.says(page, "is put off until Sat 17 Mar 2040")
+    act(page, "Postpone the sale")
+    office.says(page, "is postponed until Sat 17 Mar 2040")
     sale = stage.call("GET", "/v1/skus/gig")
     times = [sale["opens_at"], sale["closes_at"], sale["presales"][0]["opens_at"], sale["presales"][0]["closes_at"]]
     assert [time[5:16] for time in times] == ["03-17T11:00", "03-27T11:00", "03-08T09:00", "03-09T09:00"], times
     for text in ("You are in the draw", "until Mar 17, 2040", "The shop has put the sale off."):
         says(ann, text)
-    stage.look(ann, "put-off-place")
+    stage.look(ann, "postpone-place")
 
     stage.call("POST", "/v1/skus", {"sku": "late", "stock": 1, "opens_at": "2040-03-10T11:00:00Z", "presales": [{**presale, "closes_at": None}]})
     stage.run("line", "set", "late")
@@ -180,7 +184,7 @@ def a_sale_is_put_off_as_its_preview_says(stage: Stage) -> None:
     office.heads(page, "late")
     enter(page, {"Opens": "2040-03-12T12:00"})
     act(page, "Save")
-    office.says(page, "press “Put off”. Every place stays.")
+    office.says(page, "press “Stop sale”, and choose “Postpone”. Every place stays.")
 
 
 def a_hundred_thousand_names_are_removed_and_one_is_let_back_in(stage: Stage) -> None:
@@ -206,7 +210,7 @@ def a_hundred_thousand_names_are_removed_and_one_is_let_back_in(stage: Stage) ->
     give_list(page, table.encode("utf-16"))
     act(page, "Show the preview")
     office.says(page, "Will be removed for good: 4\n\nbot-0, bot-99997, ann and 1 more")
-    office.says(page, "Never in this line, and free to join it: 99,996")
+    office.says(page, "Never in this queue, and free to join it: 99,996")
     assert len(waiting(stage, "raffle")) == 5
     stage.look(page, "removal-preview")
 
@@ -239,7 +243,7 @@ def a_hundred_thousand_names_are_removed_and_one_is_let_back_in(stage: Stage) ->
     act(page, "Let 1 buyer back in", "Let them back in")
     office.says(page, "Back in place: 1")
     says(ann, "You are in the draw")
-    follow(page, "Show the line")
+    follow(page, "Show the queue")
     expect(page.locator("#removed")).to_have_text("3 were removed")
 
 
@@ -263,7 +267,7 @@ def a_group_of_bots_is_removed_and_the_others_get_a_notice(stage: Stage) -> None
     act(page, "Take this back", "Let 2 buyers back in", "Let them back in")
     expect(page.locator("#groups tbody th")).to_have_text([farm, "home", "office"])
 
-    follow(page, "Show the line")
+    follow(page, "Show the queue")
     act(page, "Post a notice")
     enter(page, {"Notice": "We have removed <b>bots</b>.\nYou keep your place."})
     stage.look(page, "notice-question")
@@ -315,9 +319,9 @@ def a_called_off_show_invites_nobody(stage: Stage) -> None:
 
     page = merchant(stage, "sales/show/line")
     reads(page, "called off")
-    office.says(page, "Nobody can order, join a line or pay a hold.")
+    office.says(page, "Nobody can order, join a queue or pay a hold.")
     office.says(page, "Nobody is served now.")
-    expect(page.get_by_role("button", name="Pause sale").or_(page.get_by_role("button", name="Put off"))).to_have_count(0)
+    expect(page.locator(".heading button")).to_have_text(["Reopen sale"])
     stage.look(page, "off-sale")
     office.visit(page, "orders", ids["bob"])
     office.says(page, "Its sale is called off, so it cannot be paid.")
@@ -338,7 +342,7 @@ if __name__ == "__main__":
             a_paused_line_keeps_its_offer_and_its_places,
             resuming_offers_to_move_a_closing_time_that_has_passed,
             stopped_items_are_named_for_what_they_are,
-            a_sale_is_put_off_as_its_preview_says,
+            a_sale_is_postponed_as_its_preview_says,
             a_hundred_thousand_names_are_removed_and_one_is_let_back_in,
             a_group_of_bots_is_removed_and_the_others_get_a_notice,
             a_removed_buyer_is_told_that_she_cannot_join_again,

@@ -61,6 +61,11 @@ def enter(page: Page, values: dict[str, str]) -> None:
             control.fill(value)
 
 
+def stop(page: Page, sku: str, way: str, button: str = "Stop sale") -> None:
+    """Pauses or closes it."""
+    act(page, f"{button}: {sku}", f"{way}…", f"{way} the sale")
+
+
 def confirm_call_off(page: Page, name: str) -> None:
     enter(page, {"Name of the sale": name})
     act(page, "Cancel all its orders")

@@ -8,7 +8,7 @@ import subprocess
 from datetime import UTC, datetime, timedelta
 
 from harness import http
-from office import act, confirm_call_off, console, enter, follow, heads, says, tick, visit
+from office import act, confirm_call_off, console, enter, follow, heads, says, stop, tick, visit
 from playwright.sync_api import Page, expect
 from stage import Stage, show_as, staged
 from trade import key_of, merchant, sell
@@ -62,7 +62,7 @@ def paused_and_running_sales_come_first(stage: Stage) -> None:
     page = merchant(stage)
     lists(page, "Aida", TONIGHT, f"Carmen, night {ended}")
     expect(page.locator("#left b")).to_have_text(f"{23 + 100 * (SALES - 1 - ended):,}")
-    act(page, "Pause sale: tosca", "Pause the sale")
+    stop(page, "tosca", "Pause")
     lists(page, TONIGHT, "Aida")
     stage.look(page, "season-sales")
     act(page, "Resume sale: tosca", "Resume the sale")

@@ -2,6 +2,7 @@
 
 import argparse
 import os
+import re
 import shutil
 import sys
 from collections.abc import Callable, Iterator
@@ -93,7 +94,8 @@ class Stage(Site):
         page.on("pageerror", lambda error: self.errors.append(str(error)))
         page.on("console", lambda line: self.errors.append(line.text) if "Content Security Policy" in line.text else None)
         if self.options.from_disk:
-            page.context.route(lambda url: urlsplit(url).path.startswith(("/console", "/shop/")), from_disk)
+            # With a function instead of a pattern, every call of the API would wait for this script.
+            page.context.route(re.compile(r"^https?://[^/]+/(console|shop/)"), from_disk)
         return page
 
     def look(self, page: Page, name: str) -> None:

@@ -5,13 +5,13 @@ import shutil
 from typing import Any
 
 from harness import NODES, call, until
-from office import act, enter, field, follow, heads, lose_the_answer, says, tick, visit
+from office import act, enter, field, follow, heads, lose_the_answer, says, stop, tick, visit
 from playwright.sync_api import Page, expect
 from stage import Stage, staged
 from trade import merchant, sell
 
 HOURS, PRESALE = "Sell although it is not open", "Sell without access to the presale"
-LINE, LIMIT = "Sell past the line", "Sell more than the limit"
+LINE, LIMIT = "Sell ahead of the queue", "Sell more than the limit"
 ROWS = [{"name": name, "seats": list("12345")} for name in "AB"]
 
 
@@ -75,7 +75,8 @@ def below_level_13_an_ordinary_sale_works_and_a_rule_is_not_passed(stage: Stage)
     says(page, "This raises the cluster to level 13")
     act(page, "Sell")
     says(page, "run “holdfast level raise” while all are up")
-    act(page, "Back", "Pause sale: x-1", "Pause the sale")
+    act(page, "Back")
+    stop(page, "x-1", "Pause")
     says(page, "Until then you can close the sale")
     stage.look(page, "door-level")
     assert stage.call("GET", "/v1/overview")["cluster"]["level"] == 12
@@ -93,7 +94,7 @@ def the_door_sells_the_best_seats_after_the_closing_time(stage: Stage) -> None:
     act(page, "Add", "Add")
     enter(page, {"Add an item": "Child (best seats)"})
     act(page, "Add")
-    is_refused(page, f"20:00 UTC−5. Nothing was done. To pass this rule, go back and tick “{HOURS}”.")
+    is_refused(page, f"20:00 UTC−5. Nothing was done. To override this rule, go back and tick “{HOURS}”.")
     tick(page, HOURS)
     enter(page, {"Buyer": "Walk in", "Reference": "Receipt 1"})
     stage.look(page, "door-cart")
@@ -132,7 +133,7 @@ def a_speaker_passes_the_presale_the_line_and_the_limit(stage: Stage) -> None:
     page = box_office(stage, "x-3")
     in_the_way(page, PRESALE, LINE)
     says(page, "“Gala” opens Sun 1 Jul 2040, 12:00 UTC−4. Now only its presale fans runs.")
-    says(page, "“Gala” is kept for its draw.")
+    says(page, "“Gala” is kept for its raffle.")
     stage.call("POST", "/v1/skus/x-3/line", {"buyer": "fan"})
     says(page, "“Gala” has 1 waiting buyer.")
     stage.look(page, "door-rules")
@@ -154,13 +155,13 @@ def a_speaker_passes_the_presale_the_line_and_the_limit(stage: Stage) -> None:
     act(page, "Review the sale")
     stage.call("POST", "/v1/skus/x-3/pause")
     act(page, "Sell")
-    says(page, "“Gala” is paused, and the box office cannot pass that.")
+    says(page, "“Gala” is paused, and the box office cannot override that.")
     act(page, "Back")
     expect(page.get_by_role("button", name="Review the sale")).to_be_hidden()
     stage.look(page, "door-paused")
-    follow(page, "Line or draw")
+    follow(page, "Raffle")
     act(page, "Leave the page")
-    says(page, "Staff have sold 2 units past the line.")
+    says(page, "Staff have sold 2 units ahead of the queue.")
     stage.look(page, "door-board")
 
 

@@ -4,7 +4,7 @@
 import office
 from devices import SHOP, device, never_says, pick
 from harness import TOP
-from office import act, console, enter, follow, give_file, heads, tick
+from office import act, console, enter, follow, give_file, heads, stop, tick
 from playwright.sync_api import expect
 from shopping import choose, join, orders, patch, says, sell_sizes, set_up_shop, start_nginx, visit
 from stage import Stage, staged
@@ -40,16 +40,16 @@ def totals_count_closed_items(stage: Stage) -> None:
     page = console(stage, "sales/cap")
     figures = page.locator(".figures p")
     expect(figures.last).to_have_text("25 % of 40 sold")
-    act(page, "Close sale: cap-2", "Close the sale")
+    stop(page, "cap-2", "Close", "Stop item")
     expect(figures).to_have_text(["10 units sold", "0 held, not yet paid", "0 left, and 30 in closed items", "25 % of 40 sold"])
     expect(page.locator(".heading .chip")).to_have_text("its items are closed")
     stage.look(page, "truth-totals")
     follow(page, "Sales")
     expect(page.locator("#left")).to_contain_text("and 30 in closed items")
     office.visit(page, "sales", "cap")
-    act(page, "Reopen sale: cap-2", "Reopen the sale")
+    act(page, "Reopen item: cap-2", "Reopen the sale")
     expect(page.locator("#left")).to_have_text("30 left")
-    act(page, "Close sale: cap", "Close the sale")
+    stop(page, "cap", "Close")
     expect(page.locator(".heading .chip")).to_have_text("closed")
     expect(figures.last).to_have_text("25 % of 40 sold")
 
@@ -62,7 +62,7 @@ def new_stock_is_said_to_go_to_the_line_and_its_reason_is_shown(stage: Stage) ->
         join(stage, "drop", buyer, "42")
     page = console(stage, "sales/drop")
     act(page, "Change stock: drop-42")
-    office.says(page, "The line has 3 waiting buyers, so the units go to them first, as offers that expire after 1 minute.")
+    office.says(page, "The queue has 3 waiting buyers, so the units go to them first, as offers that expire after 1 minute.")
     stage.look(page, "truth-restock")
     enter(page, {"Units to add; with a minus, to remove": "1", "Reason": "Found in the cellar"})
     act(page, "Change the stock")
@@ -97,13 +97,14 @@ def a_presale_and_a_later_draw_are_set_in_one_sitting(stage: Stage) -> None:
     enter(page, {"Name": "fans", "Time zone": "UTC", "Begins": "2040-02-01T12:00", "Ends": "2040-02-02T12:00"})
     act(page, "Save the presale")
     office.says(page, "The presale fans is saved")
-    follow(page, "Line or draw")
-    tick(page, "A draw")
+    follow(page, "Queue")
+    tick(page, "A raffle")
     tick(page, "Holdfast itself")
     enter(page, {"Joining ends": "2040-02-09T12:00"})
     stage.look(page, "truth-draw")
     act(page, "Set it up", "Let buyers join")
-    office.says(page, "The draw is saved")
+    office.says(page, "The raffle is saved")
+    follow(page, "Settings")
     follow(page, "Presales")
     expect(page.get_by_role("button", name="Add a presale")).to_be_visible()
 

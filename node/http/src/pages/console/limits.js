@@ -20,6 +20,8 @@ export const SUGGESTIONS = 20;
 export const LAST_CLOSED_SALES = 3;
 /** How long after its closing a sale is offered first at the door. Yesterday's show must not be. */
 export const LAST_CLOSED_MS = 12 * 3_600_000;
+/** How long after its closing the console lets door staff sell. A festival may stop selling online days before its last night. */
+export const DOOR_SELLS_MS = 7 * 86_400_000;
 export const PREVIEW_ROWS = 20;
 /** Seats that a sentence names before it counts the others. */
 export const NAMED_SEATS = 20;

@@ -21,7 +21,7 @@ const KINDS = {
   "sold-out": ["has no units left", "bad"],
   "back-in-stock": ["has units again", "good"],
   "line-drawn": ["is drawn", "good"],
-  "place-served": ["offered to the next in line", "quiet"],
+  "place-served": ["offered to the next in the queue", "quiet"],
 };
 const ENDS = ["order-released", "order-cancelled"];
 

@@ -1,4 +1,4 @@
-// The tab that calls a sale off, shows how far that is, and lists the refunds. The cluster knows all of that, and the browser nothing.
+// The page that calls a sale off, shows how far that is, and lists the refunds. The cluster knows all of that, and the browser nothing.
 
 import { call, insist, isFailure, skuPath } from "../api.js";
 import { needsLevel, raisesLevel } from "../level.js";
@@ -38,7 +38,7 @@ export async function callOffTab(first) {
   const { sku } = first;
   const items = catalog();
   await items.read(sku);
-  const [top, state, list] = [h("div"), h("div", "stack unless-empty"), h("div", { id: "refunds", class: "stack" })];
+  const [top, state, list] = [h("div", "unless-empty"), h("div", "stack unless-empty"), h("div", { id: "refunds", class: "stack" })];
   let [row, isCancelling, listedStage] = [first, false, ""];
   /** An open sale may have refunds of an earlier call-off. Its list reads all its orders, so it is made only on request. */
   let isAsked = false;
@@ -132,7 +132,7 @@ export async function callOffTab(first) {
     const start = offer(isCalledOff ? "Continue the call-off" : "Call it off", "", act);
     const steps = h("ol", "steps", ...STEPS.map((step) => h("li", {}, step)));
     const again = h("p", "soft", "If it is interrupted, continue here, in any browser and at any node.");
-    patch(top, card("Call the sale off", steps, hasWork && !isCancelling && h("div", "top", again, start)));
+    patch(top, (hasWork || isCancelling) && card("Call the sale off", steps, !isCancelling && h("div", "top", again, start)));
   }
 
   /** A long list takes a while, so it is not read again while somebody else is still cancelling. @param {Row} present */

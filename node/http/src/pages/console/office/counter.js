@@ -12,7 +12,7 @@ import { ask, offer } from "../ui/acts.js";
 import { fill, h, patch } from "../ui/dom.js";
 import { Wrong, form, option, textField } from "../ui/forms.js";
 import { guarded, markSaved } from "../ui/leaving.js";
-import { button, card, facts, notice } from "../ui/parts.js";
+import { button, facts, notice } from "../ui/parts.js";
 import { cartFields } from "./cart.js";
 import { APART, refusalText } from "./refusals.js";
 import { haltText, ruleFields } from "./rules.js";
@@ -27,6 +27,9 @@ import { chairOf, linesOf, without } from "./tickets.js";
  * The page that sends an order. Without `sold`, the new order's page is shown.
  * @typedef {{items: Catalog, rules?: ReturnType<typeof ruleFields>, sold?: (order: Order) => Promise<void>}} Desk
  */
+
+/** As in the styles. */
+const PHONE = "(max-width: 760px)";
 
 /** Each walk-in is a buyer of her own, so none counts towards the limit of another. */
 const WALK_IN = "walk-in-";
@@ -96,7 +99,7 @@ export async function counter(items, sale, order) {
   const rules = ruleFields(items, sale, cart.old);
   const desk = { items, rules, sold: order ? undefined : nextCustomer };
   const named = "Leave it empty for a walk-in. Or an id of your shop, or an e-mail address: limits count by it.";
-  const hint = order ? "Enter another to pass the order on." : named;
+  const hint = order ? "Enter another to transfer the order." : named;
   const buyer = textField("Buyer", { value: order?.buyer, maxlength: 255, hint });
   const buyerName = () => (!order && /^(walk in)?$/i.test(buyer.text()) ? walkIn : buyer.text());
   const apart = option(APART, "Otherwise they are side by side, or nothing is sold.", {});
@@ -105,7 +108,11 @@ export async function counter(items, sale, order) {
   const reference = textField("Reference", options);
   const offSale = option("Keep returned units off sale", "For damaged goods, or a house seat.", {});
   const notes = [order?.reference, order?.metadata && JSON.stringify(order.metadata)].filter(Boolean).join(" · ");
-  const sharing = option("Pass the reference and the shop’s notes on to another buyer", `The new buyer can then read: ${notes}`, {});
+  const sharing = option("Give the reference and the shop’s notes to the new buyer", `The new buyer can then read: ${notes}`, {});
+  const more = h("div", "stack", buyer.element, reference.element, notes !== "" && sharing.element, order && offSale.element);
+  // A walk-in needs none of this, so a phone folds it away and keeps the button on the first screen.
+  const isOpen = Boolean(order) || !matchMedia(PHONE).matches;
+  const details = h("details", { class: "card", open: isOpen }, h("summary", {}, order ? "Details" : "Buyer and reference"), more);
   const text = (/** @type {Ticket[]} */ tickets) => linesText(linesOf(tickets), [], items);
 
   /** @param {Ticket[]} tickets */
@@ -114,8 +121,9 @@ export async function counter(items, sale, order) {
     const seats = without(tickets, cart.old, (ticket) => chairOf(items, ticket)).filter(({ sku }) => items.get(sku)?.seating);
     if (seats.some(({ isHouse }) => isHouse) && !seats.every(({ isHouse }) => isHouse))
       throw new Wrong("House seats and free seats cannot be taken in one step. Take the house seats first, and then change the order.");
-    if (!/^[!-~]+$/.test(buyerName()))
-      throw buyer.wrong("Enter an id or an e-mail address, without spaces or accents. A name belongs in the reference.");
+    if (/^[!-~]+$/.test(buyerName())) return;
+    details.open = true;
+    throw buyer.wrong("Enter an id or an e-mail address, without spaces or accents. A name belongs in the reference.");
   }
 
   /** @param {Ticket[]} freed */
@@ -154,7 +162,7 @@ export async function counter(items, sale, order) {
       ["Keeps", text(without(cart.old, gives))],
       ["Buyer", order && isPassedOn ? `${buyer.text()}, instead of ${order.buyer}` : customerText(buyerName())],
       ["Seats", lines.some(isBest) && `The best that are free, ${apart.control.checked ? "perhaps apart" : "side by side"}`],
-      ["Passes", rules.text(true)],
+      ["Overrides", rules.text(true)],
       ["In the way", rules.text(false)],
       ["Reference", isRenamed && (newReference || "none")],
       ["The shop’s notes", isPassedOn && Boolean(order?.metadata) && (isPrivate ? "stay with the old order" : "go to the new buyer")],
@@ -198,7 +206,6 @@ export async function counter(items, sale, order) {
   for (const part of [cart.element, buyer.element]) part.addEventListener("input", followOrder);
   followOrder();
 
-  const details = card("Details", buyer.element, reference.element, notes !== "" && sharing.element, order && offSale.element);
   const placed = form(order ? "Review the change" : "Review the sale", [cart.element, details], review);
   const [obstacles, last] = [h("div", "unless-empty"), h("div", { id: "last-sale", class: "unless-empty", tabindex: -1 })];
   const fields = h("div", "stack", rules.element, guarded(h("div", "counter", cart.plan, placed.element)));

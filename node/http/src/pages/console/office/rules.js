@@ -1,10 +1,11 @@
-// Says which rules of a sale are in the way of an order, and lets staff pass them.
+// Says which rules of a sale are in the way of an order, and lets staff override them.
 //
 // The page foresees a rule from what is on sale. The cluster decides, and its refusal adds what the page cannot know, such as a buyer's
-// earlier orders. A rule is passed only while it is shown and ticked.
+// earlier orders. A rule is overridden only while it is shown and ticked.
 
 import { call, isAtDoor, skuPath, unless } from "../api.js";
 import { now } from "../cluster/watch.js";
+import { DOOR_SELLS_MS } from "../limits.js";
 import { haltWord, isOver } from "../sales/state.js";
 import { h, say } from "../ui/dom.js";
 import { option } from "../ui/forms.js";
@@ -22,7 +23,7 @@ import { fullMoment } from "../ui/zones.js";
 const PASSES = {
   hours: "Sell although it is not open",
   presale: "Sell without access to the presale",
-  line: "Sell past the line",
+  line: "Sell ahead of the queue",
   limit: "Sell more than the limit",
 };
 const RULES = /** @type {Rule[]} */ (Object.keys(PASSES));
@@ -32,12 +33,12 @@ export const titleOf = (items, sku) => quoted(items.fullName(sku));
 
 /** @param {Catalog} items @param {Pick<Halt, "kind" | "sku">} halt */
 export const haltText = (items, halt) =>
-  `${titleOf(items, halt.sku)} is ${haltWord(halt)}, and the box office cannot pass that.`;
+  `${titleOf(items, halt.sku)} is ${haltWord(halt)}, and the box office cannot override that.`;
 
 /** @param {string} title @param {number | undefined} waiting */
 const lineText = (title, waiting) =>
-  `${waiting ? `${title} has ${counted(waiting, "waiting buyer")}` : `${title} is kept for its draw`}. ` +
-  "Anybody can read how many units have passed the line.";
+  `${waiting ? `${title} has ${counted(waiting, "waiting buyer")}` : `${title} is kept for its raffle`}. ` +
+  "Anybody can read how many units were sold ahead of the queue.";
 
 /** The topmost sale that has the reason is named. @param {Catalog} items @param {Offer[]} path @returns {Obstacle[]} */
 function hoursOf(items, path, mayBeOver = false) {
@@ -56,7 +57,7 @@ function hoursOf(items, path, mayBeOver = false) {
 export function ruleFields(items, sale, old) {
   const boxes = new Map(RULES.map((rule) => [rule, option(PASSES[rule], "", {})]));
   const halted = h("p", "unless-empty bad");
-  const about = h("p", "soft", "Tick a rule to pass it. Stock and taken seats are never passed. The audit log has each such order.");
+  const about = h("p", "soft", "Tick a rule to override it. Nothing overrides stock or a taken seat. The audit log has each such order.");
   const element = card(
     "Rules in the way",
     halted,
@@ -101,10 +102,12 @@ export function ruleFields(items, sale, old) {
 
   const wanted = () => (tickets.length > 0 ? tickets : [{ sku: sale }]);
 
-  /** Door staff pass only a closing and the limit. @param {Rule} rule */
+  /** Door staff override only the limit and a recent closing. An old one means that they have opened the wrong date. @param {Rule} rule */
   function mayPass(rule) {
     const isEarly = wanted().some(({ sku }) => Date.parse(items.get(sku)?.opens_at ?? "") > now());
-    return !isAtDoor() || rule === "limit" || (rule === "hours" && !isEarly);
+    const above = wanted().flatMap(({ sku }) => items.pathOf(sku));
+    const isLongOver = above.some(({ closes_at }) => now() - Date.parse(closes_at ?? "") > DOOR_SELLS_MS);
+    return !isAtDoor() || rule === "limit" || (rule === "hours" && !isEarly && !isLongOver);
   }
 
   function draw() {
@@ -114,7 +117,7 @@ export function ruleFields(items, sale, old) {
       box.element.hidden = !shown.has(rule);
       box.control.disabled = !mayPass(rule);
       box.control.checked &&= mayPass(rule);
-      say(box.note, (shown.get(rule) ?? "") + (mayPass(rule) ? "" : " Only a merchant can pass this."));
+      say(box.note, (shown.get(rule) ?? "") + (mayPass(rule) ? "" : " Only a merchant can override this."));
     }
     say(halted, halt ? haltText(items, halt) : "");
     about.hidden = shown.size === 0;
@@ -149,10 +152,11 @@ export function ruleFields(items, sale, old) {
     if (!obstacle) return "";
     const [rule, why] = obstacle;
     if (rule === "hours" && passed().includes(rule))
-      return `${why} A warehouse has reported units missing, and the box office cannot pass that.`;
+      return `${why} A warehouse has reported units missing, and the box office cannot override that.`;
     refused.push(obstacle);
     draw();
-    return `${why} Nothing was done. To pass this rule, ${mayPass(rule) ? `go back and tick ${quoted(PASSES[rule])}` : "ask a merchant"}.`;
+    const way = mayPass(rule) ? `go back and tick ${quoted(PASSES[rule])}` : "ask a merchant";
+    return `${why} Nothing was done. To override this rule, ${way}.`;
   }
 
   const passed = () => RULES.filter((rule) => shown.has(rule) && boxes.get(rule)?.control.checked);

@@ -62,7 +62,7 @@ export async function doorView(sku) {
   const tab = await boxOfficeTab(row);
   const actions = button(address(["orders"], { sku: row.sku }), "Find an order");
   const top = heading(nameOf(row), { below: row.title && row.sku, actions });
-  return { title: nameOf(row), element: h("div", "stack", top, tab.element), refresh: async () => tab.refresh?.(row), end: tab.end };
+  return { title: nameOf(row), element: h("div", "stack sale", top, tab.element), refresh: async () => tab.refresh?.(row), end: tab.end };
 }
 
 /** Tonight's sale often closes before the doors open, and the table lists it behind all running ones. @returns {View} */

@@ -49,7 +49,7 @@ export function exportView() {
     { value: "orders", label: "Orders", hint: "A row for each item of an order, and for each return.", needs: "exportOrders" },
     { value: "stock", label: "Stock", hint: "A row for each item, with what is sold and held.", needs: "exportStock" },
     { value: "report", label: "Report", hint: "How one sale went, in numbers.", needs: "exportReport" },
-    { value: "places", label: "Buyers in a line", hint: "Who joined a line or draw, and what they got.", needs: "exportPlaces" },
+    { value: "places", label: "Buyers in a queue", hint: "Who joined a queue or raffle, and what they got.", needs: "exportPlaces" },
   ].filter(({ needs }) => may(needs));
   const chosen = (/** @type {string | undefined} */ wanted) => kinds.find(({ value }) => value === wanted) ?? kinds[0];
   const what = radios(
@@ -73,14 +73,14 @@ export function exportView() {
   const progress = h("p", { id: "exported", role: "status" });
   what.watch((value) => {
     ofOrders.hidden = value !== "orders";
-    say(sku.note, value === "places" ? "The one that has the line." : value === "report" ? "" : "Empty: all of them.");
+    say(sku.note, value === "places" ? "The one that has the queue." : value === "report" ? "" : "Empty: all of them.");
   });
 
   async function write() {
     const { value } = chosen(what.value());
     const only = value === "orders" ? { since: since.read(), until: until.read(), status: status.text(), time_zone: zone() } : undefined;
     if (only?.since && only.until && only.until <= only.since) throw until.wrong("This must be later than “Placed from”.");
-    if (value === "places" && !sku.text()) throw sku.wrong("Name the sale that has the line.");
+    if (value === "places" && !sku.text()) throw sku.wrong("Name the sale that has the queue.");
     if (value === "report" && !sku.text()) throw sku.wrong("Name the sale.");
     await saveExport(value, { sku: sku.text(), separator: separator.text(), ...only }, progress);
   }

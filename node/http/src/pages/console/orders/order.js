@@ -160,7 +160,7 @@ function timeline(history, { retired }, items) {
     const [text, tone] = replaced_by ? ["Replaced", "quiet"] : (EVENTS[type] ?? [type, "quiet"]);
     const more = [
       moment(at, true),
-      by_line && "an offer of the line",
+      by_line && "an offer of the queue",
       payment && `payment ${payment}`,
       by && `by ${by.replace(/\.\d+$/, "")}`,
     ];

@@ -17,14 +17,14 @@ const REASONS = {
   "buyer-limit": "over the limit per buyer",
   "not-open": "before the opening",
   closed: "the sale was closed",
-  "in-line": "others waited in line",
+  "in-line": "others waited in the queue",
   "presale-full": "the presale was full",
   "seat-taken": "the seat was taken",
   "not-together": "no seats side by side",
 };
 
 const CHANNELS = new Map([
-  ["line", "Line or draw"],
+  ["line", "Queue or raffle"],
   ["moved", "Moved from another sale"],
   ["box_office", "Box office"],
   ["import", "Imported"],
@@ -121,7 +121,7 @@ export function lineCard({ line }) {
   if (!line) return undefined;
   const numbers = facts(
     ["Joined", number(line.joined)],
-    ["In the draw", line.drawn !== undefined && `${number(line.drawn)}${line.drawn_at ? `, on ${moment(line.drawn_at)}` : ""}`],
+    ["In the raffle", line.drawn !== undefined && `${number(line.drawn)}${line.drawn_at ? `, on ${moment(line.drawn_at)}` : ""}`],
     ["Got an offer", number(line.served)],
     ["Paid it", number(line.paid)],
     ["Let it expire", number(line.expired)],
@@ -129,7 +129,7 @@ export function lineCard({ line }) {
     ["Left without an offer", line.joined > 0 && number(Math.max(0, line.joined - line.served - line.waiting))],
     ["Still waiting", number(line.waiting)],
   );
-  return card("The line", numbers);
+  return card("The queue", numbers);
 }
 
 /** @param {Report} report @param {Namer} name */

@@ -73,7 +73,7 @@ export const backOnSale = (halt) =>
 export function lineNote(waiting, halt, offerMs) {
   const expire = offerMs ? `expire after ${duration(offerMs)}` : "expire";
   return waiting && halt?.kind !== "called_off"
-    ? ` The line has ${counted(waiting, "waiting buyer")}, so the units go to them first, as offers that ${expire}. ` +
+    ? ` The queue has ${counted(waiting, "waiting buyer")}, so the units go to them first, as offers that ${expire}. ` +
         "A buyer who is away loses the offer and the place, so tell them beforehand."
     : "";
 }

@@ -18,7 +18,7 @@ import { DRAFT } from "./state.js";
 /** @import { Item } from "./job.js" */
 
 const ABOUT =
-  "The copy has the same items, seats, stock, limits and times to pay. It has no orders, presales or line, and none of its items is " +
+  "The copy has the same items, seats, stock, limits and times to pay. It has no orders, presales or queue, and none of its items is " +
   "closed or has hours of its own. A minimum standing of buyers is not copied: set it again before the copy opens.";
 const OTHER_DATE = "A copy sells every seat anew. It is for another date, never for more tickets of this one.";
 

@@ -75,7 +75,7 @@ export function roundOf(board) {
 async function draw(sku, beacon) {
   await call(skuPath(sku, "/line/draw"), { method: "POST", body: { beacon } });
   go();
-  return "The draw is made.";
+  return "The raffle is drawn.";
 }
 
 /** The console may call only its node, so the merchant brings the round. @param {string} sku @param {{round: string, due: string}} drand */
@@ -85,7 +85,7 @@ function roundForm(sku, { round, due }) {
   return form("Check and draw", [h("p", {}, link, `. It is published ${due}.`), pasted.element], () => {
     const beacon = /\b[0-9a-f]{96}\b/.exec(pasted.text())?.[0];
     if (!beacon) throw pasted.wrong("This text has no signature. Is the round published yet?");
-    const effect = "A draw is made once, and cannot be undone.";
+    const effect = "A raffle is drawn once, and that cannot be undone.";
     ask({ question: "Draw with this round?", effect, confirm: "Draw", run: () => draw(sku, beacon) });
   });
 }
@@ -96,10 +96,10 @@ function numberForm(sku, board) {
   const number = textField("The public number", { hint: `Write ${rule}.` });
   return form("Check and draw", [number.element], () => {
     const beacon = number.text();
-    if (!fits(beacon)) throw number.wrong("This is not written as the draw demands.");
+    if (!fits(beacon)) throw number.wrong("This is not written as the raffle demands.");
     ask({
       question: "Draw with this number?",
-      effect: `Compare it once more with ${quoted(board.draw?.beacon ?? "")}. A draw is made once, and cannot be undone.`,
+      effect: `Compare it once more with ${quoted(board.draw?.beacon ?? "")}. A raffle is drawn once, and that cannot be undone.`,
       confirm: "Draw",
       fields: [h("p", "number", beacon)],
       run: () => draw(sku, beacon),
@@ -116,11 +116,11 @@ export function numberCard(sku, board) {
     { type: "button", onclick: () => download("frozen.json", [JSON.stringify(board)], "application/json") },
     "Save the frozen list",
   );
-  const publish = h("div", "top", h("p", "soft", "Publish the list before the number is out. Then anybody can check the draw."), save);
+  const publish = h("div", "top", h("p", "soft", "Publish the list before the number is out. Then anybody can check the raffle."), save);
   return card(
     "Enter the number",
     publish,
-    may("drawLine") ? entering.element : h("p", {}, "The draw waits for a merchant to enter its number."),
+    may("drawLine") ? entering.element : h("p", {}, "The raffle waits for a merchant to enter its number."),
   );
 }
 

@@ -25,14 +25,14 @@ const readBoard = (sku) => /** @type {Promise<Board>} */ (call(skuPath(sku, "/li
 /** @param {Row} row @param {Sku} sku @returns {Promise<Tab>} */
 export async function lineTab(row, sku) {
   const first = await readBoard(row.sku);
-  const only = (/** @type {string} */ text) => ({ element: h("div", "narrow", card("Line or draw", h("p", {}, text))) });
-  if (first?.ended) return only("The line of this sale was ended. A sale has at most one line in its life.");
+  const only = (/** @type {string} */ text) => ({ element: h("div", "narrow", card("Queue or raffle", h("p", {}, text))) });
+  if (first?.ended) return only("The queue of this sale was ended. A sale has at most one queue in its life.");
   if (!first) {
-    if (isTrain(row)) return only("A train cannot have a line. Its seats go to the first who order.");
-    if (!may("setLine")) return only("This sale has no line. Its units go to the first who order.");
-    if (isIncomplete(row)) return only("A line can be set up when the sale has all its items.");
-    if (isDraft(row)) return only("Schedule the sale first, in its settings. The shop page lets nobody join the line of a draft.");
-    if (row.goods > MAX_LINE_SKUS) return only(`A sale with a line can have at most ${MAX_LINE_SKUS} items. This one has ${row.goods}.`);
+    if (isTrain(row)) return only("A train cannot have a queue. Its seats go to the first who order.");
+    if (!may("setLine")) return only("This sale has no queue. Its units go to the first who order.");
+    if (isIncomplete(row)) return only("A queue can be set up when the sale has all its items.");
+    if (isDraft(row)) return only("Schedule the sale first, in its settings. The shop page lets nobody join the queue of a draft.");
+    if (row.goods > MAX_LINE_SKUS) return only(`A sale with a queue can have at most ${MAX_LINE_SKUS} items. This one has ${row.goods}.`);
     return { element: h("div", "narrow", settingsForm(row, sku)) };
   }
 
@@ -68,7 +68,7 @@ export async function lineTab(row, sku) {
     ];
     patch(
       rest,
-      card(board.draw ? "The draw" : "The line", factsOf(board), passedNote(board), h("div", "buttons start", buttons)),
+      card(board.draw ? "The raffle" : "The queue", factsOf(board), passedNote(board), h("div", "buttons start", buttons)),
       noticeCard(row.sku, board),
       choices?.length ? card("What buyers wait for", table("Choices", ["Item", "Waiting#", "Held#", "Left#"], choices)) : "",
     );
@@ -86,7 +86,7 @@ function factsOf(board) {
   return facts(
     ["State", state],
     ["Joining ends", fullMoment(draw.draw_at)],
-    ["In the draw", typeof draw.drawn === "number" && counted(draw.drawn, "buyer")],
+    ["In the raffle", typeof draw.drawn === "number" && counted(draw.drawn, "buyer")],
     ["Decided by", draw.beacon ?? "a secret number of Holdfast"],
     ["Published", roundOf(board)?.due],
     ["Written as", draw.beacon && !draw.seed && !roundOf(board) && spellingOf(board).rule],
@@ -98,34 +98,34 @@ function factsOf(board) {
 /** @param {Board} board */
 const passedNote = ({ passed }) =>
   passed !== undefined &&
-  h("p", {}, `Staff have sold ${counted(passed, "unit")} past the line. Anybody can read this number. The audit log has each order.`);
+  h("p", {}, `Staff have sold ${counted(passed, "unit")} ahead of the queue. Anybody can read this number. The audit log has each order.`);
 
-const GENTLER = " You can pause the sale, put it off or remove single buyers instead. Then the others keep their places.";
+const GENTLER = " You can pause or postpone the sale, or remove single buyers instead. Then the others keep their places.";
 
 /** @param {string} sku @param {Board} board */
 const endButton = (sku, board) =>
-  offer("End the line", "", () => ({
-    question: "End the line for ever?",
+  offer("End the queue", "", () => ({
+    question: "End the queue for ever?",
     effect:
-      `${counted(board.waiting, "waiting buyer")} will lose their place, and a draw cannot be checked any more. ` +
+      `${counted(board.waiting, "waiting buyer")} will lose their place, and a raffle cannot be checked any more. ` +
       (board.halt?.kind === "called_off" ? "Orders stay." : `Orders stay. What is left goes to the first who order.${GENTLER}`),
-    confirm: "End the line",
+    confirm: "End the queue",
     isGrave: true,
-    run: () => call(skuPath(sku, "/line"), { method: "DELETE" }).then(() => "The line is ended."),
+    run: () => call(skuPath(sku, "/line"), { method: "DELETE" }).then(() => "The queue is ended."),
   }));
 
 /** The fields that only a draw has. @param {Sku} sku @param {Board} [board] */
 function drawFields(sku, board) {
   const opening = sku.opens_at && !isDraft(sku) ? `The sale opens ${fullMoment(sku.opens_at)}. ` : "";
-  const ends = timeField("Joining ends", board?.draw?.draw_at, { hint: `${opening}Later buyers queue behind the draw.` });
+  const ends = timeField("Joining ends", board?.draw?.draw_at, { hint: `${opening}Later buyers queue behind the raffle.` });
   /** @type {[string, string, string][]} */
   const sources = [
     ["drand", "drand", "A public service that signs a random number, ten minutes after joining ends. Nobody can enter a false one."],
-    ["public", "A public number", "Such as a lottery’s result. You enter it, and anybody can check the draw."],
+    ["public", "A public number", "Such as a lottery’s result. You enter it, and anybody can check the raffle."],
     ["secret", "Holdfast itself", "It draws when joining ends. Buyers must trust those who run it."],
   ];
   const typed = roundOf(board) ? null : board?.draw?.beacon;
-  const source = radios("What decides the draw?", sources, typed ? "public" : board?.draw && !board.draw.beacon ? "secret" : "drand");
+  const source = radios("What decides the raffle?", sources, typed ? "public" : board?.draw && !board.draw.beacon ? "secret" : "drand");
   const hint = "Buyers see this. Nobody may know it earlier than ten minutes after joining ends.";
   const beacon = textField("Which number", { value: typed, placeholder: "The city lottery of 20 November, 11:45", hint });
   const [kind, n] = typed ? (board?.beacon_format?.split(":") ?? [""]) : ["ascending", "6"];
@@ -190,14 +190,14 @@ async function saveTerms(sku, seen, wanted, more) {
   await call(skuPath(sku, "/line"), { method: "PUT", body: { ...present, ...changes, ...more } });
 }
 
-const ONE_LINE = "Buyers can join at once. When the first has joined, the way of serving them is fixed. A sale has one line in its life.";
+const ONE_LINE = "Buyers can join at once. When the first has joined, the way of serving them is fixed. A sale has one queue in its life.";
 
 /** Once somebody has joined, only the offers can change. @param {Row} row @param {Sku} sku @param {Board} [board] */
 function settingsForm(row, sku, board) {
   /** @type {[string, string, string][]} */
   const orders = [
-    ["arrival", "A line", "First come, first served. Good as a waiting list, or to spare your checkout."],
-    ["draw", "A draw", "Everybody who joins in time has the same chance. Good when far more want it than you have."],
+    ["arrival", "A queue", "First come, first served. Good as a waiting list, or to spare your checkout."],
+    ["draw", "A raffle", "Everybody who joins in time has the same chance. Good when far more want it than you have."],
   ];
   const order = radios("How are buyers served?", orders, board?.order ?? "arrival");
   const draw = drawFields(sku, board);
@@ -224,7 +224,7 @@ function settingsForm(row, sku, board) {
     );
   const presales = Boolean(sku.presales?.length) && notice("info", h("p", {}, BESIDE_LINE));
   const cards = [
-    !isFixed && card(board ? "Change its terms" : "Set up a line or draw", order.element, draw.element, presales, unlimited),
+    !isFixed && card(board ? "Change its terms" : "Set up a queue or raffle", order.element, draw.element, presales, unlimited),
     card("Offers", pair(waits, units), pair(pace, places)),
   ];
 
@@ -236,14 +236,14 @@ function settingsForm(row, sku, board) {
     const save = async () => {
       await saveTerms(row.sku, board, body, consent);
       go();
-      return `The ${body.order === "draw" ? "draw" : "line"} is saved.`;
+      return `The ${body.order === "draw" ? "raffle" : "queue"} is saved.`;
     };
     const wait = terms.draw_at && terms.beacon === beaconFor(terms.draw_at) ? ROUND_MARGIN_MS : 0;
     const isLate = terms.draw_at && sku.opens_at && !isDraft(sku) && Date.parse(terms.draw_at) + wait > Date.parse(sku.opens_at);
-    const late = isLate ? " The draw is after the opening, and nobody gets a unit before the draw." : "";
+    const late = isLate ? " The raffle is drawn after the opening, and nobody gets a unit before that." : "";
     if (board) return announce((await save()) + (isFixed ? "" : late));
     const effect = `${ONE_LINE}${late}`;
-    ask({ question: body.order === "draw" ? "Open the draw?" : "Open the line?", effect, confirm: "Let buyers join", run: save });
+    ask({ question: body.order === "draw" ? "Open the raffle?" : "Open the queue?", effect, confirm: "Let buyers join", run: save });
   });
   return guarded(saving.element);
 }

@@ -3,41 +3,25 @@
 import { saleAddress } from "../address.js";
 import { call, exchange, may, skuPath } from "../api.js";
 import { needsLevel, raisesLevel } from "../level.js";
-import { announce, ask, offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
-import { explained, option } from "../ui/forms.js";
+import { option } from "../ui/forms.js";
 import { button, notice } from "../ui/parts.js";
 import { quoted } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
-import { isDraft, isOver, nameOf, ownHalt } from "./state.js";
+import { readSku } from "./changes.js";
+import { isDraft, isOver, nameOf } from "./state.js";
 
 /** @import { Act, MovedTime, Row, Sku } from "../types.js" */
 
 /** A sale that is closed or over may still have holds whose time runs. @param {Row} row */
 export const canPause = (row) => may("pauseSku") && !row.halt && !isDraft(row) && (row.held > 0 || !(row.stopped || isOver(row)));
 
-/** @param {Row} row */
-export function pauseButton(row) {
-  const isPaused = ownHalt(row) === "paused";
-  if (!(isPaused ? may("resumeSku") : canPause(row))) return false;
-  const onclick = () =>
-    call(skuPath(row.sku)).then(
-      (/** @type {Sku} */ sku) => ask(resume(row, sku.overrun ?? [])),
-      (error) => announce(explained(error)),
-    );
-  const made = isPaused
-    ? h("button", { type: "button", "aria-label": `Resume sale: ${row.sku}`, onclick }, "Resume sale")
-    : offer("Pause sale", row.sku, () => pause(row));
-  made.dataset.key = "pause";
-  return made;
-}
-
 /** @param {Row} row @returns {Act} */
-function pause(row) {
+export function pause(row) {
   const line =
     row.waiting === undefined
       ? ""
-      : ` Buyers keep their places in the line, and more can join.${row.line === "draw" ? " The draw keeps its time." : ""}`;
+      : ` Buyers keep their places in the queue, and more can join.${row.line === "draw" ? " The raffle keeps its time." : ""}`;
   const closing = row.closes_at && !isOver(row) ? ` It still closes ${fullMoment(row.closes_at)}.` : "";
   const instead = " Until then you can close the sale. That stops orders too, but holds and offers still expire.";
   return {
@@ -69,8 +53,9 @@ async function moveHours(name, times) {
   await call(skuPath(name), { method: "PATCH", body: { ...changes(sku), presales }, headers: { "If-Match": etag } });
 }
 
-/** @param {Row} row @param {MovedTime[]} overrun @returns {Act} */
-function resume(row, overrun) {
+/** @param {Row} row @returns {Promise<Act>} */
+export async function resume(row) {
+  const { overrun = [] } = await readSku(row.sku);
   const choices = [...new Set(overrun.map(({ sku }) => sku))].map((name) => {
     const times = overrun.filter(({ sku }) => sku === name);
     return { name, times, ...option(`Give ${quoted(name)} the time of the pause back`, times.map(movedText).join(" "), {}) };
@@ -80,7 +65,7 @@ function resume(row, overrun) {
     ? "It is also closed, so it sells again only when you reopen it."
     : isOver(row)
       ? "Its closing time has passed, so it takes no new orders."
-      : `${row.waiting === undefined ? "Buyers can order" : "The line makes offers"} again at once, within the hours of the sale.`;
+      : `${row.waiting === undefined ? "Buyers can order" : "The queue makes offers"} again at once, within the hours of the sale.`;
   return {
     question: `Resume the sale of ${quoted(nameOf(row))}?`,
     effect: `${sells} Each hold and offer goes on with the time that it had left.${passed}`,
@@ -101,7 +86,7 @@ export function haltNotice({ sku, halt }, part) {
   const above = !isOwn && button(saleAddress(halt.sku), "Go to its sale");
   if (halt.kind === "called_off") {
     const refunds = may("cancelOrder") && button(saleAddress(sku, "call-off"), "Show the refunds");
-    const text = `${isOwn ? "It" : "Its sale"} was called off ${since}. Nobody can order, join a line or pay a hold.`;
+    const text = `${isOwn ? "It" : "Its sale"} was called off ${since}. Nobody can order, join a queue or pay a hold.`;
     return notice("bad", h("p", {}, text), above || refunds);
   }
   const text = `${isOwn ? "It" : "Its sale"} has been paused since ${since}${halt.stays_closed ? ", and is also closed" : ""}.`;

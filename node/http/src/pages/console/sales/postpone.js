@@ -1,10 +1,9 @@
-// Puts a sale off. The node makes the preview.
+// Postpones a sale. The node makes the preview.
 
 import { go } from "../address.js";
 import { call, exchange, may, skuPath, unless } from "../api.js";
 import { now } from "../cluster/watch.js";
 import { needsLevel, raisesLevel } from "../level.js";
-import { announce, ask } from "../ui/acts.js";
 import { fill, h } from "../ui/dom.js";
 import { Wrong, explained, pair } from "../ui/forms.js";
 import { facts } from "../ui/parts.js";
@@ -19,17 +18,6 @@ import { isDraft, isOver, nameOf } from "./state.js";
 
 /** @param {Row} row */
 export const canPostpone = (row) => may("postponeSku") && !row.sale && !isDraft(row) && !isOver(row) && row.halt?.kind !== "called_off";
-
-/** @param {Row} row */
-export function postponeButton(row) {
-  const board = () => /** @type {Promise<Board>} */ (call(skuPath(row.sku, "/line"))).catch(unless("no-line"));
-  const onclick = () =>
-    Promise.all([readSku(row.sku), /** @type {Promise<Offer>} */ (call(skuPath(row.sku, "/availability"))), board()]).then(
-      ([sku, { skus = [] }, line]) => ask(postpone(row, sku, skus, line?.ended ? undefined : line)),
-      (error) => announce(explained(error)),
-    );
-  return canPostpone(row) && h("button", { type: "button", "data-key": "postpone", onclick }, "Put off");
-}
 
 /** Its own opening, or the first one of its items if all have one. @param {Sku} sku @param {Offer[]} under */
 function openingOf(sku, under) {
@@ -56,8 +44,8 @@ function preview(sku, moved, board) {
     ["Presales", presales.length > 0 && presales],
     ["Items", items.length > 0 && items],
     [
-      "The draw",
-      draw && (isClosed ? "Joining has ended, and the draw stays as it is." : `It keeps its time: ${fullMoment(draw.draw_at)}.`),
+      "The raffle",
+      draw && (isClosed ? "Joining has ended, and the raffle stays as it is." : `It keeps its time: ${fullMoment(draw.draw_at)}.`),
     ],
   );
 }
@@ -65,8 +53,14 @@ function preview(sku, moved, board) {
 /** @param {Sku} sku */
 const hoursOf = ({ opens_at, closes_at, presales }) => JSON.stringify([opens_at, closes_at, presales]);
 
-/** @param {Row} row @param {Sku} sku @param {Offer[]} under @param {Board} [board] @returns {Act} */
-function postpone(row, sku, under, board) {
+/** @param {Row} row @returns {Promise<Act>} */
+export async function postpone(row) {
+  const [sku, { skus: under = [] }, line] = await Promise.all([
+    readSku(row.sku),
+    /** @type {Promise<Offer>} */ (call(skuPath(row.sku, "/availability"))),
+    /** @type {Promise<Board>} */ (call(skuPath(row.sku, "/line"))).catch(unless("no-line")),
+  ]);
+  const board = line?.ended ? undefined : line;
   const opens = timeField("New opening", null);
   const shown = h("div", { id: "moved", "aria-live": "polite" });
   const fields = h("div", "stack", pair(opens, zoneField(opens)), shown);
@@ -98,13 +92,13 @@ function postpone(row, sku, under, board) {
   fields.addEventListener("change", draw);
   draw();
 
-  const places = board ? " Every buyer keeps the place in the line, and gets no offer before the new opening." : "";
+  const places = board ? " Every buyer keeps the place in the queue, and gets no offer before the new opening." : "";
   const holds = row.held > 0 ? ` Orders stay${row.halt ? "." : ", and holds still expire unless you pause the sale too."}` : "";
   const stops = row.halt ? " It stays paused until you resume it." : row.stopped ? " It stays closed until you reopen it." : "";
   return {
-    question: `Put off ${quoted(nameOf(row))}?`,
+    question: `Postpone ${quoted(nameOf(row))}?`,
     effect: `Its opening, its closing and its presales move by the same time, unless they have passed.${places}${holds}${stops}${raisesLevel()}`,
-    confirm: "Put the sale off",
+    confirm: "Postpone the sale",
     fields: [fields],
     run: async () => {
       const opens_at = read();
@@ -117,7 +111,7 @@ function postpone(row, sku, under, board) {
         await call(skuPath(sku.sku, "/postpone"), request).catch(needsLevel(" Until then you can change its hours in its settings."));
       }
       go();
-      return `${quoted(nameOf(row))} is put off until ${fullMoment(opens_at)}.`;
+      return `${quoted(nameOf(row))} is postponed until ${fullMoment(opens_at)}.`;
     },
   };
 }

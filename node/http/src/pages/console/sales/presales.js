@@ -19,8 +19,8 @@ import { isDraft } from "./state.js";
 const ABOUT = "A presale lets chosen buyers order before the opening, from the same stock. Your shop names the presale when they sign in.";
 
 export const BESIDE_LINE =
-  "Buyers can join the line or draw during a presale, and get the rest from the opening on. Orders in a presale pass the line. " +
-  "Once somebody has joined, the presales can end later only if you put the whole sale off.";
+  "Buyers can join the queue or raffle during a presale, and get the rest from the opening on. Orders in a presale skip the queue. " +
+  "Once somebody has joined, the presales can end later only if you postpone the whole sale.";
 
 /** Outside mode `keys` nobody checks who a buyer is. @param {string} consequence */
 export function anyNameOption(consequence) {

@@ -31,7 +31,7 @@ const RESULTS = {
     "Will be kept from joining again. Their orders stay unless you cancel them",
     "Kept from joining again. Their orders stay unless you cancel them",
   ],
-  not_in_line: ["Never in this line, and free to join it"],
+  not_in_line: ["Never in this queue, and free to join it"],
 };
 const CHANGES = ["removed", "with_order", "restored", "may_join"];
 
@@ -46,7 +46,7 @@ function wayBack({ draw }) {
   if (!draw) return "If you take it back before their turn, they get their places back.";
   return Date.parse(draw.draw_at) > now()
     ? `If you take it back before joining ends, ${fullMoment(draw.draw_at)}, they get their places back.`
-    : "Joining has ended, so a place in the draw is lost for ever, even if you take the removal back.";
+    : "Joining has ended, so a place in the raffle is lost for ever, even if you take the removal back.";
 }
 
 /** @param {string} sku @param {Run} run */
@@ -74,12 +74,12 @@ function summary(sku, run) {
 /** @param {Row} row @returns {Promise<Tab>} */
 export async function removalTab({ sku }) {
   const board = await /** @type {Promise<Board>} */ (call(skuPath(sku, "/line"))).catch(unless("no-line"));
-  if (!board || board.ended) return { element: h("div", "narrow", card("Remove buyers", h("p", {}, "This sale has no line."))) };
+  if (!board || board.ended) return { element: h("div", "narrow", card("Remove buyers", h("p", {}, "This sale has no queue."))) };
   const [back, shown] = [wayBack.bind(null, board), h("div", { id: "removal", class: "unless-empty", tabindex: -1 })];
   /** @type {[string, string, string][]} */
   const choices = [
-    ["remove", "Remove them", "They lose their places, and cannot join this line again."],
-    ["undo", "Take a removal back", "A place comes back only before its draw has closed, or before its turn."],
+    ["remove", "Remove them", "They lose their places, and cannot join this queue again."],
+    ["undo", "Take a removal back", "A place comes back only before joining for its raffle has ended, or before its turn."],
   ];
   const step = radios("What shall happen to these buyers?", choices, "remove");
   const hint = `One on each line, or a table with a column “buyer”, such as the export. At most ${number(MAX_LISTED_BUYERS)}.`;
@@ -142,7 +142,7 @@ export async function removalTab({ sku }) {
     const note = h("p", "soft", count > 0 ? "Nothing is changed yet." : "This list would change nothing.");
     const last = run.dry_run
       ? h("div", "top", note, count > 0 && offer(name, "", () => act(run, name)))
-      : h("div", "buttons start", button(saleAddress(sku, "line"), "Show the line"), !run.undo && count > 0 && undoButton(run));
+      : h("div", "buttons start", button(saleAddress(sku, "line"), "Show the queue"), !run.undo && count > 0 && undoButton(run));
     const group = run.tag && h("p", {}, `The buyers with the tag ${run.tag}. Others can still join with it.`);
     const level = run.results.includes("served") && h("p", "soft", `The cluster cannot keep served buyers out yet. ${RAISE}`);
     fill(shown, card(run.dry_run ? "Preview" : "Done", group, summary(sku, run), level, last));
@@ -159,7 +159,7 @@ export async function removalTab({ sku }) {
     question: `${name}?`,
     effect: undo
       ? "Those who get their places back wait as before. The others may join again, at the end."
-      : "They lose their places, and cannot join this line again. The public record shows the removals, without names. " +
+      : "They lose their places, and cannot join this queue again. The public record shows the removals, without names. " +
         back() +
         raisesLevel(),
     confirm: undo ? "Let them back in" : "Remove them for good",
@@ -190,5 +190,5 @@ export async function removalTab({ sku }) {
   const end = () => {
     isShown = false;
   };
-  return { element: h("div", "stack narrow", groups.element, card("Remove buyers from the line", checking.element), shown), end };
+  return { element: h("div", "stack narrow", groups.element, card("Remove buyers from the queue", checking.element), shown), end };
 }

@@ -8,10 +8,10 @@ import { reportTab, retiredView } from "../report/tab.js";
 import { hazardsOf } from "../seats/hazards.js";
 import { seatsTab } from "../seats/tab.js";
 import { h, patch } from "../ui/dom.js";
-import { button, card, facts, figures, heading, link, messageView, notice } from "../ui/parts.js";
+import { button, card, facts, figures, heading, messageView, notice } from "../ui/parts.js";
 import { counted, duration, number } from "../ui/words.js";
 import { fullMoment, zoneName } from "../ui/zones.js";
-import { readSku, rowButtons } from "./changes.js";
+import { mayCallOff, readSku, stockButton, stopButtons } from "./changes.js";
 import { withClosedItems } from "./closed.js";
 import { copyTab } from "./copy.js";
 import { addTab } from "./create.js";
@@ -19,7 +19,6 @@ import { jobAddress } from "./handover.js";
 import { unfinishedJobs } from "./job.js";
 import { lineTab } from "./line.js";
 import { haltNotice } from "./pause.js";
-import { postponeButton } from "./postpone.js";
 import { presalesTab } from "./presales.js";
 import { removalTab } from "./removal.js";
 import { settingsTab } from "./settings.js";
@@ -28,24 +27,49 @@ import { readTable, skuTable } from "./table.js";
 
 /** @import { Row, Sku, Tab, View } from "../types.js" */
 
+/** @param {Row} row */
+const canAddItems = (row) => row.is_sale && may("createSku");
+
+/** @param {Row} row */
+const canRemoveBuyers = (row) => !row.sale && may("removeBuyers");
+
 /**
- * A page `within` a tab has no tab of its own.
- * @type {{part: string, name: string, within?: string, has: (row: Row, sku: Sku) => boolean,
- *   open: (row: Row, sku: Sku) => Tab | Promise<Tab>}[]}
+ * The pages of a sale, by importance. `part` ends the address, and never changes because people keep links. A tab opens its first page,
+ * and lists the others below it. A page that `isUnlisted` is reached by a button instead.
+ * @typedef {{part: string, tab: string, name?: string, isUnlisted?: boolean, has: (row: Row, sku: Sku) => boolean,
+ *   open: (row: Row, sku: Sku) => Tab | Promise<Tab>}} Page
+ * @type {Page[]}
  */
-const TABS = [
-  { part: "", name: "Overview", has: () => true, open: overviewTab },
-  { part: "seats", name: "Seats", has: (row, sku) => Boolean(row.seating ?? sku.picture) && may("readMap", "readPlan"), open: seatsTab },
-  { part: "sell", name: "Box office", has: (row) => !isDraft(row) && may("createOrder"), open: boxOfficeTab },
-  { part: "report", name: "Report", has: () => may("readReport"), open: reportTab },
-  { part: "add", name: "Add items", has: (row) => row.is_sale && may("createSku"), open: addTab },
-  { part: "settings", name: "Settings", has: () => may("patchSku"), open: settingsTab },
-  { part: "presales", name: "Presales", has: (row) => !row.sale, open: presalesTab },
-  { part: "line", name: "Line or draw", has: (row) => !row.sale, open: lineTab },
-  { part: "remove", name: "Remove buyers", within: "line", has: (row) => !row.sale && may("removeBuyers"), open: removalTab },
-  { part: "copy", name: "Copy", has: (row) => row.is_sale && !row.sale && !isIncomplete(row) && may("createSku"), open: copyTab },
-  { part: "call-off", name: "Call off", has: (row) => !isDraft(row) && may("callOffSku", "cancelOrder"), open: callOffTab },
+const PAGES = [
+  { part: "", tab: "Overview", has: () => true, open: overviewTab },
+  { part: "add", tab: "Overview", name: "Add items", isUnlisted: true, has: canAddItems, open: addTab },
+  { part: "call-off", tab: "Overview", name: "Call off", isUnlisted: true, has: mayCallOff, open: callOffTab },
+  { part: "sell", tab: "Box office", has: (row) => !isDraft(row) && may("createOrder"), open: boxOfficeTab },
+  { part: "seats", tab: "Seats", has: (row, sku) => Boolean(row.seating ?? sku.picture) && may("readMap", "readPlan"), open: seatsTab },
+  { part: "line", tab: "Queue", has: (row) => !row.sale, open: lineTab },
+  { part: "remove", tab: "Queue", name: "Remove buyers", isUnlisted: true, has: canRemoveBuyers, open: removalTab },
+  { part: "report", tab: "Report", has: () => may("readReport"), open: reportTab },
+  { part: "settings", tab: "Settings", name: "General", has: () => may("patchSku"), open: settingsTab },
+  { part: "presales", tab: "Settings", name: "Presales", has: (row) => !row.sale, open: presalesTab },
+  { part: "copy", tab: "Settings", name: "Copy", has: (row) => canAddItems(row) && !row.sale && !isIncomplete(row), open: copyTab },
 ];
+
+/** @param {Row} row @param {Page[]} pages those that it has @param {Page} chosen */
+function navigation(row, pages, chosen) {
+  /** @param {Page} page @param {string | undefined} text @param {boolean} hasChosen whether it is the tab of the chosen page */
+  function entry({ part }, text, hasChosen) {
+    const href = saleAddress(row.sku, ...(part ? [part] : []));
+    return h("a", { href, "aria-current": part === chosen.part ? "page" : hasChosen && "true" }, text);
+  }
+  const tabs = pages
+    .filter(({ tab }, at) => tab !== pages[at - 1]?.tab)
+    .map((page) => entry(page, page.part === "line" && row.line === "draw" ? "Raffle" : page.tab, page.tab === chosen.tab));
+  const below = pages.filter(({ tab, isUnlisted }) => tab === chosen.tab && !isUnlisted).map((page) => entry(page, page.name, false));
+  return [
+    h("nav", { class: "tabs", "aria-label": "This sale" }, tabs),
+    below.length > 1 && h("nav", { class: "subtabs", "aria-label": chosen.tab }, below),
+  ];
+}
 
 /** @param {Row} row */
 const shopPath = ({ sku }) => `/shop/${encodeURIComponent(sku)}`;
@@ -59,28 +83,22 @@ export async function saleView(name, part = "") {
   const reading = Promise.all([readRow(), readSku(name)]);
   if (may("readReport") && !(await reading.catch(unless("unknown-sku")))) return retiredView(name);
   const [first, sku] = await reading;
-  const tabs = TABS.filter(({ has }) => has(first, sku));
-  const chosen = tabs.find((tab) => tab.part === part);
+  const pages = PAGES.filter(({ has }) => has(first, sku));
+  const chosen = pages.find((page) => page.part === part);
   if (!chosen) return messageView("No such page", "This sale has no such page, or your key does not allow it.");
   const tab = await chosen.open(first, sku);
   const job = unfinishedJobs().find(({ plan }) => plan.sale === first.sku);
   const top = h("div", "stack live");
   const [warnings, readHazards] = [h("div", { id: "hazards", class: "stack", hidden: true }), hazardsOf(first.sku)];
-  const current = chosen.within ?? chosen.part;
-  const links = tabs.flatMap(({ part, name, within }) =>
-    within ? [] : h("a", { href: saleAddress(first.sku, ...(part ? [part] : [])), "aria-current": part === current && "page" }, name),
-  );
-  const others = ["Orders", "Export"].map((text) => may("listOrders") && link(address([text.toLowerCase()], { sku: first.sku }), text));
 
   async function refresh() {
     const row = await readRow();
-    const shop = h("a", { class: "button", href: shopPath(row), target: "_blank" }, needsSignIn() ? "Shop preview" : "Shop page");
     const below = [row.sku, row.is_sale && counted(row.goods, "item")].filter(Boolean).join(" · ");
     /** @type {[string, string]} */
     const back = row.sale ? [saleAddress(row.sale), row.sale] : [address(["sales"]), "Sales"];
     patch(
       top,
-      heading(nameOf(row), { back, beside: stateChip(row), below, actions: [shop, ...rowButtons(row), postponeButton(row)] }),
+      heading(nameOf(row), { back, beside: stateChip(row), below, actions: stopButtons(row) }),
       haltNotice(row, part),
       part === "" && nextStep(row, job && jobAddress(job.id, job.plan)),
     );
@@ -90,8 +108,9 @@ export async function saleView(name, part = "") {
     warnings.hidden = hazards.length === 0;
   }
 
-  const element = h("div", "stack", top, warnings, h("nav", { class: "tabs", "aria-label": "This sale" }, links, others), tab.element);
-  return { title: `${nameOf(first)}${part ? `: ${chosen.name}` : ""}`, element, refresh, end: tab.end, followsParameters: part === "" };
+  const element = h("div", "stack sale", top, warnings, navigation(first, pages, chosen), tab.element);
+  const title = part ? `${nameOf(first)}: ${part === "settings" ? chosen.tab : (chosen.name ?? chosen.tab)}` : nameOf(first);
+  return { title, element, refresh, end: tab.end, followsParameters: part === "" };
 }
 
 /** What the sale waits for. @param {Row} row @param {string} [job] the address of the job that creates it, if this browser has one */
@@ -122,7 +141,7 @@ function nextStep(row, job) {
       saleAddress(row.sku, "settings"),
       "Schedule it",
     );
-  const text = "The draw waits for its public number.";
+  const text = "The raffle waits for its public number.";
   return row.awaits_number && row.halt?.kind !== "called_off" && step("warn", text, "drawLine", saleAddress(row.sku, "line"), "Enter the number");
 }
 
@@ -137,7 +156,7 @@ function overviewTab(first) {
     const share = row.total ? `${Math.floor((100 * row.confirmed) / row.total)} %` : "–";
     /** @type {[string, string]} */
     const last =
-      row.waiting === undefined ? [share, row.total ? `of ${number(row.total)} sold` : "sold"] : [number(row.waiting), "in line"];
+      row.waiting === undefined ? [share, row.total ? `of ${number(row.total)} sold` : "sold"] : [number(row.waiting), "in the queue"];
     patch(
       top,
       figures(
@@ -147,6 +166,7 @@ function overviewTab(first) {
         last,
       ),
       bar(row, "bar tall"),
+      shortcuts(row),
     );
     patch(terms, card("Terms", termsOf(row, sku)));
   }
@@ -154,10 +174,18 @@ function overviewTab(first) {
   return { element: h("div", "stack", top, items ? h("div", "columns with-side", items.element, terms) : terms), refresh };
 }
 
+/** @param {Row} row */
+function shortcuts(row) {
+  const orders = ["Orders", "Export"].map((text) => may("listOrders") && button(address([text.toLowerCase()], { sku: row.sku }), text));
+  const shop = h("a", { class: "button", href: shopPath(row), target: "_blank" }, needsSignIn() ? "Shop preview" : "Shop page");
+  const add = canAddItems(row) && button(saleAddress(row.sku, "add"), "Add items");
+  return h("div", "top", h("div", "buttons start", orders, shop), h("div", "buttons start", stockButton(row), add));
+}
+
 /** @param {Row} row @param {Sku} sku */
 function termsOf(row, sku) {
   const opens = isDraft(row) ? "not scheduled" : row.opens_at ? fullMoment(row.opens_at) : "at once";
-  const way = row.line === "draw" ? "by a draw" : row.line ? "in a line" : "to the first who order";
+  const way = row.line === "draw" ? "by a raffle" : row.line ? "in a queue" : "to the first who order";
   const stock = sku.unlimited ? (row.is_sale ? "what its items have" : "that of its sale") : counted(sku.stock, "unit");
   const { seating } = sku;
   return facts(

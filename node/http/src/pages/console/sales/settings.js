@@ -15,7 +15,7 @@ import { isIncomplete } from "./state.js";
 
 /** @import { Row, Settings, Sku, Tab } from "../types.js" */
 
-const LATER = "To move the opening, the closing and the presales together, press “Put off” at the top.";
+const LATER = "To move the opening, the closing and the presales together, press “Stop sale” at the top, and choose “Postpone”.";
 
 /** @param {string} hint @param {number | null} [value] */
 export const limitField = (hint, value) => numberField("Most units for one buyer", 1, MAX_BUYER_LIMIT, { isOptional: true, value, hint });
@@ -47,7 +47,7 @@ export function settingsTab(row, sku) {
     go(saleAddress(sku.sku));
   });
 
-  const obstacle = row.held + row.confirmed > 0 ? "Orders have units of it" : row.waiting !== undefined && "It has a line";
+  const obstacle = row.held + row.confirmed > 0 ? "Orders have units of it" : row.waiting !== undefined && "It has a queue";
   const deletion = obstacle
     ? h("p", "soft", `${obstacle}, so it cannot be deleted. You can close it.`)
     : h(

@@ -59,7 +59,7 @@ function state(row) {
   if (row.stopped) return ["closed", "bad"];
   if (row.state === "closed") return isOver(row) || !row.sale ? ["over", "quiet"] : ["its sale is closed", "bad"];
   if (row.closedItems) return row.closedItems === "over" ? ["over", "quiet"] : [`its items are ${row.closedAs}`, row.closedAs === "paused" ? "warn" : "bad"];
-  if (row.awaits_number) return ["the draw needs its number", "warn"];
+  if (row.awaits_number) return ["the raffle needs its number", "warn"];
   if (row.presale) return [`presale ${row.presale}`, "good"];
   if (row.state === "not_open") return [opening(Date.parse(row.opens_at ?? "")), "info"];
   if (row.nextOpening) return [`its next item ${opening(row.nextOpening)}`, "info"];

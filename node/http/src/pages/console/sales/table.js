@@ -6,7 +6,7 @@ import { ROWS_ON_A_PAGE } from "../limits.js";
 import { h, patch } from "../ui/dom.js";
 import { amount, link, pager, table, unseenHeading } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
-import { rowButtons } from "./changes.js";
+import { stockButton, stopButtons } from "./changes.js";
 import { withClosedItems } from "./closed.js";
 import { bar, leftText, nameOf, stateChip, stoppedItems } from "./state.js";
 
@@ -139,7 +139,7 @@ function tableRow(row, sale, mayAct, isInner) {
     row.is_sale && counted(row.goods, "item"),
     row.sale !== sale && !isInner && `in ${row.sale}`,
     row.closedUnits && `${counted(row.closedUnits, "unit")} in ${stoppedItems(row.closedAs)}`,
-    row.waiting !== undefined && !row.sale && (row.waiting > 0 || !row.stopped) && `${counted(row.waiting, "buyer")} in line`,
+    row.waiting !== undefined && !row.sale && (row.waiting > 0 || !row.stopped) && `${counted(row.waiting, "buyer")} in the queue`,
   ];
   const name = h(
     "th",
@@ -151,6 +151,6 @@ function tableRow(row, sale, mayAct, isInner) {
   );
   const numbers = [amount("sold", row.confirmed), amount("held", row.held), amount("left", leftText(row))];
   // A sale's capacity is changed on its own page: here it would be taken for stock.
-  const buttons = mayAct && h("td", "actions", h("div", "buttons", rowButtons(row, true).slice(row.is_sale ? 1 : 0)));
+  const buttons = mayAct && h("td", "actions", h("div", "buttons", !row.is_sale && stockButton(row), stopButtons(row, true)));
   return h("tr", { "data-key": row.sku, class: isInner && "inner" }, name, h("td", "wide", stateChip(row)), numbers, buttons);
 }

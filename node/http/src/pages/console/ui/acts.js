@@ -19,11 +19,18 @@ export function offer(text, subject, act) {
   return h("button", { type: "button", "aria-label": subject ? `${text}: ${subject}` : null, onclick: () => ask(act()) }, text);
 }
 
-/** @param {Act} act */
-export function ask(act) {
+/** A dialog that follows another gives the focus back to the button that opened the first. @param {HTMLElement} content */
+export function showDialog(content) {
+  dialog.close();
+  fill(dialog, content);
+  dialog.showModal();
+}
+
+/** @param {Act} act @param {() => void} [goBack] shows the dialog that has led to this one */
+export function ask(act, goBack = closeDialog) {
   const key = newKey();
   const fields = h("fieldset", { class: "stack", hidden: !act.fields?.length }, act.fields);
-  const back = h("button", { type: "button", onclick: closeDialog }, "Back");
+  const back = h("button", { type: "button", onclick: () => (isUncertain ? closeDialog() : goBack()) }, "Back");
   const texts = [h("h2", { id: "question" }, act.question), h("p", { id: "effect", class: "soft" }, act.effect)];
   const asking = form(act.confirm, [texts, fields], run, back);
   // The user may have closed the dialog meanwhile, or opened another.
@@ -52,8 +59,7 @@ export function ask(act) {
   }
 
   asking.submit.classList.toggle("grave", act.isGrave === true);
-  fill(dialog, asking.element);
-  dialog.showModal();
+  showDialog(asking.element);
 }
 
 /** @param {string} text */
