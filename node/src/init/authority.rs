@@ -2,6 +2,9 @@
 //!
 //! Its name is made from its key. So the key alone can sign later certificates, without a parser of X.509, and two authorities in one
 //! `ca.pem` never have the same name.
+//!
+//! New keys are P-256. Releases up to 0.7.0 made P-384 keys, with which a handshake costs a node three times as much. A renewal replaces
+//! such a key of a node. The authority keeps its key, because every caller trusts it, and it signs keys of either kind.
 
 use std::ops::Range;
 use std::path::Path;
@@ -14,7 +17,7 @@ use holdfast_node_process::bounded_file::read_pem;
 use holdfast_node_server::config::Member;
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
-    SerialNumber, date_time_ymd,
+    PKCS_ECDSA_P256_SHA256, PKCS_ECDSA_P384_SHA384, SerialNumber, date_time_ymd,
 };
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName};
@@ -67,7 +70,7 @@ pub(crate) struct Authority {
 impl Authority {
     /// Makes a new one, and writes its two files into `folder`. Its `ca.pem` also lists the `earlier` authorities.
     pub(crate) fn create(folder: &Path, earlier: &[u8], now: SystemTime) -> Result<Self, Failure> {
-        let (key, ends_at) = (KeyPair::generate().map_err(failed)?, now + AUTHORITY_LIFE);
+        let (key, ends_at) = (new_key()?, now + AUTHORITY_LIFE);
         let params = valid(own_params(&key), now..ends_at);
         write_public(&folder.join(CERTIFICATE), [params.self_signed(&key).map_err(failed)?.pem().as_bytes(), earlier].concat())?;
         write_secret(&folder.join(KEY), key.serialize_pem())?;
@@ -106,7 +109,7 @@ impl Authority {
 
     /// A new key for `member`, with its certificate.
     pub(crate) fn new_pair(&self, member: &Member, further: &[String], end: SystemTime, now: SystemTime) -> Result<Pair, Failure> {
-        self.sign(&KeyPair::generate().map_err(failed)?, member, further, end, now)
+        self.sign(&new_key()?, member, further, end, now)
     }
 
     /// A certificate for the hosts of `member` and the `further` names. It ends with the authority at the latest, as callers refuse it then.
@@ -135,6 +138,28 @@ impl Authority {
         let certificate = params.signed_by(key, &self.issuer).map_err(failed)?.pem();
         Ok(Pair { certificate, key: key.serialize_pem(), ends_at: time(end) })
     }
+}
+
+pub(super) fn new_key() -> Result<KeyPair, Failure> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(failed)
+}
+
+/// Whether handshakes with this key are needlessly expensive.
+pub(super) fn is_slow(key: &KeyPair) -> bool {
+    key.algorithm() == &PKCS_ECDSA_P384_SHA384
+}
+
+/// The key for a node's next certificate: its present one, unless that is slow.
+///
+/// Write the key before the certificate. After a crash between the two the certificate is still due, and the next run signs the new key.
+pub(crate) fn next_key(key: KeyPair) -> Result<KeyPair, Failure> {
+    if is_slow(&key) { new_key() } else { Ok(key) }
+}
+
+/// Whether the first certificate in `pem` is that of `key`.
+pub(crate) fn certifies(pem: &[u8], key: &KeyPair) -> bool {
+    let public = key.public_key_raw();
+    CertificateDer::from_pem_slice(pem).is_ok_and(|der| der.windows(public.len()).any(|part| part == public))
 }
 
 /// Whether half of the life of the certificate in `file` has passed. Also if it cannot be read, or if a wrong clock has dated it ahead.

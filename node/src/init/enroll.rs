@@ -10,7 +10,7 @@ use holdfast_node_cli::output;
 use holdfast_node_server::config::Member;
 
 use super::authority::{self, Authority, Life};
-use super::folder::{CERTIFICATE, CONFIG, KEY, PUBLIC, replace};
+use super::folder::{CERTIFICATE, CONFIG, KEY, PUBLIC, SECRET, replace};
 use super::host::{self, Host};
 use super::top::{Top, current};
 use super::{DEFAULT_FOLDER, sync};
@@ -31,9 +31,12 @@ pub(crate) struct EnrollArgs {
     /// The node that has this host so far, and whose disk is lost. Without it, a host that has a node is refused.
     #[arg(long, value_name = "ID", conflicts_with_all = ["renew", "sync"])]
     replace: Option<u64>,
-    /// Replace `cert.pem` in the folder of this node. Its key stays.
+    /// Replace `cert.pem` in the folder of this node. Its key stays, unless you add --new-key.
     #[arg(long, value_name = "ID", group = "what")]
     renew: Option<u64>,
+    /// With --renew, replace `key.pem` too. The node then needs both files.
+    #[arg(long, conflicts_with_all = ["host", "sync"])]
+    new_key: bool,
     /// Ask the cluster for its members, and write them into `cluster.toml` and `operator.sh`. A member without a folder gets one.
     #[arg(long, group = "what")]
     sync: bool,
@@ -54,7 +57,7 @@ pub(super) fn write(args: &EnrollArgs) -> Result<String, Failure> {
     let top = Top::read(&args.dir)?;
     match (&args.host, args.renew) {
         (Some(host), _) => top.add(host, args.node.map(|id| NodeId(id.into())), args.replace.map(NodeId), args.life),
-        (None, Some(id)) => top.renew(NodeId(id), args.life),
+        (None, Some(id)) => top.renew(NodeId(id), args.new_key, args.life),
         (None, None) => Err(Failure::Usage("name a host, or a node with --renew".into())),
     }
 }
@@ -100,15 +103,24 @@ impl Top<'_> {
         }))
     }
 
-    /// The key stays, so a node needs one new file that is no secret, and never sees half of a pair.
-    fn renew(&self, id: NodeId, life: Life) -> Result<String, Failure> {
+    /// By default even a slow key stays, because an operator's script may copy only the certificate.
+    fn renew(&self, id: NodeId, replaces_key: bool, life: Life) -> Result<String, Failure> {
         let (member, folder, now) = (self.running(id)?, self.folder(id), SystemTime::now());
-        let (authority, key) = (Authority::open(self.dir)?, authority::read_key(&folder.join(KEY))?);
+        let authority = Authority::open(self.dir)?;
+        let key = if replaces_key { authority::new_key()? } else { authority::read_key(&folder.join(KEY))? };
         let pair = authority.sign(&key, &member, &self.config.http.admin_names, life.end(now), now)?;
+        if replaces_key {
+            replace(&folder.join(KEY), pair.key, SECRET)?;
+        }
         let file = folder.join(CERTIFICATE);
         replace(&file, pair.certificate, PUBLIC)?;
         let (file, host) = (file.display(), host::of_address(&member.admin));
-        Ok(format!("{file} is valid until {}: copy it to {host}. The node needs no restart.", pair.ends_at))
+        let files = if replaces_key { format!("it and the new {KEY}") } else { "it".to_owned() };
+        let mut lines = vec![format!("{file} is valid until {}: copy {files} to {host}. The node needs no restart.", pair.ends_at)];
+        if authority::is_slow(&key) {
+            lines.push("Its key is P-384, which makes new connections three times as expensive. To replace it, add --new-key.".into());
+        }
+        Ok(lines.join("\n"))
     }
 
     /// Refuses a replaced node: its certificate would go to a machine that has the key of another.

@@ -199,6 +199,37 @@ fn a_renewal_replaces_one_certificate_and_nothing_else() {
     assert!(is_trusted(&top, 2, "b", 300) && is_trusted(&top, 2, "stock.internal", 300) && !is_trusted(&top, 1, "a", 3));
 }
 
+/// Gives a node a key as releases up to 0.7.0 made it, with a certificate for ten days.
+pub(crate) fn give_slow_key(top: &Path, node: u64, host: &str) {
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P384_SHA384).unwrap();
+    let member = host.parse::<Host>().unwrap().member(NodeId(node));
+    let now = SystemTime::now();
+    let pair = Authority::open(top).unwrap().sign(&key, &member, &[], now + Duration::from_hours(240), now).unwrap();
+    fs::write(top.join(format!("node-{node}/key.pem")), pair.key).unwrap();
+    fs::write(top.join(format!("node-{node}/cert.pem")), pair.certificate).unwrap();
+}
+
+/// Whether a node's folder has a P-256 key and its certificate.
+pub(crate) fn has_fast_pair(folder: &Path) -> bool {
+    let key = authority::read_key(&folder.join("key.pem")).unwrap();
+    key.algorithm() == &rcgen::PKCS_ECDSA_P256_SHA256 && authority::certifies(&fs::read(folder.join("cert.pem")).unwrap(), &key)
+}
+
+#[test]
+fn new_keys_are_p256_and_enroll_replaces_an_older_one_only_on_request() {
+    let (_room, top) = written("init a b");
+    assert!(has_fast_pair(&top.join("node-1")));
+    assert_eq!(authority::read_key(&top.join(authority::KEY)).unwrap().algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
+    give_slow_key(&top, 2, "b");
+    let slow = fs::read(top.join("node-2/key.pem")).unwrap();
+    typed(&top, "enroll --renew 2").unwrap();
+    assert!(fs::read(top.join("node-2/key.pem")).unwrap() == slow);
+    typed(&top, "enroll --renew 2 --new-key").unwrap();
+    loaded(&top, 2);
+    assert!(has_fast_pair(&top.join("node-2")) && is_trusted(&top, 2, "b", 300));
+    assert_eq!(fs::metadata(top.join("node-2/key.pem")).unwrap().permissions().mode() & 0o077, 0);
+}
+
 #[test]
 fn no_certificate_outlives_its_authority() {
     let (_room, top) = written("init a");

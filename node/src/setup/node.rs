@@ -63,8 +63,9 @@ impl<'a> Node<'a> {
         let config = lists_members.then(|| edit::with_members(&self.installed.config, members)).transpose()?;
         let authorities = Some(top.authorities()?).filter(|_| self.installed.authorities.is_empty());
         let certificate = pair.as_ref().map(|pair| pair.certificate.clone());
+        let key = pair.as_ref().map(|pair| pair.key.clone());
         if config.is_some() || certificate.is_some() || authorities.is_some() {
-            self.machine.take(&Step::Update { node, config: config.clone(), certificate, authorities })?;
+            self.machine.take(&Step::Update { node, config: config.clone(), key, certificate, authorities })?;
         }
         if let Some(config) = config {
             self.installed.config = config;
@@ -72,6 +73,7 @@ impl<'a> Node<'a> {
         if let Some(pair) = pair {
             self.machine.say(&format!("node {node} has a new certificate, valid until {}", pair.ends_at))?;
             (self.installed.certificate, self.renewed) = (pair.certificate.into(), Some(pair.ends_at));
+            self.installed.key = pair.key.into();
         }
         sync::follow_node(top, &self.member, members, life)?;
         if !self.is_renewable {
@@ -87,10 +89,15 @@ impl<'a> Node<'a> {
         let hosts = [&self.member.api, &self.member.admin].map(|address| host::of_address(address));
         let has_names = names.iter().map(String::as_str).chain(hosts).all(|name| authority::is_for(old, name));
         let wanted = authority.life.end.min(now + life.length().mul_f64(SETUP_RENEW_BELOW));
-        if !self.is_renewable || (has_names && authority::life_of(old).is_some_and(|has| has.end >= wanted)) {
+        if !self.is_renewable {
             return Ok(None);
         }
         let key = str::from_utf8(&self.installed.key).ok().and_then(|text| KeyPair::from_pem(text).ok());
+        let key = if self.installed.takes_key { key.map(authority::next_key).transpose()? } else { key };
+        let has_key = key.as_ref().is_none_or(|key| authority::certifies(old, key));
+        if has_names && has_key && authority::life_of(old).is_some_and(|has| has.end >= wanted) {
+            return Ok(None);
+        }
         let key = key.ok_or_else(|| Failure::Failed(format!("{}: its {KEY} cannot be read", self.machine.host)))?;
         authority.sign(&key, &self.member, &names, life.end(now), now).map(Some)
     }

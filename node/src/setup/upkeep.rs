@@ -208,7 +208,7 @@ impl<'a> Upkeep<'a> {
                 machine.say("the new name needs a restart, which waits until all nodes run")?;
                 until(&all_run, otherwise).await?;
             }
-            machine.take(&Step::Update { node: member.id, config, certificate: None, authorities: None })?;
+            machine.take(&Step::Update { node: member.id, config, key: None, certificate: None, authorities: None })?;
             if restarts {
                 machine.take(&Step::Start { node: member.id, restarts })?;
                 until(&all_run, otherwise).await?;

@@ -57,9 +57,13 @@ fn renew(etc: &Path, now: SystemTime) -> Result<Option<Time>, Failure> {
     let (_, config) = read_config(&etc.join(CONFIG))?;
     let member = config.members.iter().rfind(|member| authority::is_for(&old, host::of_address(&member.admin)));
     let member = member.ok_or_else(|| Failure::Failed(format!("{} is for no member: run `holdfast setup`", file.display())))?;
-    let pair =
-        authority.sign(&authority::read_key(&etc.join(KEY))?, member, &config.http.admin_names, now + authority::length(&life), now)?;
-    replace_for(etc.join(KEY).metadata()?.gid(), &file, pair.certificate.as_bytes())?;
+    let key = authority::next_key(authority::read_key(&etc.join(KEY))?)?;
+    let pair = authority.sign(&key, member, &config.http.admin_names, now + authority::length(&life), now)?;
+    let group = etc.join(KEY).metadata()?.gid();
+    if !authority::certifies(&old, &key) {
+        replace_for(group, &etc.join(KEY), pair.key.as_bytes())?;
+    }
+    replace_for(group, &file, pair.certificate.as_bytes())?;
     Ok(Some(pair.ends_at))
 }
 
@@ -68,7 +72,7 @@ mod tests {
     use std::time::{Duration, UNIX_EPOCH};
 
     use super::*;
-    use crate::init::tests::written;
+    use crate::init::tests::{give_slow_key, has_fast_pair, written};
 
     #[test]
     fn only_an_own_certificate_is_renewed_from_half_of_its_life_on() {
@@ -84,5 +88,21 @@ mod tests {
         assert!(authority::is_for(&pem, "a") && authority::is_for(&pem, "shop"));
         fs::copy(other.join("node-1").join(CERTIFICATE), etc.join(CERTIFICATE)).unwrap();
         assert!(!is_renewed(9));
+    }
+
+    #[test]
+    fn a_renewal_replaces_a_slow_key_also_after_a_crash_between_the_two_files() {
+        let (_room, top) = written("init a --days 10");
+        let etc = top.join("node-1");
+        fs::copy(top.join(authority::KEY), etc.join(AUTHORITY_KEY)).unwrap();
+        give_slow_key(&top, 1, "a");
+        let old = read(&etc.join(CERTIFICATE)).unwrap();
+        let later = SystemTime::now() + Duration::from_hours(6 * 24);
+        let keys = [(); 2].map(|()| {
+            fs::write(etc.join(CERTIFICATE), &old).unwrap();
+            assert!(!has_fast_pair(&etc) && renew(&etc, later).unwrap().is_some() && has_fast_pair(&etc));
+            read(&etc.join(KEY)).unwrap()
+        });
+        assert!(keys[0] == keys[1], "a fast key stays");
     }
 }

@@ -29,7 +29,7 @@ pub(crate) enum Step {
     /// Returns the addresses from which this one is dialled.
     Listen { address: String },
     /// Replaces those of the node's files that are given.
-    Update { node: NodeId, config: Option<String>, certificate: Option<String>, authorities: Option<Vec<u8>> },
+    Update { node: NodeId, config: Option<String>, key: Option<String>, certificate: Option<String>, authorities: Option<Vec<u8>> },
     /// Starts a node that has its data.
     Start { node: NodeId, restarts: bool },
     /// Starts the renewal with this key of the authority, or ends it.
@@ -42,6 +42,7 @@ pub(crate) enum Step {
 
 /// A node as its machine has it.
 #[derive(Serialize, Deserialize)]
+#[allow(clippy::struct_excessive_bools, reason = "independent facts, which travel as JSON")]
 pub(crate) struct Installed {
     pub(crate) member: Member,
     /// The id of the cluster that its disk belongs to, once that has been founded.
@@ -55,6 +56,9 @@ pub(crate) struct Installed {
     pub(crate) keeps_backup: bool,
     /// Whether its configuration has changed since its last start.
     pub(crate) awaits_restart: bool,
+    /// Whether [`Step::Update`] replaces its key. A program up to 0.7.0 would ignore the key, and install a certificate that does not fit.
+    #[serde(default)]
+    pub(crate) takes_key: bool,
 }
 
 /// Blocks the thread that it is awaited on: the program has no other work.
@@ -67,11 +71,16 @@ pub(crate) async fn run() -> Result<(), Failure> {
     {
         Step::Inspect => answer(inspect()),
         Step::Listen { address } => answer(Ok(callers(&address).await)),
-        Step::Update { node, config, certificate, authorities } => {
+        Step::Update { node, config, key, certificate, authorities } => {
             if let Some(config) = &config {
                 check_addresses(&edit::parse(config)?, node, true).await?;
             }
-            let files = [(authority::CERTIFICATE, authorities), (CERTIFICATE, certificate.map(Vec::from)), (CONFIG, config.map(Vec::from))];
+            let files = [
+                (authority::CERTIFICATE, authorities),
+                (KEY, key.map(Vec::from)),
+                (CERTIFICATE, certificate.map(Vec::from)),
+                (CONFIG, config.map(Vec::from)),
+            ];
             let mut given = files.into_iter().filter_map(|(name, content)| Some((Path::new(ETC).join(name), content?)));
             answer(given.try_for_each(|(file, content)| replace_for(group, &file, &content)))
         }
@@ -108,7 +117,18 @@ fn inspect() -> Result<Option<Installed>, Failure> {
     let awaits_restart = etc.join(CONFIG).metadata()?.modified()? > data::directory(member.id).join(IDENTITY).metadata()?.modified()?;
     // A node cannot start with an unreadable identity, and reports that itself.
     let cluster = DataDir::cluster_of(&data::directory(member.id)).ok().flatten().map(|id| id.to_string());
-    Ok(Some(Installed { member, cluster, config, certificate, key, authorities, is_disabled, keeps_backup, awaits_restart }))
+    Ok(Some(Installed {
+        member,
+        cluster,
+        config,
+        certificate,
+        key,
+        authorities,
+        is_disabled,
+        keeps_backup,
+        awaits_restart,
+        takes_key: true,
+    }))
 }
 
 async fn callers(address: &str) -> BTreeSet<IpAddr> {
