@@ -79,6 +79,10 @@ metrics! {
         "1 if the certificate or key on disk cannot be used, so that the node keeps the earlier pair, else 0.";
     TLS_PLAIN = "holdfast_tls_plain_connections_total", Counter, "",
         "Connections without TLS to a node that has a certificate. `tls.only` refuses them.";
+    TLS_FULL = "holdfast_tls_full_handshakes_total", Counter, "",
+        "TLS handshakes that began a new session.";
+    TLS_RESUMED = "holdfast_tls_resumed_handshakes_total", Counter, "",
+        "TLS handshakes that resumed a session, and so needed no certificate and no signature.";
     TLS_FAILED = "holdfast_tls_failed_handshakes_total", Counter, "",
         "TLS handshakes that ended with an error, for example because the client does not trust the certificate.";
     BATCH_REQUESTS = "holdfast_batch_requests", Histogram, "",

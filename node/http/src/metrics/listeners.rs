@@ -18,6 +18,8 @@ pub struct ListenerMetrics {
     unusable: Gauge,
     plain: Counter,
     failed: Counter,
+    full: Counter,
+    resumed: Counter,
 }
 
 impl ListenerMetrics {
@@ -30,6 +32,8 @@ impl ListenerMetrics {
             unusable: gauge(&c::TLS_UNUSABLE),
             plain: counter(&c::TLS_PLAIN),
             failed: counter(&c::TLS_FAILED),
+            full: counter(&c::TLS_FULL),
+            resumed: counter(&c::TLS_RESUMED),
         }
     }
 
@@ -53,5 +57,7 @@ impl ListenerMetrics {
         self.unusable.set(u8::from(tls.has_unusable_files));
         self.plain.absolute(tls.plain_connections);
         self.failed.absolute(tls.failed_handshakes);
+        self.full.absolute(tls.full_handshakes);
+        self.resumed.absolute(tls.resumed_handshakes);
     }
 }

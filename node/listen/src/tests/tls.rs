@@ -66,9 +66,13 @@ impl Site {
     }
 
     fn client_settings(&self) -> Arc<rustls::ClientConfig> {
+        self.client_settings_for(rustls::DEFAULT_VERSIONS)
+    }
+
+    fn client_settings_for(&self, versions: &[&'static rustls::SupportedProtocolVersion]) -> Arc<rustls::ClientConfig> {
         let mut roots = rustls::RootCertStore::empty();
         roots.add(self.authority.der().clone()).unwrap();
-        let builder = rustls::ClientConfig::builder_with_provider(provider()).with_safe_default_protocol_versions().unwrap();
+        let builder = rustls::ClientConfig::builder_with_provider(provider()).with_protocol_versions(versions).unwrap();
         Arc::new(builder.with_root_certificates(roots).with_no_client_auth())
     }
 
@@ -221,6 +225,31 @@ async fn certificates_are_swapped_while_old_and_new_connections_are_served() {
         tokio::join!(new, greet(&mut kept), tokio::task::spawn_blocking(move || reloading.reload())).2.unwrap();
         assert_eq!(site.presented(&server).await, issued);
         assert_eq!(tls.status().expires.to_string(), format!("{year}-01-01T00:00:00.000Z"));
+    }
+}
+
+#[tokio::test]
+async fn a_session_resumes_after_a_crowd_of_others_but_not_with_a_new_certificate() {
+    /// More than the session cache of rustls holds.
+    const OTHERS: u64 = 300;
+    for version in rustls::ALL_VERSIONS {
+        let site = Site::new();
+        let (server, tls) = site.start(true, bounds()).await;
+        let visit = async |settings| {
+            let mut client = TlsConnector::from(settings).connect(server.address.ip().into(), connect(&server).await).await.unwrap();
+            greet(&mut client).await;
+            client.get_ref().1.handshake_kind() == Some(rustls::HandshakeKind::Resumed)
+        };
+        let returning = site.client_settings_for(&[version]);
+        assert!(!visit(Arc::clone(&returning)).await);
+        for _ in 0..OTHERS {
+            visit(site.client_settings_for(&[version])).await;
+        }
+        assert!(visit(Arc::clone(&returning)).await && visit(Arc::clone(&returning)).await, "{version:?}");
+        site.issue("127.0.0.1", 2020, 2101);
+        tls.reload();
+        assert!(!visit(returning).await, "{version:?}");
+        assert_eq!((tls.status().full_handshakes, tls.status().resumed_handshakes), (OTHERS + 2, 2));
     }
 }
 

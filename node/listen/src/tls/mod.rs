@@ -18,6 +18,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use holdfast_api::Time;
+use rustls::HandshakeKind;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
@@ -41,6 +42,8 @@ pub struct Tls {
     current: Mutex<Current>,
     plain_connections: AtomicU64,
     failed_handshakes: AtomicU64,
+    full_handshakes: AtomicU64,
+    resumed_handshakes: AtomicU64,
 }
 
 #[derive(Debug)]
@@ -64,6 +67,10 @@ pub struct TlsStatus {
     pub plain_connections: u64,
     /// Handshakes that ended with an error or ran out of time.
     pub failed_handshakes: u64,
+    /// Handshakes that began a new session.
+    pub full_handshakes: u64,
+    /// Handshakes that resumed a session, and so needed no signature.
+    pub resumed_handshakes: u64,
 }
 
 impl Tls {
@@ -79,7 +86,15 @@ impl Tls {
             Err(error) => tracing::warn!(%error, "clients will refuse this node's certificate"),
         }
         let current = Mutex::new(Current { end: End::of(&pair.chain, &files.certificate), pair, flaw: None });
-        Ok(Some(Arc::new(Self { files, only: section.only, current, plain_connections: 0.into(), failed_handshakes: 0.into() })))
+        Ok(Some(Arc::new(Self {
+            files,
+            only: section.only,
+            current,
+            plain_connections: 0.into(),
+            failed_handshakes: 0.into(),
+            full_handshakes: 0.into(),
+            resumed_handshakes: 0.into(),
+        })))
     }
 
     /// Follows changes of the files, and warns of the end of the certificate, until `stop`.
@@ -106,6 +121,8 @@ impl Tls {
             has_unusable_files: current.flaw.is_some(),
             plain_connections: self.plain_connections.load(Ordering::Relaxed),
             failed_handshakes: self.failed_handshakes.load(Ordering::Relaxed),
+            full_handshakes: self.full_handshakes.load(Ordering::Relaxed),
+            resumed_handshakes: self.resumed_handshakes.load(Ordering::Relaxed),
         }
     }
 
@@ -114,7 +131,12 @@ impl Tls {
         if timeout_at(deadline, starts_handshake(&stream)).await?? {
             let settings = Arc::clone(&self.current().pair.settings);
             let accepted = Box::pin(handshakes.accept(stream, settings, deadline)).await;
-            self.failed_handshakes.fetch_add(accepted.is_err().into(), Ordering::Relaxed);
+            let counter = match accepted.as_ref().map(|stream| stream.get_ref().1.handshake_kind()) {
+                Ok(Some(HandshakeKind::Resumed)) => &self.resumed_handshakes,
+                Ok(_) => &self.full_handshakes,
+                Err(_) => &self.failed_handshakes,
+            };
+            counter.fetch_add(1, Ordering::Relaxed);
             return Ok(Socket::Tls(Box::new(accepted?)));
         }
         self.plain_connections.fetch_add(1, Ordering::Relaxed);

@@ -41,7 +41,7 @@ pub(super) struct Texts {
 /// A certificate with its own key.
 #[derive(Debug)]
 pub(super) struct Pair {
-    /// The server configuration. It has its own session cache, so that no session of an earlier certificate is resumed.
+    /// The server configuration. It has its own ticket key and session cache, so that no session of an earlier certificate is resumed.
     pub(super) settings: Arc<ServerConfig>,
     pub(super) validity: Range<Time>,
     pub(super) chain: Vec<CertificateDer<'static>>,
@@ -75,6 +75,10 @@ impl Files {
             .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain.clone(), key))
             .map_err(|error| self.explained(&error))?;
         settings.alpn_protocols = vec![b"http/1.1".to_vec(), b"http/1.0".to_vec()];
+        // A ticket costs the node no memory, so any number of clients can resume. Its key exists only in memory, and changes every 6 hours.
+        settings.ticketer = rustls::crypto::ring::Ticketer::new().map_err(|error| self.bad_key(format!("cannot be used: {error}")))?;
+        // Each resumption brings the next ticket.
+        settings.send_tls13_tickets = 1;
         Ok(Pair { settings: Arc::new(settings), validity, chain, digest: texts.digest() })
     }
 
