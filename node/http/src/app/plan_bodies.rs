@@ -1,4 +1,4 @@
-//! Caches the JSON of recently requested seating plans.
+//! Caches the JSON of recently requested seating plans, plain and compressed.
 //!
 //! Anybody may read a plan, and serializing a stadium takes milliseconds and a megabyte. So all requests share one copy. Cache misses are
 //! serialized one at a time in a lane, which limits their processor time.
@@ -13,10 +13,11 @@ use holdfast_node_process::locks::locked;
 use super::lane::Lane;
 use crate::limits::MAX_PLAN_BODIES;
 use crate::reply::Reply;
+use crate::reply::compressed::Compressed;
 
 /// The cached bodies, oldest first.
 pub(crate) struct PlanBodies {
-    kept: Mutex<VecDeque<(PlanId, Bytes)>>,
+    kept: Mutex<VecDeque<(PlanId, Compressed)>>,
     writer: Lane,
 }
 
@@ -28,7 +29,7 @@ impl Default for PlanBodies {
 
 impl PlanBodies {
     /// The JSON of a seating plan. On a cache miss, `write` makes it on a blocking thread.
-    pub(crate) async fn of(&self, plan: PlanId, write: impl FnOnce() -> Bytes + Send + 'static) -> Result<Bytes, Reply> {
+    pub(crate) async fn of(&self, plan: PlanId, write: impl FnOnce() -> Bytes + Send + 'static) -> Result<Compressed, Reply> {
         if let Some(body) = self.find(plan) {
             return Ok(body);
         }
@@ -36,7 +37,7 @@ impl PlanBodies {
         if let Some(body) = self.find(plan) {
             return Ok(body);
         }
-        let body = turn.run(write).await?;
+        let body = turn.run(|| Compressed::new(write())).await?;
         let mut kept = locked(&self.kept);
         if kept.len() == MAX_PLAN_BODIES {
             kept.pop_front();
@@ -45,7 +46,7 @@ impl PlanBodies {
         Ok(body)
     }
 
-    fn find(&self, plan: PlanId) -> Option<Bytes> {
+    fn find(&self, plan: PlanId) -> Option<Compressed> {
         locked(&self.kept).iter().find(|(id, _)| *id == plan).map(|(_, body)| body.clone())
     }
 }

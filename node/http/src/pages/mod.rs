@@ -26,7 +26,7 @@ pub(crate) fn find(listener: Listener, head: &Parts) -> Option<Response> {
         return None;
     }
     let path = head.uri.path();
-    if let Some(response) = path.strip_prefix("/shop/").and_then(shop::find) {
+    if let Some(response) = path.strip_prefix("/shop/").and_then(|path| shop::find(path, &head.headers)) {
         return Some(response);
     }
     if let Some(response) = path.strip_prefix(paths::CONSOLE).filter(|_| listener == Listener::Admin).and_then(console::find) {
@@ -44,7 +44,7 @@ fn is_browser(head: &Parts) -> bool {
     head.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).is_some_and(|accept| accept.contains("text/html"))
 }
 
-fn file(kind: &'static str, content: &'static str, policy: &'static str, cached: &'static str) -> Response {
+fn file(kind: &'static str, content: impl IntoResponse, policy: &'static str, cached: &'static str) -> Response {
     let headers = [(CONTENT_TYPE, kind), (CONTENT_SECURITY_POLICY, policy), (CACHE_CONTROL, cached), (X_CONTENT_TYPE_OPTIONS, "nosniff")];
     (headers, content).into_response()
 }

@@ -2,11 +2,13 @@
 //!
 //! | module | holds |
 //! |---|---|
+//! | `compressed` | pages and plans, with and without gzip |
 //! | `problem_reply`, `direct`, `reroute`, `failure_log` | a problem as an HTTP answer, and in the log |
 //! | `problem`, `capacity_problems`, `line_problems`, `sale_problems`, `seat_problems` | the problem for each refusal of the state machine |
 
 pub(crate) mod capacity_problems;
 mod change_problems;
+pub(crate) mod compressed;
 pub(crate) mod direct;
 pub(crate) mod failure_log;
 pub(crate) mod line_problems;

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use holdfast_api::{LabelKind, PlanLabel, PlanRow};
 use holdfast_inventory::{Label, Plan, Row};
 use http::header::CACHE_CONTROL;
-use http::{HeaderValue, StatusCode};
+use http::{HeaderMap, HeaderValue, StatusCode};
 
 use crate::app::App;
 use crate::gate::Caller;
@@ -17,15 +17,15 @@ use crate::skus::seating::known_plan;
 const FOR_EVER: HeaderValue = HeaderValue::from_static("public, max-age=31536000, immutable");
 
 /// Reads a plan.
-pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam) -> Response {
-    let outcome = run(&caller, &id).await;
+pub(crate) async fn read<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
+    let outcome = run(&caller, &id, &headers).await;
     caller.respond(outcome)
 }
 
-async fn run<P: Port>(app: &App<P>, id: &PathParam) -> Result<Response, Reply> {
+async fn run<P: Port>(app: &App<P>, id: &PathParam, headers: &HeaderMap) -> Result<Response, Reply> {
     let plan = known_plan(app, id.text()?, "path").await?;
     let body = app.plan_bodies.of(plan.id(), move || write(&plan)).await?;
-    let mut response = json_bytes(StatusCode::OK, body);
+    let mut response = body.response(headers, |body| json_bytes(StatusCode::OK, body));
     response.headers_mut().insert(CACHE_CONTROL, FOR_EVER);
     Ok(response)
 }

@@ -6,26 +6,36 @@
 //!
 //! `.ci/bundle` makes these files with esbuild. They are checked in, so that Cargo alone builds the program.
 
+use std::sync::LazyLock;
+
 use axum::response::Response;
+use http::HeaderMap;
 
 use super::{HTML, SCRIPT, file};
+use crate::reply::compressed::Compressed;
 
 /// The Content Security Policy. It allows images, styles and fonts from any HTTPS host, because a shop may keep them elsewhere.
 const POLICY: &str = "default-src 'self' 'unsafe-inline'; img-src 'self' https: data:; style-src 'self' 'unsafe-inline' https:; \
                       font-src 'self' https: data:; base-uri 'none'; frame-ancestors 'self'";
 const CACHED: &str = "max-age=300";
 
+static PAGE: LazyLock<Compressed> = LazyLock::new(|| Compressed::new(include_str!("dist/page.html")));
+static SEATS: LazyLock<Compressed> = LazyLock::new(|| Compressed::new(include_str!("dist/seats.js")));
+static TEXTS: LazyLock<Compressed> = LazyLock::new(|| Compressed::new(include_str!("dist/texts.js")));
+/// The `shop.conf` of 0.6.0 and earlier does not forward `texts.js`, so the page finds the translations here too.
+static LINE: LazyLock<Compressed> = LazyLock::new(|| Compressed::new(concat!(include_str!("../line.js"), include_str!("dist/texts.js"))));
+
 /// Returns the file for `path`, the part of the URL after `/shop/`. A single segment is a SKU's name, and gets the shop page.
-pub(super) fn find(path: &str) -> Option<Response> {
+pub(super) fn find(path: &str, request: &HeaderMap) -> Option<Response> {
     let sku = path.strip_suffix('/').unwrap_or(path);
-    match path {
+    let (kind, content) = match path {
         // Empty settings. A shop that configures the page serves this path from its own proxy.
-        "page/settings.json" => Some(file("application/json", "{}", POLICY, CACHED)),
-        "page/texts.js" => Some(file(SCRIPT, include_str!("dist/texts.js"), POLICY, CACHED)),
-        // The `shop.conf` of 0.6.0 and earlier does not forward `texts.js`, so the page finds the translations here too.
-        "page/line.js" => Some(file(SCRIPT, concat!(include_str!("../line.js"), include_str!("dist/texts.js")), POLICY, CACHED)),
-        "page/seats.js" => Some(file(SCRIPT, include_str!("dist/seats.js"), POLICY, CACHED)),
-        _ if sku.is_empty() || sku.contains('/') => None,
-        _ => Some(file(HTML, include_str!("dist/page.html"), POLICY, CACHED)),
-    }
+        "page/settings.json" => return Some(file("application/json", "{}", POLICY, CACHED)),
+        "page/texts.js" => (SCRIPT, &TEXTS),
+        "page/line.js" => (SCRIPT, &LINE),
+        "page/seats.js" => (SCRIPT, &SEATS),
+        _ if sku.is_empty() || sku.contains('/') => return None,
+        _ => (HTML, &PAGE),
+    };
+    Some(content.response(request, |body| file(kind, body, POLICY, CACHED)))
 }
