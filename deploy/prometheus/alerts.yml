@@ -222,7 +222,9 @@ groups:
           manual: docs/operating/alerts.md#holdfastslowroundtrips
 
       - alert: HoldfastOverloaded
-        expr: sum by (job, cluster, node, instance) (rate(holdfast_problems_total{type="overloaded"}[1m])) > 1
+        expr: |
+          sum by (job, cluster, node, instance) (rate(holdfast_problems_total{type="overloaded"}[1m])) > 1
+          or sum by (job, cluster, node, instance) (rate(holdfast_connections_shed_total[1m])) > 1
         for: 1m
         labels: { severity: page }
         annotations:

@@ -280,7 +280,8 @@ def buyers_calls(page: Holdfast) -> None:
 
 
 def through_shop_conf(cluster: Cluster, checks: Checks, admin: Holdfast) -> None:
-    cluster.run("sku", "create", "train", "--stops", "A,B,C", "--plan", cluster.run("plan", "add", TOP / "examples/plans/train.csv"))
+    plan = cluster.run("plan", "add", TOP / "examples/plans/train.csv")
+    cluster.run("sku", "create", "train", "--stops", "A,B,C", "--plan", plan)
     admin.lines.set("gone", order="arrival", max_quantity=2)
     token = sign_buyer_token(cluster.ask_for_keys(), buyer="eve")
     responses: list[httpx.Response] = []
@@ -307,6 +308,13 @@ def through_shop_conf(cluster: Cluster, checks: Checks, admin: Holdfast) -> None
         checks.that([each.status_code for each in places] == [200, 401], "a buyer's place is not cached")
         fresh = [web.get(f"{front}/gone/availability?_=1", headers={"authorization": f"Bearer {each}"}) for each in (token, "x")]
         checks.that([each.status_code for each in fresh] == [200, 401], "a read past the cache needs a valid token")
+        for path in ("shop/train", "shop/page/seats.js", "shop/page/texts.js", f"v1/plans/{plan}"):
+            address = f"http://{HOST}:{port}/{path}"
+            forms = [web.get(address, headers={"accept-encoding": each}) for each in ("gzip", "gzip;q=0", "br, gzip")]
+            # What nginx compresses itself has no length.
+            codings = [(form.headers.get("content-encoding"), "content-length" in form.headers) for form in forms]
+            is_same = all(form.content == forms[0].content and "Accept-Encoding" in form.headers["vary"] for form in forms)
+            checks.that(is_same and codings == [("gzip", True), (None, True), ("gzip", True)], f"{path} is cached with and without gzip")
 
 
 def main() -> None:

@@ -14,7 +14,7 @@ use axum::body::{Body, HttpBody as _};
 use axum::response::Response;
 use futures_util::FutureExt;
 use holdfast_api::paths;
-use holdfast_node_listen::set_urgent;
+use holdfast_node_listen::{note_shop, set_urgent};
 use http::{Method, Request};
 use tokio::time::Instant;
 use tower_service::Service;
@@ -37,7 +37,8 @@ pub struct Front<P> {
     listener: Listener,
     names: Arc<AdminNames>,
     readers: Arc<Readers>,
-    /// A separate queue for health checks. If they waited behind a crowd of reads, a load balancer would take the node out of service.
+    /// A separate queue for health checks and the clock. If they waited behind a crowd of reads, a load balancer would take the node out
+    /// of service, and a shop that reads the time first would confirm late.
     probes: Arc<Readers>,
     router: Router,
 }
@@ -90,6 +91,9 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         set_urgent(is_urgent(self.listener, request.method(), request.uri().path()));
+        if is_confirm(request.method(), request.uri().path()) {
+            note_shop();
+        }
         if reroute::is_wanted(&request) {
             if self.listener == Listener::Both && self.gate.turn_away_if_stranded() {
                 return Box::pin(async { Ok(reroute::redirect()) });
@@ -99,7 +103,7 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
         if !request.method().is_safe() {
             return self.serve(request);
         }
-        let readers = if [paths::READYZ, paths::LIVEZ].contains(&request.uri().path()) { &self.probes } else { &self.readers };
+        let readers = if [paths::READYZ, paths::LIVEZ, paths::TIME].contains(&request.uri().path()) { &self.probes } else { &self.readers };
         let (gate, readers, listener, uri) = (Arc::clone(&self.gate), Arc::clone(readers), self.listener, request.uri().clone());
         let answer = self.serve(request);
         Box::pin(async move {
@@ -115,13 +119,17 @@ impl<P: Port> Service<Request<Body>> for Front<P> {
     }
 }
 
-/// Whether an overloaded listener serves the request first: a step of an order or a place, a health check, or the work of staff.
+/// Whether an overloaded listener serves the request first: a step of an order or a place, a health check, the clock, or the work of staff.
 fn is_urgent(listener: Listener, method: &Method, path: &str) -> bool {
     match path {
         paths::ORDERS | paths::ORDERS_BATCH => false,
-        paths::READYZ | paths::LIVEZ => true,
+        paths::READYZ | paths::LIVEZ | paths::TIME => true,
         _ => listener == Listener::Admin || (!method.is_safe() && (path.starts_with(paths::ORDERS) || path.starts_with("/v1/places/"))),
     }
+}
+
+fn is_confirm(method: &Method, path: &str) -> bool {
+    method == Method::POST && path.starts_with(paths::ORDERS) && (path.ends_with("/confirm") || path.ends_with("/confirms"))
 }
 
 /// Whether the general public can read this path. Only such reads are subject to the bandwidth limit on large responses. So a crowd that

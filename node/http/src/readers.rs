@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
 
+use holdfast_node_listen::join_backlog;
 use tokio::sync::{Notify, Semaphore};
 use tokio::time::sleep;
 
@@ -59,7 +60,9 @@ impl Readers {
         let (mut read, woken) = (pin!(read), Arc::<Woken>::default());
         let (waker, mut steps) = (Waker::from(Arc::clone(&woken)), &self.first_steps);
         loop {
+            let queued = if steps.available_permits() == 0 { join_backlog() } else { None };
             let turn = steps.acquire().await;
+            drop(queued);
             let step = read.as_mut().poll(&mut Context::from_waker(&waker));
             // Yield while holding the permit, so that Tokio runs other tasks and polls the sockets before another read gets it. Tokio does
             // not promise that behaviour, so a test checks it.

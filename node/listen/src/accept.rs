@@ -1,20 +1,30 @@
 //! Accepts connections, and drains them on shutdown.
+//!
+//! The loop works in rounds, between which the node's other tasks run. A round accepts some connections, and starts those of the
+//! [newcomers](crate::newcomers) for which the node has time.
 
 use std::io;
-use std::net::IpAddr;
-use std::sync::Arc;
+use std::net::{IpAddr, TcpStream};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
 
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::io::unix::{AsyncFd, AsyncFdReadyGuard};
+use tokio::net::TcpListener;
+use tokio::sync::Semaphore;
+use tokio::task::yield_now;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::activity::ConnectionState;
+use crate::clients::Role;
 use crate::give_way::GiveWay;
-use crate::limits::{ACCEPT_PAUSE, FULL_WARNING_EVERY, IDLE_AFTER, ROOM_MADE_WITHIN};
-use crate::room::{ConnectionState, Room};
+use crate::limits::{ACCEPT_PAUSE, ACCEPTS_A_ROUND, FULL_WARNING_EVERY, IDLE_AFTER, NEWCOMER_TICK};
+use crate::newcomers::{Allowance, Load, Newcomer, Newcomers, Pace};
+use crate::room::Room;
 use crate::signal::Signal;
 use crate::socket::Socket;
+use crate::software::Software;
 use crate::tls::Handshakes;
 use crate::{FastPath, ListenConfig, Ordinary, connection, refusal, with_peer};
 
@@ -27,12 +37,22 @@ use crate::{FastPath, ListenConfig, Ordinary, connection, refusal, with_peer};
 ///
 /// Returns when the last connection has ended, or closes the remaining ones after `config.drain_timeout`.
 pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, fast: F, config: ListenConfig, shutdown: CancellationToken) {
+    // Tokio's own `accept` registers each socket with the runtime, which a connection that never starts does not need.
+    #[allow(deprecated, reason = "sound, because the listener owns its descriptor; the replacement needs `unsafe`")]
+    let listener = match listener.into_std().and_then(AsyncFd::new) {
+        Ok(listener) => listener,
+        Err(error) => return tracing::error!(%error, "cannot accept connections"),
+    };
     let mut acceptor = Acceptor {
+        router,
+        fast,
         connections: Arc::new(Semaphore::new(config.max_connections)),
         refusals: Arc::new(Semaphore::new(config.max_refusals)),
         handshakes: Arc::new(Handshakes::new()),
         room: Room::new(config.grace),
         give_way: GiveWay::new(),
+        newcomers: Newcomers::new(),
+        pace: Pace::new(),
         warned: None,
         tasks: TaskTracker::new(),
         finish: Signal::default(),
@@ -40,8 +60,10 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
         shutdown,
         config: Arc::new(config),
     };
+    let mut has_started = false;
     loop {
-        let accepted = tokio::select! {
+        let is_anybody_waiting = acceptor.newcomers.len() > 0;
+        let ready = tokio::select! {
             biased;
             () = acceptor.shutdown.cancelled() => break,
             () = acceptor.config.leaving.cancelled() => break,
@@ -49,27 +71,39 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
                 acceptor.dismiss();
                 continue;
             }
-            accepted = listener.accept() => accepted,
+            ready = listener.readable() => ready.map(Some),
+            () = async {}, if is_anybody_waiting && has_started => Ok(None),
+            () = sleep(NEWCOMER_TICK), if is_anybody_waiting => Ok(None),
         };
-        match accepted {
-            Ok((stream, peer)) => acceptor.admit(stream, peer.ip(), &router, &fast),
-            Err(error) => pause_after(&error).await,
+        let accepted = ready.and_then(|ready| ready.map_or(Ok(()), |ready| acceptor.accept(ready)));
+        has_started = acceptor.round();
+        if let Err(error) = accepted {
+            pause_after(&error).await;
         }
+        yield_now().await;
     }
     // Closed before the drain, so that new connections of a load balancer fail at once and go to another node.
     drop(listener);
     acceptor.finish.announce();
+    // Waiting clients have sent their requests, and get responses like all others.
+    acceptor.start_waiting(Instant::now(), Allowance { anybody: usize::MAX, proxies: 0 });
+    // Closes those above the limit.
+    acceptor.newcomers = Newcomers::new();
     acceptor.shutdown.cancelled().await;
     acceptor.drain().await;
 }
 
-/// The state that the accept loop shares with its connections.
-struct Acceptor {
+/// The state of the accept loop, and what it shares with its connections.
+struct Acceptor<S, F> {
+    router: S,
+    fast: F,
     connections: Arc<Semaphore>,
     refusals: Arc<Semaphore>,
     handshakes: Arc<Handshakes>,
     room: Room,
     give_way: Arc<GiveWay>,
+    newcomers: Newcomers,
+    pace: Pace,
     /// When the log last said that the listener is full.
     warned: Option<Instant>,
     tasks: TaskTracker,
@@ -79,42 +113,86 @@ struct Acceptor {
     config: Arc<ListenConfig>,
 }
 
-/// The permit of a new connection: a regular one, or a spare one if the listener is full.
-enum Entry {
-    Place(OwnedSemaphorePermit),
-    /// A permit above the limit. If another connection is being evicted for this one, also the semaphore to wait on.
-    Spare(OwnedSemaphorePermit, Option<Arc<Semaphore>>),
-}
-
-impl Entry {
-    /// Returns the connection with a regular permit, or refuses it and returns `None`.
-    async fn into_place(self, stream: TcpStream, takes_tls: bool) -> Option<(TcpStream, OwnedSemaphorePermit)> {
-        let (_spare, places) = match self {
-            Self::Place(place) => return Some((stream, place)),
-            Self::Spare(spare, places) => (spare, places),
-        };
-        // Boxed to keep every connection's future small.
-        Box::pin(async {
-            if let Some(places) = places
-                && let Ok(Ok(place)) = timeout(ROOM_MADE_WITHIN, places.acquire_owned()).await
-            {
-                return Some((stream, place));
+impl<S: Ordinary, F: FastPath> Acceptor<S, F> {
+    fn accept(&mut self, mut ready: AsyncFdReadyGuard<'_, std::net::TcpListener>) -> io::Result<()> {
+        let now = Instant::now();
+        for _ in 0..ACCEPTS_A_ROUND {
+            let Ok(accepted) = ready.try_io(|listener| listener.get_ref().accept()) else { break };
+            let (stream, peer) = accepted?;
+            stream.set_nonblocking(true)?;
+            match self.with_permit(stream, peer.ip(), now) {
+                Some(newcomer) if self.config.newcomers.is_some() => self.newcomers.add(newcomer),
+                Some(newcomer) if newcomer.is_above_limit => self.turn_away(newcomer),
+                Some(newcomer) => self.start(newcomer),
+                None => {}
             }
-            refusal::turn_away(stream, takes_tls).await;
-            None
-        })
-        .await
+        }
+        Ok(())
     }
-}
 
-impl Acceptor {
-    fn admit<S: Ordinary, F: FastPath>(&mut self, stream: TcpStream, peer: IpAddr, router: &S, fast: &F) {
-        let Some(entry) = self.entry(&stream) else { return };
-        let (config, router, fast) = (Arc::clone(&self.config), router.clone(), fast.clone());
+    /// Closes the connection if there is no permit even above the limit.
+    fn with_permit(&mut self, stream: TcpStream, address: IpAddr, arrived: Instant) -> Option<Newcomer> {
+        if let Ok(permit) = Arc::clone(&self.connections).try_acquire_owned() {
+            return Some(Newcomer { stream, address, arrived, permit, is_above_limit: false });
+        }
+        self.warn_if_due(&stream);
+        let mut spare = Arc::clone(&self.refusals).try_acquire_owned().ok();
+        let has_room = spare.as_mut().is_some_and(|spare| self.room.make(spare));
+        if !has_room && let Some(waiting) = self.newcomers.dispensable() {
+            self.shed(&waiting);
+            return Some(Newcomer { stream, address, arrived, ..waiting });
+        }
+        Some(Newcomer { stream, address, arrived, permit: spare?, is_above_limit: !has_room })
+    }
+
+    /// Sorts, refuses and starts waiting connections. Returns whether it has started any.
+    fn round(&mut self) -> bool {
+        let now = Instant::now();
+        while let Some((newcomer, software)) = self.newcomers.next_identified(now) {
+            self.enqueue(newcomer, software);
+        }
+        for _ in 0..ACCEPTS_A_ROUND {
+            let Some(newcomer) = self.newcomers.expired(now) else { break };
+            self.shed(&newcomer);
+        }
+        let waiting = self.room.backlog().length() + self.give_way.length();
+        let load = Load { waiting, handshakes: self.handshakes.backlog.length(), polls: self.give_way.take_calls() };
+        let allowance = self.pace.allowance(now, load);
+        self.start_waiting(now, allowance)
+    }
+
+    /// On a full listener, a client that is not part of the crowd may evict a connection that is in use.
+    fn enqueue(&mut self, mut newcomer: Newcomer, software: Software) {
+        let role = self.room.clients().role(newcomer.address, software);
+        if newcomer.is_above_limit && (role != Role::Stranger || self.room.is_rare(software)) {
+            newcomer.is_above_limit = !self.room.force(&mut newcomer.permit);
+        }
+        if newcomer.is_above_limit { self.turn_away(newcomer) } else { self.newcomers.enqueue(newcomer, software, role) }
+    }
+
+    fn start_waiting(&mut self, now: Instant, mut allowance: Allowance) -> bool {
+        let mut has_started = false;
+        while let Some(newcomer) = self.newcomers.next(now, &mut allowance) {
+            has_started = true;
+            // The request of a client that has reset its connection can still be read, but nobody would get the response.
+            if matches!(newcomer.stream.take_error(), Ok(None)) {
+                self.start(newcomer);
+            } else {
+                self.count_shed();
+            }
+        }
+        if let Some(counts) = &self.config.newcomers {
+            counts.waiting.store(self.newcomers.len(), Relaxed);
+        }
+        has_started
+    }
+
+    fn start(&mut self, Newcomer { stream, address, permit, .. }: Newcomer) {
+        let (config, router, fast) = (Arc::clone(&self.config), self.router.clone(), self.fast.clone());
         let (mut finish, cut, handshakes) = (self.finish.subscribe(), self.cut.subscribe(), Arc::clone(&self.handshakes));
-        let activity = self.room.activity();
+        let (activity, place) = (self.room.activity(), Arc::new(Mutex::new(permit)));
+        let place_in_room = Arc::downgrade(&place);
         let serving = async move {
-            let Some((stream, place)) = entry.into_place(stream, config.tls.is_some()).await else { return };
             ConnectionState::Waiting.note();
             // Awaited outside the `match`, which would keep this future's memory until the connection ends.
             let opened = Socket::open(stream, &config, &handshakes, &mut finish).await;
@@ -124,17 +202,28 @@ impl Acceptor {
             }
             drop(place);
         };
-        let task = self.tasks.spawn(Arc::clone(&activity).of(self.give_way.queued(with_peer(peer, serving))));
-        self.room.add(activity, task.abort_handle());
+        let task = self.tasks.spawn(Arc::clone(&activity).of(self.give_way.queued(with_peer(address, serving))));
+        self.room.add(activity, task.abort_handle(), place_in_room);
     }
 
-    fn entry(&mut self, stream: &TcpStream) -> Option<Entry> {
-        if let Ok(place) = Arc::clone(&self.connections).try_acquire_owned() {
-            return Some(Entry::Place(place));
+    fn turn_away(&self, Newcomer { stream, permit, .. }: Newcomer) {
+        let takes_tls = self.config.tls.is_some();
+        self.tasks.spawn(async move {
+            refusal::turn_away(stream, takes_tls).await;
+            drop(permit);
+        });
+    }
+
+    /// Refuses a connection that will not get its turn.
+    fn shed(&self, newcomer: &Newcomer) {
+        refusal::shed(&newcomer.stream);
+        self.count_shed();
+    }
+
+    fn count_shed(&self) {
+        if let Some(counts) = &self.config.newcomers {
+            counts.shed.fetch_add(1, Relaxed);
         }
-        self.warn_if_due(stream);
-        let spare = Arc::clone(&self.refusals).try_acquire_owned().ok()?;
-        Some(Entry::Spare(spare, self.room.make().then(|| Arc::clone(&self.connections))))
     }
 
     /// Warns from time to time that the listener is full. Refused TLS clients get no response, so only the log shows the cause.

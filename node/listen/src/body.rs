@@ -12,9 +12,9 @@ use thiserror::Error;
 use tokio::time::{Sleep, sleep};
 
 use crate::ListenConfig;
+use crate::activity::ConnectionState;
 use crate::memory::Claim;
 use crate::phase::Phase;
-use crate::room::ConnectionState;
 
 /// The body of a request did not arrive in time.
 #[derive(Debug, Error)]

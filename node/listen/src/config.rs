@@ -6,18 +6,21 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 
 use crate::limits::{IDLE_AFTER, MAX_REFUSALS_IN_FLIGHT};
-use crate::{Dismissal, RequestMemory, Tls};
+use crate::{Dismissal, NewcomerCounts, RequestMemory, Tls};
 
 /// The bounds of a listener.
 #[derive(Clone, Debug)]
 pub struct ListenConfig {
     /// Maximum number of open connections.
     pub max_connections: usize,
-    /// Most connections above the limit that wait for an eviction or are being answered `overloaded`. More are closed without a response.
+    /// Most connections above the limit that are being identified, evicted or answered `overloaded`. More are closed without a response.
     pub max_refusals: usize,
     /// A full listener evicts only connections that have been idle or serving a read for at least this long. With zero, an active client
-    /// may lose a request in transit, whereas the new client would have got a clear refusal.
+    /// may lose a request in transit, whereas the new client would have got a clear refusal. A connection that is in use gets ten
+    /// times as long, unless the new client is not part of the crowd.
     pub grace: Duration,
+    /// With this, new connections wait while the node is behind with its work. Without it, each starts at once.
+    pub newcomers: Option<Arc<NewcomerCounts>>,
     /// Time for the first byte of a connection, and for a request's head from its first byte.
     pub header_timeout: Duration,
     /// Time for the body of a request, from the end of its head.
@@ -52,6 +55,7 @@ impl Default for ListenConfig {
             max_connections: 16_384,
             max_refusals: MAX_REFUSALS_IN_FLIGHT,
             grace: IDLE_AFTER,
+            newcomers: Some(Arc::default()),
             header_timeout: Duration::from_secs(5),
             body_timeout: Duration::from_secs(10),
             idle_timeout: Duration::from_secs(75),

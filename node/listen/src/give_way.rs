@@ -20,8 +20,8 @@ use tokio::sync::oneshot;
 use tokio::task::yield_now;
 use tokio::time::{Instant, sleep};
 
+use crate::activity::is_urgent;
 use crate::limits::{CALLED_A_WORKER, LAG_WATCHED_EVERY, MAX_LAG, ORDINARY_CALLED_PART};
-use crate::room::is_urgent;
 
 /// The value of `late_at` while no timer runs.
 const UNWATCHED: u64 = 0;
@@ -38,6 +38,7 @@ pub(crate) struct GiveWay {
 struct Queue {
     urgent: VecDeque<oneshot::Sender<()>>,
     ordinary: VecDeque<oneshot::Sender<()>>,
+    calls: usize,
 }
 
 impl GiveWay {
@@ -56,6 +57,17 @@ impl GiveWay {
             }
             connection.as_mut().poll(context)
         })
+    }
+
+    /// The connections that wait for the processor.
+    pub(crate) fn length(&self) -> usize {
+        let queue = locked(&self.queue);
+        queue.urgent.len() + queue.ordinary.len()
+    }
+
+    /// How many connections have left the queue since the last call.
+    pub(crate) fn take_calls(&self) -> usize {
+        std::mem::take(&mut locked(&self.queue).calls)
     }
 
     /// Joins the queue if the timer is late, and starts the timer if none runs.
@@ -91,8 +103,9 @@ impl GiveWay {
 
     /// Wakes up to `most` queued connections. Returns false if the queue was empty.
     fn call(&self, most: usize) -> bool {
-        let Queue { urgent, ordinary } = &mut *locked(&self.queue);
+        let Queue { urgent, ordinary, calls } = &mut *locked(&self.queue);
         let count = (urgent.len() + ordinary.len()).min(most);
+        *calls = calls.saturating_add(count);
         let first = urgent.len().min(most - ordinary.len().min(most / ORDINARY_CALLED_PART));
         if count == 0 {
             self.late_at.store(UNWATCHED, Ordering::Relaxed);

@@ -4,6 +4,7 @@
 //!
 //! * A slow, silent or greedy client costs bounded time and memory, and one of a bounded number of connections.
 //! * No client can lock others out by holding connections: a full listener closes those that are idle or serve a read.
+//! * Begun work goes before new connections, and a crowd of those delays no other kind of client.
 //! * A shutdown finishes the requests in progress within a deadline.
 //! * Every response has a request id, except those with which hyper refuses a head that it cannot parse.
 //!
@@ -12,7 +13,9 @@
 //! | module | holds |
 //! |---|---|
 //! | `bind`, `accept`, `config` | opening a listener and accepting connections |
-//! | `room` | which connection a full listener closes for a new one |
+//! | `newcomers`, `backlog` | new connections wait while begun work does |
+//! | `software`, `clients` | tells a shop, a proxy and a health check from a crowd |
+//! | `room`, `activity` | which connection a full listener closes for a new one |
 //! | `give_way` | in overload, heartbeats go first, and then urgent connections |
 //! | `socket`, `tls` | plain and encrypted connections; the certificate |
 //! | `memory` | the bound on the memory of all requests |
@@ -25,9 +28,12 @@
 //! | `platform` | socket options that only Linux has |
 
 mod accept;
+mod activity;
 mod answer;
+mod backlog;
 mod bind;
 mod body;
+mod clients;
 mod config;
 mod connection;
 mod current;
@@ -38,6 +44,7 @@ mod kinds;
 pub mod limits;
 mod linger;
 mod memory;
+mod newcomers;
 mod pauses;
 mod peer;
 mod phase;
@@ -49,6 +56,7 @@ mod room;
 mod serving;
 mod signal;
 mod socket;
+mod software;
 mod stream;
 #[cfg(test)]
 mod tests;
@@ -57,7 +65,9 @@ mod via_hyper;
 mod waits;
 
 pub use accept::serve;
+pub use activity::{join_backlog, note_shop, set_urgent};
 pub use answer::{Length, put_date, put_head, put_status};
+pub use backlog::Queued;
 pub use bind::{BindError, bind};
 pub use body::BodyTimedOut;
 pub use config::ListenConfig;
@@ -67,9 +77,9 @@ pub use dismissal::Dismissal;
 pub use fast_path::{FastPath, NoFastPath, Parsed};
 pub use kinds::Ordinary;
 pub use memory::{MemoryFull, RequestMemory};
+pub use newcomers::NewcomerCounts;
 pub use pauses::Throttled;
 pub use peer::{peer, with_peer};
 pub use refusal::refused_connections;
-pub use room::set_urgent;
 pub use tls::validity::of as validity;
 pub use tls::{Tls, TlsError, TlsSection, TlsStatus};

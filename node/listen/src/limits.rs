@@ -41,8 +41,39 @@ pub const MAX_REFUSALS_IN_FLIGHT: usize = 64;
 pub const IDLE_AFTER: Duration = Duration::from_secs(1);
 /// How many times per grace period a full listener may scan for connections to evict.
 pub const LOOKS_PER_GRACE: u32 = 10;
-/// Time that a new connection waits for an evicted one to close.
-pub const ROOM_MADE_WITHIN: Duration = Duration::from_secs(1);
+/// A connection counts as in use for this many grace periods after a request. The shop page polls more often.
+pub const GRACES_IN_USE: u32 = 10;
+/// A program with less than one part in this many of a full listener's connections is not part of the crowd.
+pub const RARE_SOFTWARE_PART: usize = 64;
+/// Most shops and proxies that a listener remembers.
+pub const MAX_KNOWN_CLIENTS: usize = 4_096;
+/// A client counts as a proxy for this long after it has begun a connection with a forwarded request.
+pub const PROXY_REMEMBERED: Duration = Duration::from_mins(10);
+/// Connections that a listener accepts before other tasks get a turn.
+pub const ACCEPTS_A_ROUND: usize = 32;
+/// New connections that start before other tasks get a turn, per worker.
+pub const NEWCOMERS_A_ROUND: usize = 4;
+/// New connections wait while more requests, connections and handshakes than this wait for the node, per worker.
+pub const MAX_BACKLOG: usize = 32;
+/// Even then, one new connection starts at this interval.
+pub const NEWCOMER_TRICKLE: Duration = Duration::from_millis(10);
+/// And one starts for this many polls of connections that had to wait for the processor. A buyer's whole visit takes fewer.
+pub const POLLS_A_NEWCOMER: usize = 128;
+/// Interval at which a listener checks whether waiting connections can start.
+pub const NEWCOMER_TICK: Duration = Duration::from_millis(1);
+/// Waiting connections keep their order until one has waited this long.
+pub const NEWCOMER_BURST: Duration = Duration::from_secs(1);
+/// Longest wait of a new connection. The shop page gives a request as long, and an earlier refusal would only bring its retry sooner.
+pub const NEWCOMER_WAIT: Duration = Duration::from_secs(10);
+/// Programs that get a queue of their own. Further ones share one.
+pub const MAX_NEWCOMER_QUEUES: usize = 64;
+/// A full listener closes waiting connections for new ones only if their queue is this long.
+pub const LONG_NEWCOMER_QUEUE: usize = 32;
+/// Bytes of a new connection in which a listener looks for its program.
+pub const FIRST_BYTES: usize = 4 << 10;
+/// The ages of a waiting connection at which a listener looks for them.
+pub const LOOKS_AT_NEWCOMER: [Duration; 5] =
+    [Duration::ZERO, Duration::from_millis(4), Duration::from_millis(16), Duration::from_millis(64), Duration::from_millis(256)];
 /// Least time between two warnings that a listener is full.
 pub const FULL_WARNING_EVERY: Duration = Duration::from_secs(10);
 /// Time for a client to read its last answer before the node closes the connection.

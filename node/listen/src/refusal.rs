@@ -1,6 +1,7 @@
 //! The error responses that a listener sends itself before it closes a connection.
 
 use std::fmt::Write as _;
+use std::io::{Read as _, Write as _};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use axum::body::Body;
@@ -12,21 +13,32 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::kinds::Stream;
-use crate::limits::{CLOSE_LINGER, MAX_REFUSED_BYTES};
-use crate::{MemoryFull, current, linger, tls};
+use crate::limits::{CLOSE_LINGER, MAX_REFUSED_BYTES, SMALL_REQUEST_BYTES};
+use crate::{MemoryFull, current, linger, software, tls};
 
 /// Why a connection is not served.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Refusal {
     TooManyConnections,
+    TooBusy,
     MemoryFull,
     NotTls,
 }
 
 /// Refuses a connection above the limit. One with TLS is only closed: an answer would cost a full node a handshake.
-pub(crate) async fn turn_away(mut stream: TcpStream, takes_tls: bool) {
+pub(crate) async fn turn_away(stream: std::net::TcpStream, takes_tls: bool) {
+    let Ok(mut stream) = TcpStream::from_std(stream) else { return };
     if !takes_tls || matches!(timeout(CLOSE_LINGER, tls::starts_handshake(&stream)).await, Ok(Ok(false))) {
         send(&mut stream, Refusal::TooManyConnections).await;
+    }
+}
+
+/// Refuses a connection that has waited in vain, without a task. Its request has arrived by now, so closing needs no lingering.
+pub(crate) fn shed(mut stream: &std::net::TcpStream) {
+    let mut request = [0; SMALL_REQUEST_BYTES];
+    if stream.read(&mut request).is_ok_and(|length| length > 0 && request[0] != software::HANDSHAKE) {
+        // The client may have left.
+        drop(stream.write(answer(Refusal::TooBusy).as_bytes()));
     }
 }
 
@@ -82,6 +94,10 @@ fn answer(refusal: Refusal) -> String {
         Refusal::TooManyConnections => Problem::new(
             ProblemType::Overloaded,
             "This node has the maximum number of connections. Repeat the request with the same key, here or at another node.",
+        ),
+        Refusal::TooBusy => Problem::new(
+            ProblemType::Overloaded,
+            "This node has no time for more connections. Repeat the request with the same key, here or at another node.",
         ),
         Refusal::MemoryFull => Problem::new(ProblemType::Overloaded, MemoryFull.to_string()),
         // No redirect: a client that followed it would keep sending its key in the clear first.

@@ -19,7 +19,7 @@ use crate::memory::Claim;
 use crate::plain::{self, PlainRequest};
 use crate::signal::SignalReceiver;
 use crate::waits::{WaitEnd, Waits};
-use crate::{FastPath, ListenConfig, Parsed};
+use crate::{FastPath, ListenConfig, Parsed, activity};
 
 /// The next event of a connection.
 pub(crate) enum Next<T> {
@@ -166,11 +166,15 @@ impl<'a, F: FastPath> Requests<'a, F> {
     }
 
     fn parse(&self, bytes: &[u8]) -> Parsed<Next<F::Request>> {
-        match self.fast.parse(bytes) {
+        let parsed = match self.fast.parse(bytes) {
             Parsed::Incomplete if bytes.len() < FAST_PATH_BYTES => Parsed::Incomplete,
             Parsed::Incomplete | Parsed::NotFast => plain::read(bytes, self.config).map(Next::Plain),
             fast @ Parsed::Complete(..) => fast.map(Next::Fast),
+        };
+        if self.waits.is_first_request() && parsed.bytes() > 0 {
+            activity::note_first_request(bytes);
         }
+        parsed
     }
 
     /// Continues after a parse. `rest` has the bytes after the parsed request, or all of them if there is none.

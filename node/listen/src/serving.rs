@@ -25,13 +25,13 @@ use http_body_util::BodyExt;
 use hyper::body::Body;
 use tokio::io::AsyncWriteExt;
 
+use crate::activity::ConnectionState;
 use crate::answer::{Length, put_head};
 use crate::kinds::{Ordinary, Stream};
 use crate::limits::{FAST_PATH_BYTES, MAX_UNSERVED_BYTES};
 use crate::pauses::Pauses;
 use crate::plain::PlainRequest;
 use crate::requests::{End, Next, Requests};
-use crate::room::ConnectionState;
 use crate::signal::SignalReceiver;
 use crate::{FastPath, ListenConfig, current, linger};
 

@@ -26,11 +26,12 @@ pub(crate) enum Socket {
 impl Socket {
     /// Prepares a new connection for its first request. The first byte and the TLS handshake share one `header_timeout`.
     pub(crate) async fn open(
-        stream: TcpStream,
+        stream: std::net::TcpStream,
         config: &ListenConfig,
         handshakes: &Handshakes,
         finish: &mut SignalReceiver,
     ) -> io::Result<Self> {
+        let stream = TcpStream::from_std(stream)?;
         stream.set_nodelay(true)?;
         platform::bound_writes(&stream, config.write_timeout)?;
         let Some(tls) = &config.tls else { return Ok(Self::Plain(stream)) };

@@ -15,10 +15,10 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 
+use crate::activity::ConnectionState;
 use crate::kinds::{Ordinary, Stream};
 use crate::phase::Phase;
 use crate::requests::HandOver;
-use crate::room::ConnectionState;
 use crate::signal::SignalReceiver;
 use crate::stream::TimedStream;
 use crate::{ListenConfig, body, current, plain, refusal};

@@ -39,6 +39,10 @@ impl<'a> Waits<'a> {
         Self { finish, timer: None, served: 0, seen: 0, head, idle, rest }
     }
 
+    pub(crate) fn is_first_request(&self) -> bool {
+        self.served == 0
+    }
+
     /// Notes that a request has its answer. Returns whether that answer is the last one, because the listener shuts down.
     pub(crate) fn answered(&mut self) -> bool {
         self.served += 1;

@@ -81,8 +81,14 @@ impl Entrances {
         let (leaving, dismissal) = (leaving.clone(), self.dismissal.clone());
         let bounds = ListenConfig { max_connections: share.api, max_refusals: share.refusals, leaving, dismissal, ..common.clone() };
         let api = listen::serve(api, Cors::new(origins, self.api.clone()), Cors::new(origins, self.fast.clone()), bounds, stop.clone());
-        // On the admin listener, a new connection may replace an idle one without a grace period, so that an operator always gets in.
-        let bounds = ListenConfig { max_connections: share.admin, max_refusals: share.refusals, grace: Duration::ZERO, ..common.clone() };
+        // On the admin listener, a new connection never waits, and may replace an idle one at once. So an operator always gets in.
+        let bounds = ListenConfig {
+            max_connections: share.admin,
+            max_refusals: share.refusals,
+            grace: Duration::ZERO,
+            newcomers: None,
+            ..common.clone()
+        };
         let admin = listen::serve(admin, self.admin.clone(), NoFastPath, bounds, stop.clone());
         tokio::spawn(async move {
             tokio::join!(api, admin);

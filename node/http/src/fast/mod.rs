@@ -23,7 +23,7 @@ use bytes::Bytes;
 use holdfast_api::{AvailabilityInfo, headers as names, paths};
 use holdfast_inventory::{OrderRef, SkuId, Stamp};
 use holdfast_node_listen::limits::{FAST_PATH_BYTES, MAX_PLAIN_HEAD_BYTES};
-use holdfast_node_listen::{FastPath, Length, Parsed, Throttled, put_date, put_head, put_request_id, put_status, set_urgent};
+use holdfast_node_listen::{FastPath, Length, Parsed, Throttled, note_shop, put_date, put_head, put_request_id, put_status, set_urgent};
 use http::response::Parts;
 use http_body_util::BodyExt;
 use tokio::time::Instant;
@@ -125,6 +125,9 @@ impl<P: Port> FastPath for FastOrders<P> {
     async fn answer(&self, request: Box<FastRequest<P>>) -> FastAnswer<P> {
         let FastRequest { mut caller, call, reroutes } = *request;
         set_urgent(matches!(call, Call::Step { .. }));
+        if matches!(call, Call::Step { step: Step::Confirm, .. }) {
+            note_shop();
+        }
         if reroutes && self.gate.turn_away_if_stranded() {
             return FastAnswer(caller, Kind::rerouted());
         }

@@ -73,6 +73,10 @@ metrics! {
         "Bytes of unanswered requests that count towards `http.max_request_memory_bytes`.";
     REQUEST_MEMORY_REFUSALS = "holdfast_request_memory_refusals_total", Counter, "",
         "Requests that found no room within `http.max_request_memory_bytes`.";
+    CONNECTIONS_WAITING = "holdfast_connections_waiting", Gauge, "",
+        "New connections to the api listener that wait until the node has caught up with its work.";
+    CONNECTIONS_SHED = "holdfast_connections_shed_total", Counter, "",
+        "Waiting connections that the node closed without serving them.";
     TLS_EXPIRY = "holdfast_tls_expiry_timestamp_seconds", Gauge, "",
         "When the certificate in use or an authority above it expires, in seconds since 1970. 0 without TLS.";
     TLS_UNUSABLE = "holdfast_tls_files_unusable", Gauge, "",

@@ -8,11 +8,13 @@ use crate::limits::{LASTING_LOOKS, WATCH_EVERY};
 use crate::overload::Bottleneck;
 
 const CONNECTIONS: &str = "connections";
+const NEWCOMERS: &str = "newcomers";
 
 /// Each watched counter, the least rise between two looks that counts, and what it means.
-const WATCHED: [(&str, u64, &str); 5] = [
+const WATCHED: [(&str, u64, &str); 6] = [
     ("overloaded", 10, "orders or reads were refused as `overloaded`"),
     (CONNECTIONS, 10, "connections were refused: raise `http.max_connections` and the limit on open files, or use a load balancer"),
+    (NEWCOMERS, 10, "new connections waited in vain: the node is short of processor time. Put nginx in front, which reuses connections"),
     ("apply-before-passed", 1, "requests arrived after their deadline: compare the clocks of this node and of its callers"),
     ("outcome-unknown", 1, "requests were not committed in time: check the disk and the network with `holdfast doctor`"),
     ("internal", 1, "requests failed with `internal`: the node's log has the cause"),
@@ -34,7 +36,8 @@ impl Metrics {
     pub(crate) fn look_at_refusals(&self) {
         let page = self.handle.render();
         let connections = (CONNECTIONS, holdfast_node_listen::refused_connections());
-        let counts: Vec<(&str, u64)> = series(&page, catalogue::PROBLEMS.name).chain([connections]).collect();
+        let counts: Vec<(&str, u64)> =
+            series(&page, catalogue::PROBLEMS.name).chain([connections, (NEWCOMERS, self.listeners.shed_connections())]).collect();
         for (streak, (name, least, _)) in locked(&self.streaks).0.iter_mut().zip(WATCHED) {
             let last = counts.iter().find(|(counted, _)| *counted == name).map_or(0, |(_, count)| *count);
             let (first, looks) = if last >= streak.last + least { (streak.first, streak.looks + 1) } else { (last, 0) };

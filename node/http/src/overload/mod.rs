@@ -19,6 +19,7 @@ mod tests;
 use std::sync::Mutex;
 use std::time::Duration;
 
+use holdfast_node_listen::join_backlog;
 use holdfast_node_process::locks::locked;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::Instant;
@@ -110,6 +111,8 @@ impl Admission {
             }
             state.queue.push(Instant::now(), orders, waiting())?
         };
+        // A shop's batches come on open connections. Holding new ones back would not shorten their queue.
+        let _queued = if orders == 1 { join_backlog() } else { None };
         let mut place = Place { admission: self, orders, verdict };
         (&mut place.verdict).await.unwrap_or(Err(Shed::NoLeader))?;
         Ok(Permit { admission: self, orders })

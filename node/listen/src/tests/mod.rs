@@ -5,6 +5,7 @@ mod dismissed;
 mod fast;
 mod memory;
 mod mixed;
+mod newcomers;
 mod room;
 mod tls;
 

@@ -1,6 +1,7 @@
 //! Tests of a full listener.
 
 use std::future::pending;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::Router;
@@ -10,7 +11,7 @@ use futures_util::{StreamExt as _, stream};
 use holdfast_api::headers::EVENT_STREAM;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
-use tokio::sync::mpsc;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::{JoinHandle, yield_now};
 use tokio::time::{advance, timeout};
 use tokio_util::sync::CancellationToken;
@@ -18,8 +19,9 @@ use tokio_util::sync::CancellationToken;
 use super::badly::{Server, answer, connect, router, start};
 use super::{SOON, bounds, rest};
 use crate::ListenConfig;
-use crate::limits::IDLE_AFTER;
-use crate::room::{ConnectionState, Room};
+use crate::activity::{ConnectionState, note_first_request};
+use crate::limits::{GRACES_IN_USE, IDLE_AFTER};
+use crate::room::Room;
 
 const HELLO: &str = "GET /hello HTTP/1.1\r\nHost: x\r\n\r\n";
 
@@ -92,14 +94,24 @@ async fn a_change_and_a_download_keep_their_places() {
     assert!(rest(&mut connect(&server).await).await.starts_with("HTTP/1.1 503 "));
 }
 
+fn permit() -> OwnedSemaphorePermit {
+    Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap()
+}
+
 /// Adds a connection that does one thing for ever, and lets `then` pass.
 async fn add(room: &mut Room, state: ConnectionState, then: Duration) -> JoinHandle<()> {
-    let activity = room.activity();
+    add_doing(room, move || state.note(), then).await
+}
+
+async fn add_doing(room: &mut Room, work: impl FnOnce() + Send + 'static, then: Duration) -> JoinHandle<()> {
+    let (activity, place) = (room.activity(), Arc::new(Mutex::new(permit())));
+    let place_in_room = Arc::downgrade(&place);
     let task = tokio::spawn(activity.clone().of(async move {
-        state.note();
+        work();
         pending::<()>().await;
+        drop(place);
     }));
-    room.add(activity, task.abort_handle());
+    room.add(activity, task.abort_handle(), place_in_room);
     yield_now().await;
     advance(then).await;
     task
@@ -108,7 +120,7 @@ async fn add(room: &mut Room, state: ConnectionState, then: Duration) -> JoinHan
 /// The positions of the tasks, in the order in which the room closes them.
 async fn closed(room: &mut Room, tasks: &[JoinHandle<()>]) -> Vec<usize> {
     let mut order = Vec::new();
-    while room.make() {
+    while room.make(&mut permit()) {
         yield_now().await;
         order.push((0..tasks.len()).find(|at| tasks[*at].is_finished() && !order.contains(at)).unwrap());
     }
@@ -133,11 +145,40 @@ async fn idle_connections_go_first_then_the_oldest_and_none_within_the_grace() {
 async fn a_connection_that_is_being_closed_begins_no_request() {
     let mut room = Room::new(Duration::ZERO);
     let activity = room.activity();
-    room.add(activity.clone(), tokio::spawn(pending::<()>()).abort_handle());
+    let place = Arc::new(Mutex::new(permit()));
+    room.add(activity.clone(), tokio::spawn(pending::<()>()).abort_handle(), Arc::downgrade(&place));
     let serving = async {
-        assert!(ConnectionState::Working.begin() && !room.make());
-        assert!(ConnectionState::Waiting.begin() && room.make());
+        assert!(ConnectionState::Working.begin() && !room.make(&mut permit()));
+        assert!(ConnectionState::Waiting.begin() && room.make(&mut permit()));
         assert!(!ConnectionState::Working.begin());
     };
     activity.of(serving).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_connection_in_use_is_evicted_only_by_force_until_it_has_rested_for_long() {
+    let mut room = Room::new(IDLE_AFTER);
+    let poll = || {
+        note_first_request(HELLO.as_bytes());
+        ConnectionState::Waiting.note();
+    };
+    let pages = [add_doing(&mut room, poll, IDLE_AFTER).await, add_doing(&mut room, poll, IDLE_AFTER * (GRACES_IN_USE - 2)).await];
+    assert!(!room.make(&mut permit()) && room.force(&mut permit()));
+    yield_now().await;
+    assert!(pages[0].is_finished());
+    advance(2 * IDLE_AFTER).await;
+    assert!(room.make(&mut permit()));
+}
+
+#[tokio::test]
+async fn a_page_keeps_its_connection_against_another_page_but_not_against_a_shop() {
+    let request = |name| format!("GET /hello HTTP/1.1\r\nHost: x\r\nUser-Agent: {name}\r\n\r\n");
+    let server = start(router(), ListenConfig { max_connections: 1, ..bounds() }).await;
+    let mut page = send(&server, &request("Mozilla/5.0")).await;
+    answer(&mut page, "hello").await;
+    // After this a connection that was not in use would be evicted.
+    tokio::time::sleep(IDLE_AFTER * 5 / 4).await;
+    assert!(rest(&mut send(&server, &request("Mozilla/5.0 (other)")).await).await.starts_with("HTTP/1.1 503 "));
+    answer(&mut send(&server, &request("holdfast-sdk-python")).await, "hello").await;
+    assert_eq!(rest(&mut page).await, "");
 }

@@ -190,7 +190,7 @@ async fn the_wait_for_a_turn_is_bounded_and_takes_no_time_from_the_client() {
         // From here on only timers are waited for, so the paused clock is exact.
         stream.peek(&mut [0]).await.unwrap();
         stream.writable().await.unwrap();
-        let (began, others) = (Instant::now(), handshakes.0.try_acquire_many(HANDSHAKES_AT_ONCE.try_into().unwrap()).unwrap());
+        let (began, others) = (Instant::now(), handshakes.turns.try_acquire_many(HANDSHAKES_AT_ONCE.try_into().unwrap()).unwrap());
         let accept = async { (tls.accept(stream, &handshakes, began + Duration::from_secs(5)).await.err().unwrap(), began.elapsed()) };
         let ((error, took), ()) = tokio::join!(accept, async {
             sleep(Duration::from_secs(turn_after)).await;

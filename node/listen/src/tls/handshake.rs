@@ -1,6 +1,6 @@
 //! Lets TLS handshakes take turns, so that a wave of new connections does not stop the node.
 //!
-//! Answering a client's hello takes about a millisecond on a thread that also serves orders and consensus. Thousands in a row would
+//! Answering a client's hello takes up to a millisecond on a thread that also serves orders and consensus. Thousands in a row would
 //! delay those for seconds, and cause an election. So only a few are answered between two rounds of the other tasks.
 //!
 //! A permit is not held while waiting for the client, so slow clients cannot use the permits up. The work for later messages is therefore
@@ -19,16 +19,20 @@ use tokio::time::{Instant, timeout_at};
 use tokio_rustls::LazyConfigAcceptor;
 use tokio_rustls::server::TlsStream;
 
+use crate::backlog::Backlog;
 use crate::limits::HANDSHAKES_AT_ONCE;
 
 /// The handshake permits of one listener, granted first come first served. Each listener has its own, so that buyers cannot lock out
 /// operators.
 #[derive(Debug)]
-pub(crate) struct Handshakes(pub(crate) Semaphore);
+pub(crate) struct Handshakes {
+    pub(crate) turns: Semaphore,
+    pub(crate) backlog: Backlog,
+}
 
 impl Handshakes {
-    pub(crate) const fn new() -> Self {
-        Self(Semaphore::const_new(HANDSHAKES_AT_ONCE))
+    pub(crate) fn new() -> Self {
+        Self { turns: Semaphore::new(HANDSHAKES_AT_ONCE), backlog: Backlog::default() }
     }
 
     /// Performs a handshake. The permit must come before `deadline`, which is then extended by the time spent queuing. Otherwise an
@@ -41,7 +45,9 @@ impl Handshakes {
     ) -> io::Result<TlsStream<TcpStream>> {
         let hello = timeout_at(deadline, LazyConfigAcceptor::new(Acceptor::default(), stream)).await??;
         let queued = Instant::now();
-        let turn = timeout_at(deadline, self.0.acquire()).await?.map_err(io::Error::other)?;
+        let waiting = self.backlog.join();
+        let turn = timeout_at(deadline, self.turns.acquire()).await?.map_err(io::Error::other)?;
+        drop(waiting);
         // Skip clients that have disconnected. Otherwise timeouts and reconnects could keep the node busy with dead connections.
         if has_left(&hello.io) {
             return Err(io::ErrorKind::UnexpectedEof.into());

@@ -16,9 +16,11 @@ pub use section::TlsSection;
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, Waker};
 
 use holdfast_api::Time;
 use rustls::HandshakeKind;
+use tokio::io::ReadBuf;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
@@ -27,12 +29,11 @@ use self::chain::End;
 pub(crate) use self::handshake::Handshakes;
 pub use self::pair::TlsError;
 use self::pair::{Files, Pair};
-use crate::limits::{CERTIFICATE_LOOK, CERTIFICATE_WARNING_EVERY};
+use crate::activity;
+use crate::limits::{CERTIFICATE_LOOK, CERTIFICATE_WARNING_EVERY, FIRST_BYTES};
 use crate::refusal::{self, Refusal};
 use crate::socket::Socket;
-
-/// The first byte of a TLS connection: the record type `handshake`. No HTTP request starts with it.
-const HANDSHAKE: u8 = 22;
+use crate::software::HANDSHAKE;
 
 /// The certificate of a node, and whether it insists on TLS.
 #[derive(Debug)]
@@ -129,6 +130,7 @@ impl Tls {
     /// Waits for the first byte, and makes the handshake if the client starts one.
     pub(crate) async fn accept(&self, mut stream: TcpStream, handshakes: &Handshakes, deadline: Instant) -> io::Result<Socket> {
         if timeout_at(deadline, starts_handshake(&stream)).await?? {
+            note_hello(&stream);
             let settings = Arc::clone(&self.current().pair.settings);
             let accepted = Box::pin(handshakes.accept(stream, settings, deadline)).await;
             let counter = match accepted.as_ref().map(|stream| stream.get_ref().1.handshake_kind()) {
@@ -174,6 +176,14 @@ impl Tls {
     fn current(&self) -> MutexGuard<'_, Current> {
         // Fields are only replaced as a whole, so a panic leaves nothing half done.
         self.current.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Notes the program that has sent the hello, and leaves that unread.
+fn note_hello(stream: &TcpStream) {
+    let mut hello = [0; FIRST_BYTES];
+    if let Poll::Ready(Ok(length)) = stream.poll_peek(&mut Context::from_waker(Waker::noop()), &mut ReadBuf::new(&mut hello)) {
+        activity::note_software(&hello[..length]);
     }
 }
 

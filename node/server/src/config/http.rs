@@ -9,8 +9,8 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct HttpSection {
-    /// Most connections to the api listener. At the limit, a new connection replaces one that has spent a second only waiting for a request
-    /// or reading one. If there is no such connection, the new one gets `overloaded`.
+    /// Most connections to the api listener. At the limit, a new connection replaces one that has been idle for ten seconds, or has not
+    /// sent its first request within one. If there is no such connection, the new one gets `overloaded`.
     pub max_connections: u32,
     /// Most connections to the admin listener. At the limit, a new connection replaces one that is only waiting for a request or reading
     /// one.
