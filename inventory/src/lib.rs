@@ -19,6 +19,7 @@
 //! | `command`, `request` | what the log holds |
 //! | `options`, `with` | the optional fields of requests, events and SKUs; the wrapper that adds them to a request |
 //! | `outcome`, `refusal`, `event` | the results of applying a log entry |
+//! | `history` | what events mean: why an order began, why it ended, why stock moved |
 //! | `order`, `token` | an order's content and status; its public id |
 //! | `members` | the members: what the cluster knows of them, and what its operators want |
 //! | `gaps` | lost history that an operator has accepted |
@@ -51,6 +52,7 @@ mod fast_codec;
 pub mod fuzz;
 mod gaps;
 mod halt;
+pub mod history;
 mod ids;
 mod level;
 mod line;
@@ -81,6 +83,7 @@ pub use desk::{Answer, BuyerRequest, ClusterTime, Desk, DeskConfig, Effect, Node
 pub use event::*;
 pub use gaps::*;
 pub use halt::*;
+pub(crate) use history::stock::{HOUSE_SEATS_SOLD, IMPORTED_UNITS, SKU_REMOVED, WRITTEN_OFF};
 pub use ids::*;
 pub use level::*;
 pub use line::*;

@@ -8,9 +8,6 @@ use serde::{Deserialize, Serialize};
 use super::{OrderOption, OrderOptions};
 use crate::{KeyHash, Stamp};
 
-/// The reason of the adjustments by which an imported order brings its units or unblocks its seats, and of those that take them back.
-pub const IMPORTED_UNITS: &str = "units of an imported order";
-
 /// How staff enter a confirmed order. History keeps it. The serialized layout is frozen: never add a field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entered {
@@ -81,7 +78,7 @@ impl OrderOptions {
     }
 
     /// Whether these are the options of an imported order.
-    pub fn is_import(&self) -> bool {
+    pub(crate) fn is_import(&self) -> bool {
         self.entered().is_some_and(|entered| entered.import.is_some())
     }
 

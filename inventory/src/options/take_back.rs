@@ -36,10 +36,4 @@ impl OrderOptions {
     pub fn take_back(&self) -> Option<&TakeBack> {
         self.iter().find_map(|option| if let OrderOption::TakeBack(back) = option { Some(&**back) } else { None })
     }
-
-    /// See [`OrderOption::TakenBack`].
-    #[inline]
-    pub fn is_taken_back(&self) -> bool {
-        self.iter().any(|option| matches!(option, OrderOption::TakenBack))
-    }
 }

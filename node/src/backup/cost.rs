@@ -3,9 +3,10 @@
 use holdfast_api::Time;
 use holdfast_inventory::{AuditEntry, EntryAt};
 use holdfast_node_cli::output::counted;
-use holdfast_raft::backup::{LeftOut, Period};
+use holdfast_raft::backup::Period;
 use serde::Serialize;
 
+use super::left_out::LeftOut;
 use crate::limits::RESTORE_OLD;
 
 /// What a folder has after the point that is restored.

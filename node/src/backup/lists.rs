@@ -5,13 +5,17 @@ use std::io::{self, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
 use holdfast_api::{Channel, LineInfo, OrderFacts, OrderInfo, OrderPage, OrderStatus, Refund, Time, parse_metadata};
+use holdfast_inventory::history::Origin;
 use holdfast_inventory::{Inventory, OrderLine, OrderRef, Seated, SkuId, Stamp, seal};
 use holdfast_node_cli::output::{counted, word};
 use holdfast_node_cli::whole_file::WholeFile;
 use holdfast_node_export::orders::Export;
 use holdfast_node_export::{Cell, csv, name_list, refunds};
-use holdfast_raft::backup::{LaterChange, LaterOrders, LeftOut, LostCancel, LostOrder, StockSum};
 use serde::Serialize;
+
+use super::later_orders::{LaterChange, LaterOrders, LostCancel, LostOrder};
+use super::later_stock::StockSum;
+use super::left_out::LeftOut;
 
 const ORDERS_FILE: &str = "left-out-orders.csv";
 const CHANGES_FILE: &str = "later-changes.csv";
@@ -98,10 +102,12 @@ fn page(state: &Inventory, lost: &LostOrder<'_>) -> OrderPage {
         shown.metadata = options.metadata().and_then(|text| parse_metadata(text).ok());
     }
     (shown.payment, shown.replaces) = (payments(state, lost).next().map(|(_, id)| id.to_owned()), replaces.map(|order| id(state, order)));
-    if let Some(entered) = options.entered() {
-        shown.channel = Some(if entered.import.is_some() { Channel::Import } else { Channel::BoxOffice });
-        shown.placed_at = entered.placed_at.map(|at| Time(at.0));
-    }
+    shown.channel = match Origin::of(order.node, options) {
+        Origin::Import(_) => Some(Channel::Import),
+        Origin::BoxOffice => Some(Channel::BoxOffice),
+        Origin::Shop | Origin::WaitingLine => None,
+    };
+    shown.placed_at = options.entered().and_then(|entered| entered.placed_at).map(|at| Time(at.0));
     let (mut page, mut facts) = (OrderPage::default(), OrderFacts::default());
     facts.paid_at = paid_at.map(|at| Time(at.0));
     (page.orders, page.facts) = (vec![shown], vec![facts]);

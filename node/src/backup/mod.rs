@@ -11,6 +11,7 @@
 //! | `source` | reads the file or the folder that is restored |
 //! | `restore`, `keys` | writes the data directories of a new cluster; decides about its access policy |
 //! | `lines`, `seats` | the sales that a restore stops, and the draws that it may change |
+//! | `left_out`, `later_orders`, `later_stock`, `lists` | what a restore to an earlier point loses, and the files that list it |
 //! | `summary`, `cost` | what both print about a backup; what a restore gives up |
 
 mod cost;
@@ -19,6 +20,9 @@ mod draft;
 pub(crate) mod fill;
 mod follow;
 mod keys;
+mod later_orders;
+mod later_stock;
+mod left_out;
 mod lines;
 mod lists;
 mod losses;

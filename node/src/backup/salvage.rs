@@ -6,12 +6,13 @@ use holdfast_inventory::LogIndex;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
 use holdfast_node_server::ServeError;
-use holdfast_raft::backup::{BackupChunks, LeftOut, Manifest};
+use holdfast_raft::backup::{BackupChunks, Manifest};
 use holdfast_raft::{EarlyEnd, EndCause};
 use holdfast_storage::{DataDir, create_dir_durably};
 use serde::Serialize;
 
 use super::draft::Draft;
+use super::left_out::LeftOut;
 use super::lists::Lists;
 use super::summary::Summary;
 use crate::failure::of_node;
@@ -45,7 +46,8 @@ pub(super) fn run(data: &Path, before: Option<LogIndex>, out: &Path, json: bool)
     // The outer error is a fault of the directory, the inner one of the file.
     let (unreadable, rest) = verify::on_copy(data, |place| {
         let (copy, unreadable) = DataDir::copy_remains(data, place)?;
-        let (chunks, rest) = BackupChunks::of_stopped(&copy, before)?;
+        let (chunks, rest) =
+            BackupChunks::of_stopped(&copy, before, |end, orders, state| Ok((end, LeftOut::in_history(orders, state, end.through)?)))?;
         // `--may-lack-orders` accepts a log that is behind. Giving up entries of the log needs a consent of its own.
         if let Some((end, left_out)) = rest.as_ref().filter(|(end, _)| end.cause != EndCause::Unwritten && before != Some(end.before)) {
             let (from, through, cause, orders) = (end.before.0, end.through.0, end.cause, meaning(*end, left_out));

@@ -10,9 +10,10 @@ use holdfast_inventory::{LogIndex, Stamp};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::progress::Progress;
 use holdfast_node_cli::values::read_time;
-use holdfast_raft::backup::{Backup, BackupError, Folder, LeftOut, Recovered, Shortfall, Until};
+use holdfast_raft::backup::{Backup, BackupError, Folder, Recovered, Shortfall, Until};
 
 use super::cost::{self, Later, TimeSpan};
+use super::left_out::LeftOut;
 use super::losses;
 use super::summary::{FolderSummary, Summary};
 use crate::limits::{RESTORE_LOG_ROOM_FACTOR, RESTORE_ROOM_FACTOR};
@@ -85,17 +86,21 @@ impl Source {
     fn of_folder(path: &Path, until: Option<Until>, may_lack_orders: bool, lists_spans: bool) -> Result<Self, Failure> {
         let progress = Progress::of_time("checking the backup");
         let folder = Folder::read(path).map_err(|error| refused(path, error.into()))?;
-        let (recovered, losses) = (folder.recover(until), losses::of(&folder));
+        let mut left_out = LeftOut::default();
+        let recovered = folder.recover(until, |applied, state| left_out.count(applied, state));
+        let losses = losses::of(&folder);
         let (periods, unread) = if lists_spans { folder.periods() } else { Default::default() };
         drop(progress);
         let spans: Vec<TimeSpan> = periods.iter().map(TimeSpan::of).collect();
         // A refusal says what the folder has instead.
         let others = || spans.iter().map(|span| format!("It can restore {}", span.field().1)).chain(losses.iter().cloned());
-        let Recovered { backup, base, refused: unused, shortfall, last_act, left_out } =
+        let Recovered { backup, base, refused: unused, shortfall, last_act, later_state, is_partial } =
             recovered.map_err(|error| match refused(path, error) {
                 Failure::Unsound(reason) => Failure::Unsound([reason].into_iter().chain(others()).collect::<Vec<_>>().join(". ")),
                 failure => failure,
             })?;
+        left_out.state = later_state;
+        left_out.is_partial = is_partial;
         let mut unused: Vec<String> = unused.iter().chain(&unread).map(ToString::to_string).collect();
         unused.sort();
         unused.dedup();

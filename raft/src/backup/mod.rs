@@ -16,7 +16,7 @@
 //! | `write`, `read` | making a backup, of a running or a stopped node; checking one |
 //! | `log_file`, `source` | making and checking a log file; the entries that a node keeps for one |
 //! | `folder`, `recover` | the files of a continuous backup; the state that they give |
-//! | `periods`, `left_out`, `later_orders` | the times that a folder can restore; what an earlier time gives up |
+//! | `periods` | the times that a folder can restore |
 //! | `fill` | the pages that a running node lacks |
 //! | `restore`, `leap` | writing the data directories of the new cluster; its first log index |
 
@@ -27,10 +27,7 @@ mod folder;
 mod folder_tests;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
-mod later_orders;
-mod later_stock;
 mod leap;
-mod left_out;
 mod log_file;
 mod manifest;
 mod periods;
@@ -45,14 +42,11 @@ mod write;
 pub use file::BackupError;
 pub use fill::HistoryFill;
 pub use folder::{FileEnd, Folder, Span};
-pub use later_orders::{LaterChange, LaterOrders, LostCancel, LostOrder};
-pub use later_stock::{LaterStock, StockSum};
-pub use left_out::LeftOut;
 pub use log_file::{LogChunks, LogHead};
 pub use manifest::{LogEnd, Manifest};
 pub use periods::{Link, Period};
 pub use read::Backup;
-pub use recover::{Recovered, Shortfall, Until};
+pub use recover::{Recovered, Shortfall, Until, act_of};
 pub use restore::{Founder, NewCluster, Restored};
 pub use source::LogSource;
 pub use write::BackupChunks;

@@ -1,18 +1,17 @@
 //! Recovers one backup from a folder: takes the newest usable base, and applies the entries of the log files after it.
 //!
 //! A file's checksums are checked before any of its entries is applied, so a damaged file leaves the state intact. The digest is compared
-//! at the end of every file, also if the wanted point lies within it. The entries after that point are applied too, to count what is lost.
+//! at the end of every file, also if the wanted point lies within it. The entries after that point are applied too, for the caller to count.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-use holdfast_inventory::{Applied, AuditEntry, Entry, EntryAt, Inventory, LogIndex, Stamp};
+use holdfast_inventory::{Applied, AuditEntry, Entry, EntryAt, EventKind, Inventory, LogIndex, Stamp};
 use holdfast_storage::OrderLog;
 
 use super::folder::open;
-use super::left_out::act_of;
 use super::log_file::LogReader;
-use super::{Backup, BackupError, Folder, LeftOut, LogHead, Manifest, Span, read};
+use super::{Backup, BackupError, Folder, LogHead, Manifest, Span, read};
 use crate::planted::{self, Planted};
 use crate::types::{log_index, to_state_entry};
 
@@ -28,8 +27,10 @@ pub struct Recovered {
     pub shortfall: Option<Shortfall>,
     /// The last entry of the audit log that the log files have added to the base.
     pub last_act: Option<(EntryAt, AuditEntry)>,
-    /// What the folder has after the wanted point.
-    pub left_out: LeftOut,
+    /// The state after the last entry that could be applied, if that is beyond the wanted point.
+    pub later_state: Option<Inventory>,
+    /// Whether the folder goes on after that entry, behind a gap or a damaged file.
+    pub is_partial: bool,
 }
 
 /// The last of what a recovery includes.
@@ -72,15 +73,16 @@ struct Recovery {
 
 impl Folder {
     /// Recovers the state with all entries up to `until`, or with all entries if that is `None`. Needs as much memory as the state took on
-    /// a node, and with `until` up to twice as much. Blocks.
-    pub fn recover(&self, until: Option<Until>) -> Result<Recovered, BackupError> {
+    /// a node, and with `until` up to twice as much. `on_later` gets each entry after that point, with the state that has just applied it.
+    /// Blocks.
+    pub fn recover(&self, until: Option<Until>, mut on_later: impl FnMut(&Applied, &Inventory)) -> Result<Recovered, BackupError> {
         self.cluster()?;
         let mut refused = Vec::new();
         let Some((base, backup)) = self.fitting_base(until, &mut refused) else {
             let none = if self.bases.is_empty() { BackupError::NoBase } else { BackupError::NoBaseBefore };
             return Err(refused.into_iter().next().unwrap_or(none));
         };
-        let found = Recovered { backup, base, refused, shortfall: None, last_act: None, left_out: LeftOut::default() };
+        let found = Recovered { backup, base, refused, shortfall: None, last_act: None, later_state: None, is_partial: false };
         let mut recovery = Recovery { until, found, wanted: None, is_confirmed: false };
         for span in &self.logs {
             let (path, last) = (self.log(*span), recovery.found.backup.state.last_index());
@@ -91,11 +93,11 @@ impl Folder {
             }
             if let Err(error) = self.check_continues(*span, &recovery.found.backup.state) {
                 recovery.found.refused.push(error.of(&path));
-            } else if let Err(error) = recovery.advance(&path) {
+            } else if let Err(error) = recovery.advance(&path, &mut on_later) {
                 if !recovery.is_confirmed {
                     return Err(error.of(&path));
                 }
-                recovery.found.left_out.is_partial = true;
+                recovery.found.is_partial = true;
                 break;
             }
         }
@@ -125,8 +127,8 @@ impl Folder {
 
 impl Recovery {
     /// Applies the entries of the log file at `path` that the state lacks.
-    fn advance(&mut self, path: &Path) -> Result<(), BackupError> {
-        let Recovered { backup, last_act, left_out, .. } = &mut self.found;
+    fn advance(&mut self, path: &Path, on_later: &mut impl FnMut(&Applied, &Inventory)) -> Result<(), BackupError> {
+        let Recovered { backup, last_act, .. } = &mut self.found;
         let (mut reader, began) = (LogReader::open(open(path)?)?, backup.state.last_index());
         if !reader.head.level.is_known() {
             return Err(BackupError::Level(reader.head.level));
@@ -140,7 +142,7 @@ impl Recovery {
                 }
                 let applied = apply(&mut backup.state, index, &change)?;
                 if self.wanted.is_some() {
-                    left_out.count(&applied, &backup.state);
+                    on_later(&applied, &backup.state);
                 } else if let Some(act) = act_of(&applied) {
                     *last_act = Some(act);
                 }
@@ -162,9 +164,9 @@ impl Recovery {
         let Self { until, mut found, wanted, .. } = self;
         let last = found.backup.state.last_index();
         let unreached = end.filter(|end| *end > last);
-        found.left_out.is_partial |= unreached.is_some();
+        found.is_partial |= unreached.is_some();
         match wanted {
-            Some(wanted) => found.left_out.state = Some(std::mem::replace(&mut found.backup.state, wanted)),
+            Some(wanted) => found.later_state = Some(std::mem::replace(&mut found.backup.state, wanted)),
             None if until == Some(Until::Index(last)) => {}
             None => found.shortfall = unreached.map(Shortfall::Gap).or(until.map(Shortfall::EndsBefore)),
         }
@@ -221,4 +223,12 @@ fn replay_file(state: &mut Inventory, path: &Path, through: LogIndex, histories:
 
 pub(super) fn apply(state: &mut Inventory, index: LogIndex, change: &Entry<'_>) -> Result<Applied, BackupError> {
     catch_unwind(AssertUnwindSafe(|| state.apply(index, change))).map_err(|_| BackupError::Diverged)
+}
+
+/// The entry of the audit log that a log entry has written, if any.
+pub fn act_of(applied: &Applied) -> Option<(EntryAt, AuditEntry)> {
+    applied.events.iter().rev().find_map(|event| match &event.kind {
+        EventKind::Acted(act) => Some((EntryAt { index: applied.index, stamp: applied.stamp }, (**act).clone())),
+        _ => None,
+    })
 }

@@ -226,13 +226,13 @@ fn a_stopped_node_gives_also_the_entries_that_it_did_not_know_to_be_committed() 
     let (root, (state, entries, _)) = (tempdir().unwrap(), history());
     let data = directory(&root, "survivor");
     let mut identity = data.start(NodeId(1)).unwrap();
-    assert!(BackupChunks::of_stopped(&data, None).is_err(), "it belongs to no cluster yet");
+    assert!(BackupChunks::of_stopped(&data, None, |_, _, _| Ok(())).is_err(), "it belongs to no cluster yet");
     let roster = Roster { cluster: ClusterId(7), members: [(NodeId(1), identity.disk)].into() };
     data.set_roster(&mut identity, roster).unwrap();
     data.log().unwrap().append(entries.iter().map(to_record).collect(), Box::new(Result::unwrap));
     assert_eq!(replay(&data).unwrap().entries, 0);
 
-    let file: Vec<u8> = BackupChunks::of_stopped(&data, None).unwrap().0.flat_map(Result::unwrap).collect();
+    let file: Vec<u8> = BackupChunks::of_stopped(&data, None, |_, _, _| Ok(())).unwrap().0.flat_map(Result::unwrap).collect();
     let Backup { manifest, .. } = Backup::read(&file[..]).unwrap();
     assert_eq!((manifest.digest, manifest.gaps), (state.digest(), Vec::new()));
     assert_eq!(manifest.log_end, Some(LogEnd { term: 1, leader: 1, index: 8 }));
@@ -263,11 +263,13 @@ fn a_stopped_node_gives_all_before_an_entry_that_is_unusable_or_named_and_counts
             bytes[at] ^= 1;
             std::fs::write(file, bytes).unwrap();
         }
-        let (chunks, rest) = BackupChunks::of_stopped(&data, (cause == EndCause::Asked).then_some(LogIndex(6))).unwrap();
-        let (file, (end, left_out)) = (chunks.flat_map(Result::unwrap).collect::<Vec<u8>>(), rest.unwrap());
+        let read_rest =
+            |end, orders: &holdfast_storage::OrderLog, state: &Inventory| Ok((end, state.last_index(), orders.events_of(LogIndex(8))?));
+        let (chunks, rest) = BackupChunks::of_stopped(&data, (cause == EndCause::Asked).then_some(LogIndex(6)), read_rest).unwrap();
+        let (file, (end, index, last_events)) = (chunks.flat_map(Result::unwrap).collect::<Vec<u8>>(), rest.unwrap());
         assert_eq!(Backup::read(&file[..]).unwrap().manifest.index, LogIndex(5));
         assert_eq!(end, EarlyEnd { before: LogIndex(6), through: LogIndex(8), cause });
-        assert!(left_out.through.is_some() && !left_out.is_partial);
+        assert!(index == LogIndex(5) && last_events.is_some_and(|events| !events.is_empty()));
     }
 }
 

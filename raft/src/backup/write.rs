@@ -6,7 +6,7 @@ use holdfast_inventory::{ErasedOrders, Inventory, LogIndex, NodeId, SnapshotChun
 use holdfast_storage::{ClusterId, DataDir, LogPosition, Missing, OpenError, OrderLog};
 
 use super::file::{Kind, PartWriter};
-use super::{LeftOut, LogEnd, Manifest};
+use super::{LogEnd, Manifest};
 use crate::ReplayError;
 use crate::limits::BACKUP_PAGES_BYTES;
 use crate::replay::{EarlyEnd, Salvaged, salvage};
@@ -49,8 +49,13 @@ impl BackupChunks {
     }
 
     /// A backup of everything that can be replayed from the log of a stopped node, committed or not, up to the entry `before`. If that is
-    /// not the whole log, also returns what the node's history has of the rest. Writes to the directory, so pass a copy. Blocks.
-    pub fn of_stopped(data: &DataDir, before: Option<LogIndex>) -> Result<(Self, Option<(EarlyEnd, LeftOut)>), ReplayError> {
+    /// not the whole log, also returns what `read_rest` makes of the node's history and of the backup's state. Writes to the directory, so
+    /// pass a copy. Blocks.
+    pub fn of_stopped<T>(
+        data: &DataDir,
+        before: Option<LogIndex>,
+        read_rest: impl FnOnce(EarlyEnd, &OrderLog, &Inventory) -> io::Result<T>,
+    ) -> Result<(Self, Option<T>), ReplayError> {
         let no_data = || OpenError::NoData(data.path().to_owned());
         let identity = data.peek()?.ok_or_else(no_data)?;
         let cluster = identity.cluster.ok_or_else(no_data)?.cluster;
@@ -58,7 +63,7 @@ impl BackupChunks {
         let Some(last) = last.filter(|_| state.is_bootstrapped()) else {
             return Err(if early_end.is_some() { ReplayError::NoState } else { no_data().into() });
         };
-        let rest = early_end.map(|end| LeftOut::in_history(&orders, &state, end.through).map(|left_out| (end, left_out))).transpose()?;
+        let rest = early_end.map(|end| read_rest(end, &orders, &state)).transpose()?;
         // An identity that was made anew has only the disk.
         let node = state.member_records().iter().find(|record| record.disk == identity.disk).map_or(identity.node, |record| record.node);
         let leader = last.committed_leader_id();

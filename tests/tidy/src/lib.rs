@@ -9,6 +9,7 @@
 //! | `order_log` | the layers of the order log |
 //! | `state_core` | the core of the replicated state names no feature |
 //! | `levels` | each rule of a level has a name |
+//! | `history` | readers of history match its meanings exhaustively |
 //! | `links`, `paths` | links and source files that documents name exist |
 //! | `guides` | the hidden lines of the manual only wait |
 //! | `suites` | manifests find all tests that they should |
@@ -18,6 +19,8 @@
 mod circles;
 #[cfg(test)]
 mod guides;
+#[cfg(test)]
+mod history;
 #[cfg(test)]
 mod layering;
 #[cfg(test)]

@@ -7,10 +7,7 @@
 
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, Sku};
-use crate::{EventKind, Level, SessionId, SkuDone, SkuId, SkuRefusal, Version};
-
-/// The reason recorded in the adjustment event that removes the remaining stock.
-const REASON: &str = "SKU removed";
+use crate::{EventKind, Level, SKU_REMOVED, SessionId, SkuDone, SkuId, SkuRefusal, Version};
 
 impl Inventory {
     pub(in crate::state) fn remove_sku(
@@ -26,7 +23,7 @@ impl Inventory {
         self.take_off(cx, id, Sku::clear);
         if stock > 0 {
             let delta = 0_i64.saturating_sub_unsigned(stock);
-            cx.record(EventKind::Adjusted { sku: id, delta, stock: 0, reason: REASON.into(), reference: None });
+            cx.record(EventKind::Adjusted { sku: id, delta, stock: 0, reason: SKU_REMOVED.into(), reference: None });
         }
         Ok(done)
     }

@@ -39,7 +39,7 @@ pub enum Channel {
 
 /// How a hold ended without a payment.
 #[derive(Clone, Copy, Debug)]
-pub enum Ending {
+pub enum HoldEnd {
     /// Its time ran out.
     Expired,
     /// Somebody gave it back.
@@ -105,16 +105,16 @@ impl Tally {
     }
 
     /// A hold has ended unpaid.
-    pub fn end_hold(&mut self, ending: Ending, is_offer: bool) {
+    pub fn end_hold(&mut self, ending: HoldEnd, is_offer: bool) {
         lower(&mut self.holds.open, 1);
         *match ending {
-            Ending::Expired => &mut self.holds.expired,
-            Ending::Released => &mut self.holds.released,
-            Ending::Replaced => &mut self.holds.replaced,
+            HoldEnd::Expired => &mut self.holds.expired,
+            HoldEnd::Released => &mut self.holds.released,
+            HoldEnd::Replaced => &mut self.holds.replaced,
         } += 1;
         if is_offer {
             let line = self.line.get_or_insert_default();
-            *if matches!(ending, Ending::Expired) { &mut line.expired } else { &mut line.released } += 1;
+            *if matches!(ending, HoldEnd::Expired) { &mut line.expired } else { &mut line.released } += 1;
         }
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::response::sse::Event as Frame;
 use holdfast_api::{ChangeEvent, EventId, FeedChange, FeedEvent, GapEvent, HistoryGap, Time, hex};
+use holdfast_inventory::history::{Ending, Origin, StockMove};
 use holdfast_inventory::{self as core, EventKind, LogIndex, OrderLines, OrderOptions, OrderRef, SkuId, Stamp, Status};
 use holdfast_storage::{Annotations, LogPosition};
 
@@ -27,8 +28,8 @@ pub(super) struct FeedItem {
 pub(super) enum ItemKind {
     /// An order has changed. The content has the order lines that remain after the change.
     Order(Box<Content>, Status, OrderUpdate),
-    /// A SKU's stock, sale or waiting line has changed. Only operators see this.
-    Stock { change: Box<FeedChange>, is_retired: bool },
+    /// A SKU's stock, sale or waiting line has changed. Only operators see this. `moved` is set if the stock has changed.
+    Stock { change: Box<FeedChange>, is_retired: bool, moved: Option<StockMove> },
     /// A range of history is lost or dropped. With `None`, the item reports the range itself. With `Some((order, status))`, it reports that
     /// `order` got `status` later, but cannot be shown because its content was in that range. Only operators see the second kind.
     Gap(HistoryGap, Option<(OrderRef, Status)>),
@@ -70,14 +71,24 @@ impl FeedItem {
     /// Whether the feed marks the item as `imported`.
     pub(super) fn is_imported(&self) -> bool {
         match &self.kind {
-            ItemKind::Order(content, ..) => {
-                let is_arrival = (content.order.at.index, content.order.at.position) == self.log_position;
-                content.options.is_import() && is_arrival || content.options.is_taken_back()
-            }
-            ItemKind::Stock { change, .. } => {
-                matches!(&**change, FeedChange::StockAdjusted { reason, reference: None, .. } if reason == core::IMPORTED_UNITS)
-            }
-            ItemKind::Gap(..) => false,
+            ItemKind::Order(content, status, _) => match Ending::of(*status, &content.options) {
+                Some(Ending::TakenBack) => true,
+                Some(Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_) | Ending::Cancelled | Ending::Replaced(_)) => false,
+                None => match Origin::of(content.order.node, &content.options) {
+                    // Only its arrival: what happens to the order later is news to the shop.
+                    Origin::Import(_) => (content.order.at.index, content.order.at.position) == self.log_position,
+                    Origin::Shop | Origin::WaitingLine | Origin::BoxOffice => false,
+                },
+            },
+            ItemKind::Stock { moved: Some(moved), .. } => match moved {
+                StockMove::Import | StockMove::TakeBack => true,
+                StockMove::WriteOff
+                | StockMove::HouseSale
+                | StockMove::Removal
+                | StockMove::Adjustment
+                | StockMove::AdjustmentLikeImport => false,
+            },
+            ItemKind::Stock { moved: None, .. } | ItemKind::Gap(..) => false,
         }
     }
 
@@ -121,6 +132,7 @@ pub(super) fn reported<P: Port>(
         let lost = lacks.lost_in(accepted, end).filter(|_| !may_arrive);
         Ok(lost.map_or(Reported::ContentMissing, |lost| Reported::Event(ItemKind::Gap(lacks.name(&lost), Some((order, status))))))
     };
+    let mut moved = None;
     let (sku, change) = match kind {
         // The feed leaves these events out. A change to `Held` is an extended hold, and the feed reports a hold only once.
         EventKind::Changed { status: Status::Held { .. }, .. }
@@ -138,6 +150,7 @@ pub(super) fn reported<P: Port>(
         }
         EventKind::Amended { order, status, .. } => return of_order(order, None, status, OrderUpdate::Amended),
         EventKind::Adjusted { sku, delta, stock, reason, reference } => {
+            moved = Some(StockMove::of(delta, &reason, reference.as_deref()));
             let change = FeedChange::stock_adjusted(name(app, sku), delta, stock, reason.into(), reference.map(Into::into));
             (sku, with_blocked(app, change, sku, (log_position, next))?)
         }
@@ -151,7 +164,7 @@ pub(super) fn reported<P: Port>(
         }
     };
     let is_retired = app.port.inventory().sku_or_removed(sku).is_some_and(|sku| sku.removed);
-    Ok(Reported::Event(ItemKind::Stock { change: Box::new(change), is_retired }))
+    Ok(Reported::Event(ItemKind::Stock { change: Box::new(change), is_retired, moved }))
 }
 
 /// The retired SKUs among an order's lines, including lines that this event has returned completely.

@@ -16,7 +16,9 @@ use crate::port::Port;
 pub(super) fn reported<P: Port>(app: &App<P>, index: LogIndex, entry: &AuditEntry, lacks: &MissingHistory) -> io::Result<Reported> {
     let Some(change) = change(entry) else { return Ok(Reported::Nothing) };
     let is_retired = is_retired(app, &entry.action.on, index, lacks)?;
-    Ok(is_retired.map_or(Reported::ContentMissing, |is_retired| Reported::Event(ItemKind::Stock { change: Box::new(change), is_retired })))
+    Ok(is_retired.map_or(Reported::ContentMissing, |is_retired| {
+        Reported::Event(ItemKind::Stock { change: Box::new(change), is_retired, moved: None })
+    }))
 }
 
 fn change(AuditEntry { action, result, .. }: &AuditEntry) -> Option<FeedChange> {

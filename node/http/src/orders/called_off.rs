@@ -6,8 +6,9 @@
 use std::sync::Arc;
 
 use holdfast_api::OrderStatus;
-use holdfast_inventory::{Inventory, Level, OrderLine, OrderRef, Status};
-use holdfast_storage::{OrderChange, OrderEvent};
+use holdfast_inventory::history::Ending;
+use holdfast_inventory::{Inventory, Level, LogIndex, OrderLine, OrderRef, Status};
+use holdfast_storage::OrderChange;
 
 use super::chain::Chain;
 use super::find;
@@ -32,11 +33,14 @@ pub(super) async fn is_listed<P: Port>(caller: &Caller<P>, order: OrderRef, paym
     let Some(last) = chain.newest().filter(|last| is_unnamed && last.status == Status::Cancelled) else { return Ok(false) };
     let (app, at) = (Arc::clone(caller), last.order.at);
     let events = find::blocking(move || app.port.orders().order_history(at)).await?.map(|history| history.events).unwrap_or_default();
-    let cancel = events.iter().find(|event| event.change == OrderChange::Status(Status::Cancelled));
-    Ok(cancel.is_some_and(|cancel| covers(&caller.port.inventory(), &last.order.lines, cancel)))
+    let Some(cancel) = events.iter().find(|event| event.change == OrderChange::Status(Status::Cancelled)) else { return Ok(false) };
+    Ok(match Ending::of(Status::Cancelled, &cancel.options) {
+        Some(Ending::Cancelled) => covers(&caller.port.inventory(), &last.order.lines, cancel.log_position.0),
+        Some(Ending::Replaced(_) | Ending::TakenBack | Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_)) | None => false,
+    })
 }
 
-/// Whether this cancel of `lines` belongs to any call-off.
-pub(super) fn covers(inventory: &Inventory, lines: &[OrderLine], cancel: &OrderEvent) -> bool {
-    !cancel.options.is_taken_back() && lines.iter().any(|line| inventory.is_in_call_off(line.sku, line.sku, cancel.log_position.0))
+/// Whether the refund of `lines`, which were cancelled at `index`, belongs to any call-off.
+pub(super) fn covers(inventory: &Inventory, lines: &[OrderLine], index: LogIndex) -> bool {
+    lines.iter().any(|line| inventory.is_in_call_off(line.sku, line.sku, index))
 }

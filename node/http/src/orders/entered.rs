@@ -1,7 +1,7 @@
 //! The field `entered`, which marks a box office sale or an import. Such an order may bypass rules of its sale.
 
 use holdfast_api::limits::MAX_TEXT_CHARS;
-use holdfast_api::{self as api, Channel, Rule};
+use holdfast_api::{self as api, Rule};
 use holdfast_inventory::{Entered, Inventory, KeyHash, OrderOptions, Passes, Stamp};
 
 use super::payment;
@@ -64,9 +64,4 @@ pub(super) fn import_hash<P: Port>(app: &App<P>, source: &str, id: &str) -> Resu
 /// Whether the table of imported ids is full while there is still room for orders. A `capacity` refusal is then due to that table.
 pub(super) fn is_out_of_room(inventory: &Inventory) -> bool {
     inventory.fill_of_imports().is_full() && inventory.has_room(None).is_ok()
-}
-
-/// Whether an entered order came from an import or from the box office.
-pub(crate) fn channel(entered: &Entered) -> Channel {
-    if entered.import.is_some() { Channel::Import } else { Channel::BoxOffice }
 }

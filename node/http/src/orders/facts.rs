@@ -5,6 +5,7 @@
 use std::io;
 
 use holdfast_api::{OrderFacts, PartialReturn, Time};
+use holdfast_inventory::history::Ending;
 use holdfast_inventory::{LogIndex, Order, Status, StatusAt};
 use holdfast_storage::{OrderChange, StoredOrder};
 
@@ -48,15 +49,18 @@ pub(super) fn of<P: Port>(
             OrderChange::Status(status) => {
                 note(&mut facts, status, Time(event.stamp.0));
                 last = status;
-                let is_refund = status == Status::Cancelled && event.options.replaced_by().is_none();
-                facts.in_call_off = is_refund && covers(&app.port.inventory(), &order.lines, event);
+                facts.in_call_off = match Ending::of(status, &event.options) {
+                    Some(Ending::Cancelled) => covers(&app.port.inventory(), &order.lines, event.log_position.0),
+                    Some(Ending::Replaced(_) | Ending::TakenBack | Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_))
+                    | None => false,
+                };
             }
             OrderChange::Reduced => {
                 let lines =
                     lines_to_api(&event.lines, &event.seats, &app.names.covering(&event.lines, &event.seats, || app.port.inventory()));
                 let how = if matches!(last, Status::Held { .. }) { Status::Released } else { Status::Cancelled };
                 let mut part = PartialReturn::new(Time(event.stamp.0), status_word(how), lines);
-                part.in_call_off = how == Status::Cancelled && covers(&app.port.inventory(), &event.lines, event);
+                part.in_call_off = how == Status::Cancelled && covers(&app.port.inventory(), &event.lines, event.log_position.0);
                 facts.returns.push(part);
             }
             OrderChange::Amended => {}

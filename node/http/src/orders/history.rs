@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::{HistoryEvent, OrderHistory, Time};
-use holdfast_inventory::{BY_THE_LINE, Event, EventKind, LogIndex, OrderRef};
+use holdfast_inventory::history::{Origin, StockMove};
+use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId};
 use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
 
@@ -44,7 +45,10 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam) -> Result<OrderHistory
     let mut history = stored.unwrap_or_default();
     history.complete &= lacks.lost_in(from, to).is_none();
     if let Some(accepted) = history.events.first_mut() {
-        accepted.by_line = found.order.node == BY_THE_LINE;
+        accepted.by_line = match Origin::of(found.order.node, found.options()) {
+            Origin::WaitingLine => true,
+            Origin::Shop | Origin::BoxOffice | Origin::Import(_) => false,
+        };
     }
     Ok(history)
 }
@@ -77,14 +81,23 @@ fn author<'a>(mut after: impl Iterator<Item = &'a Event>, id: &str) -> Option<St
     }
 }
 
-/// Sums the units that an event of the order `id` wrote off. Write-offs are among `after`, the following events of the same log entry, as
-/// negative adjustments with `id` as their reference. An operator's adjustment cannot be mistaken for one, because it has its own entry.
+/// Sums the units that an event of the order `id` wrote off. Write-offs are among `after`, the following events of the same log entry.
 fn written_off<'a>(after: impl Iterator<Item = &'a Event>, id: &str) -> Option<u64> {
-    let units = after.filter_map(|event| match &event.kind {
-        EventKind::Adjusted { delta: delta @ ..0, reference, .. } if reference.as_deref() == Some(id) => Some(delta.unsigned_abs()),
-        _ => None,
-    });
-    units.reduce(u64::saturating_add)
+    after.filter_map(|event| write_off_of(event, id)).map(|(_, units)| units).reduce(u64::saturating_add)
+}
+
+/// The SKU and the units, if `event` is a write-off by the order `id`.
+pub(super) fn write_off_of(event: &Event, id: &str) -> Option<(SkuId, u64)> {
+    let EventKind::Adjusted { sku, delta, reason, reference, .. } = &event.kind else { return None };
+    match StockMove::of(*delta, reason, reference.as_deref()) {
+        StockMove::WriteOff => (reference.as_deref() == Some(id)).then_some((*sku, delta.unsigned_abs())),
+        StockMove::Import
+        | StockMove::TakeBack
+        | StockMove::HouseSale
+        | StockMove::Removal
+        | StockMove::Adjustment
+        | StockMove::AdjustmentLikeImport => None,
+    }
 }
 
 /// The names of the house seats that an order bought. Selling a house seat unblocks it just before the order is accepted. So this searches

@@ -2,10 +2,10 @@
 //! goes through serde. A test compares the output with the API's struct.
 
 use bytes::BufMut;
-use holdfast_api::{LineInfo, OrderInfo, Time, UnknownOrder};
+use holdfast_api::{Channel, LineInfo, OrderInfo, Time, UnknownOrder};
+use holdfast_inventory::history::{Ending, Origin};
 use holdfast_inventory::{LogIndex, NodeId, OrderLine, OrderOption, OrderOptions, OrderRef, Seated, Seating, SkuId, Stamp, Status};
 
-use super::entered::channel;
 use crate::app::sku_names::Names;
 use crate::app::{App, IdCodec};
 use crate::digits::put_number;
@@ -72,7 +72,7 @@ impl OrderView<'_> {
         put_number(out, self.node.0);
         out.put_slice(b",\"index\":");
         put_number(out, self.index.0);
-        put_options(out, self.options, self.id_codec);
+        put_options(out, self);
         if self.buyer.is_empty() {
             out.put_slice(b",\"erased\":true");
         }
@@ -90,7 +90,7 @@ impl OrderView<'_> {
         // Serializing the API's structs into memory does not fail.
         let object = serde_json::to_vec(&UnknownOrder::from(Self { options: &NO_OPTIONS, ..*self }.to_api(names))).unwrap_or_default();
         out.put_slice(object.strip_suffix(b"}").unwrap_or_default());
-        put_options(out, self.options, self.id_codec);
+        put_options(out, self);
         out.put_u8(b'}');
     }
 
@@ -102,16 +102,31 @@ impl OrderView<'_> {
             order.expires_at = Some(Time(until.0));
         }
         order.reference = self.options.reference().map(str::to_owned);
-        order.taken_back = self.options.is_taken_back();
+        order.taken_back = self.is_taken_back();
         order.payment = self.options.payment().filter(|_| !order.taken_back).map(str::to_owned);
         let id = |order: Option<OrderRef>| Some(self.id_codec?.order_id(order?));
         (order.replaces, order.replaced_by) = (id(self.options.replaces()), id(self.options.replaced_by()));
         order.erased = self.buyer.is_empty();
         order.retired = self.retired.iter().map(|sku| names.name(*sku).to_owned()).collect();
-        if let Some(entered) = self.options.entered() {
-            (order.channel, order.placed_at) = (Some(channel(entered)), entered.placed_at.map(|at| Time(at.0)));
-        }
+        order.channel = self.channel();
+        order.placed_at = self.options.entered().and_then(|entered| entered.placed_at).map(|at| Time(at.0));
         order
+    }
+
+    /// Such an order shows no payment: a program that does not know `taken_back` would refund the payment of a cancelled order.
+    fn is_taken_back(&self) -> bool {
+        match Ending::of(self.status, self.options) {
+            Some(Ending::TakenBack) => true,
+            Some(Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_) | Ending::Cancelled | Ending::Replaced(_)) | None => false,
+        }
+    }
+
+    fn channel(&self) -> Option<Channel> {
+        match Origin::of(self.node, self.options) {
+            Origin::Import(_) => Some(Channel::Import),
+            Origin::BoxOffice => Some(Channel::BoxOffice),
+            Origin::Shop | Origin::WaitingLine => None,
+        }
     }
 }
 
@@ -149,13 +164,12 @@ fn put_seats(out: &mut impl BufMut, seated: &Seated, seating: &Seating) {
     }
 }
 
-fn put_options(out: &mut impl BufMut, options: &OrderOptions, id_codec: Option<&IdCodec>) {
-    let id = |order: &OrderRef| id_codec.map(|id_codec| id_codec.order_id(*order)).unwrap_or_default();
-    for option in options.iter() {
+fn put_options(out: &mut impl BufMut, view: &OrderView<'_>) {
+    let id = |order: &OrderRef| view.id_codec.map(|id_codec| id_codec.order_id(*order)).unwrap_or_default();
+    for option in view.options.iter() {
         match option {
             OrderOption::Reference(text) => put_text(out, b",\"reference\":\"", text),
-            // A program that does not know `taken_back` would refund the payment of a cancelled order.
-            OrderOption::Payment(text) if !options.is_taken_back() => put_text(out, b",\"payment\":\"", text),
+            OrderOption::Payment(text) if !view.is_taken_back() => put_text(out, b",\"payment\":\"", text),
             OrderOption::Metadata(json) => {
                 out.put_slice(b",\"metadata\":");
                 out.put_slice(json.as_bytes());
@@ -163,7 +177,7 @@ fn put_options(out: &mut impl BufMut, options: &OrderOptions, id_codec: Option<&
             OrderOption::Replaces(order) => put_text(out, b",\"replaces\":\"", &id(order)),
             OrderOption::ReplacedBy(order) => put_text(out, b",\"replaced_by\":\"", &id(order)),
             OrderOption::Entered(entered) => {
-                put_text(out, b",\"channel\":\"", &channel(entered).to_string());
+                view.channel().inspect(|channel| put_text(out, b",\"channel\":\"", &channel.to_string()));
                 entered.placed_at.inspect(|at| put_text(out, b",\"placed_at\":\"", &Time(at.0).to_string()));
             }
             OrderOption::TakenBack => out.put_slice(b",\"taken_back\":true"),

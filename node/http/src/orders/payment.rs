@@ -9,12 +9,13 @@
 use axum::body::Body;
 use holdfast_api::limits::MAX_PAYMENT_BYTES;
 use holdfast_api::{ConfirmOrder, OrderStatus, ProblemType};
+use holdfast_inventory::history::{Ending, Origin};
 use holdfast_inventory::{Level, OrderOption, OrderOptions, OrderRef, Status};
 use http::HeaderMap;
 
 use super::chain::{Chain, HasPayment};
 use super::find::{self, Found};
-use super::{plain_order, take_back};
+use super::{any_age, plain_order};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::planted::{self, Planted};
@@ -121,18 +122,27 @@ async fn payment_verdict<P: Port>(
 ) -> Result<Option<Verdict>, Reply> {
     let found = find::find(caller, order).await?;
     let is_other = payment.zip(found.options().payment()).is_some_and(|(named, kept)| named != kept);
-    if status == OrderStatus::Cancelled && !is_other && take_back::is_taken_back(caller, &found).await? {
-        return Ok(Some((false, "The import of this order was taken back. Its payment belongs to the order of the corrected import.")));
-    }
+    let ending = match status {
+        OrderStatus::Released => Ending::of(Status::Released, found.options()),
+        OrderStatus::Cancelled if is_other => Ending::of(Status::Cancelled, found.options()),
+        OrderStatus::Cancelled => ending_of_cancelled(caller, &found).await?,
+        OrderStatus::Held | OrderStatus::Confirmed | OrderStatus::Expired => None,
+    };
+    // The state knows of a replacement even if the link to it was not read.
     let is_replaced = caller.port.inventory().is_replaced(order) || found.options().replaced_by().is_some();
-    let own = match status {
-        OrderStatus::Released if is_replaced => Some((
+    let own = match ending {
+        Some(Ending::TakenBack) if !is_other => {
+            return Ok(Some((false, "The import of this order was taken back. Its payment belongs to the order of the corrected import.")));
+        }
+        Some(Ending::Released) if !is_replaced => Some((true, "The order was released. Refund the buyer if you took a payment.")),
+        Some(Ending::Released | Ending::ReplacedUnpaid(_)) => Some((
             true,
             "The order was replaced before it was paid. Refund the buyer if you took a payment, and let her pay for the new order.",
         )),
-        OrderStatus::Released => Some((true, "The order was released. Refund the buyer if you took a payment.")),
-        OrderStatus::Cancelled => Some(of_cancelled(paid(caller, order, payment).await?, payment.is_some())),
-        _ => None,
+        Some(Ending::Cancelled | Ending::Replaced(_) | Ending::TakenBack) => {
+            Some(of_cancelled(paid(caller, order, payment).await?, payment.is_some()))
+        }
+        Some(Ending::Expired) | None => None,
     };
     let Some(payment) = payment.filter(|_| is_replaced || found.replaces().is_some()) else { return Ok(own) };
     if caller.port.inventory().is_paid_by(order, payment) == Some(true) || found.options().payment() == Some(payment) {
@@ -141,12 +151,21 @@ async fn payment_verdict<P: Port>(
     Ok(of_chain(caller, &Chain::read(caller, order).await?, payment).or(own))
 }
 
+/// Why a cancelled order has ended. For an imported order this waits for the order log, which alone has the mark of a take-back.
+async fn ending_of_cancelled<P: Port>(caller: &Caller<P>, found: &Found) -> Result<Option<Ending>, Reply> {
+    let whole = match Origin::of(found.order.node, found.options()) {
+        Origin::Import(_) => &Box::pin(any_age::read(caller, found.order.at)).await?.0,
+        Origin::Shop | Origin::WaitingLine | Origin::BoxOffice => found,
+    };
+    Ok(Ending::of(Status::Cancelled, whole.options()))
+}
+
 /// Decides whether to refund `payment`, which a refused confirm named for the order `chain.own`, but which that order has not recorded.
 /// Looks at the other orders in the chain of replacements, and returns `None` if they do not affect the decision.
 fn of_chain<P: Port>(app: &App<P>, chain: &Chain, payment: &str) -> Option<Verdict> {
     let own = &chain.own;
     let has_none = own.options().payment().is_none() && !own.order.is_erased() || takes_late_payment(app, own.order.at);
-    let is_too_late = own.status == Status::Cancelled && own.options().replaced_by().is_some() && chain.newest().is_some_and(has_ended);
+    let is_too_late = is_replaced_paid(own) && chain.newest().is_some_and(has_ended);
     match chain.others_have(app, payment) {
         HasPayment::Yes => Some((false, "Another order of this chain of replacements has the payment. Do not refund it for this notice.")),
         HasPayment::Perhaps => {
@@ -159,8 +178,20 @@ fn of_chain<P: Port>(app: &App<P>, chain: &Chain, payment: &str) -> Option<Verdi
     }
 }
 
+/// Whether the order was confirmed, and has passed its payment on to a replacement.
+fn is_replaced_paid(found: &Found) -> bool {
+    match Ending::of(found.status, found.options()) {
+        Some(Ending::Replaced(_)) => true,
+        Some(Ending::Cancelled | Ending::TakenBack | Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_)) | None => false,
+    }
+}
+
+/// Whether a paid chain has ended with this order, so that its buyer has no goods.
 fn has_ended(newest: &Found) -> bool {
-    newest.status == Status::Cancelled && !planted::is(Planted::KeepAfterCancel)
+    match Ending::of(newest.status, newest.options()) {
+        Some(Ending::Cancelled | Ending::TakenBack) => !planted::is(Planted::KeepAfterCancel),
+        Some(Ending::Replaced(_) | Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_)) | None => false,
+    }
 }
 
 /// What is known of the payment of a cancelled order.

@@ -9,13 +9,15 @@ use std::sync::Arc;
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::{self as api, ProblemType, TakenBack};
+use holdfast_inventory::history::{Beginning, Ending, Origin, StockMove};
 use holdfast_inventory::{
-    Answer, BuyerRequest, EventKind, IMPORTED_UNITS, Journey, KeyHash, OrderLine, OrderOption, OrderOptions, OrderRef, Refusal, Request,
-    SeatList, Seated, SkuId, Status, TakeBack, Transition,
+    Answer, BuyerRequest, EventKind, Journey, KeyHash, OrderLine, OrderOption, OrderOptions, OrderRef, Refusal, Request, SeatList, Seated,
+    SkuId, Status, TakeBack, Transition,
 };
 use http::StatusCode;
 
 use super::find::{self, Found};
+use super::history::write_off_of;
 use super::order_json::lines_to_api;
 use super::{any_age, create, replace, reply, transition};
 use crate::app::{App, MissingHistory};
@@ -74,20 +76,32 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam, request: HttpRequest) 
 
 /// The id under which the order was imported, and whether it is taken back already. Fails if the order must stay.
 fn import_of<P: Port>(caller: &Caller<P>, found: &Found, cancelled_too: bool) -> Result<(KeyHash, bool), Reply> {
-    let import = found.options().entered().and_then(|entered| entered.import);
-    let import = import.ok_or_else(|| stays(found, "This order was not imported. Cancel it instead."))?;
+    let (origin, is_replacement) = match Beginning::of(found.order.node, found.options()) {
+        Beginning::New(origin) => (origin, false),
+        Beginning::Replacement(_, origin) => (origin, true),
+    };
+    let import = match origin {
+        Origin::Import(import) => import,
+        Origin::Shop | Origin::WaitingLine | Origin::BoxOffice => {
+            return Err(stays(found, "This order was not imported. Cancel it instead."));
+        }
+    };
     replace::of_replaced(caller, found).map_or(Ok(()), Err)?;
+    let has_returned = match Ending::of(found.status, found.options()) {
+        Some(Ending::TakenBack) => return Ok((import, true)),
+        Some(Ending::Cancelled | Ending::Replaced(_) | Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_)) => true,
+        None => found.accepted_lines() != &found.order.lines[..],
+    };
     let is_known = caller.port.inventory().imported(import) == Some(found.order.at);
     let is_retired = found.retired.len() == found.order.lines.len();
     // The state may be ahead of the order log. It forgets an id only by a take-back, or with the order's last SKU.
-    if found.options().is_taken_back() || !is_known && !is_retired {
+    if !is_known && !is_retired {
         return Ok((import, true));
     }
-    let has_returned = found.status != Status::Confirmed || found.accepted_lines() != &found.order.lines[..];
     let is_called_off = found.order.lines.iter().any(|line| caller.port.inventory().is_called_off(line.sku));
     if !is_known {
         Err(stays(found, "The SKUs of this order are retired."))
-    } else if found.options().replaces().is_some() {
+    } else if is_replacement {
         Err(stays(found, "This order has replaced another, which cannot come back. Replace it instead."))
     } else if is_called_off {
         Err(stays(found, "Goods of this order are called off. Its buyer is due a refund, and no corrected order could enter."))
@@ -115,9 +129,15 @@ fn brought<P: Port>(app: &App<P>, (order, id): (OrderRef, &str), import: KeyHash
     let before = entry.iter().rev().filter(|event| event.position < order.position);
     for event in before.take_while(|event| !matches!(event.kind, EventKind::Accepted { .. })) {
         match &event.kind {
-            EventKind::Adjusted { sku, delta: delta @ 1.., reason, .. } if &**reason == IMPORTED_UNITS => {
-                *units.entry(*sku).or_default() += delta;
-            }
+            EventKind::Adjusted { sku, delta, reason, reference, .. } => match StockMove::of(*delta, reason, reference.as_deref()) {
+                StockMove::Import => *units.entry(*sku).or_default() += delta,
+                StockMove::TakeBack
+                | StockMove::WriteOff
+                | StockMove::HouseSale
+                | StockMove::Removal
+                | StockMove::Adjustment
+                | StockMove::AdjustmentLikeImport => {}
+            },
             EventKind::Blocked { sku, seats: named, blocked: false } => seats.entry(*sku).or_default().extend(named.iter().copied()),
             _ => {}
         }
@@ -126,12 +146,8 @@ fn brought<P: Port>(app: &App<P>, (order, id): (OrderRef, &str), import: KeyHash
     later.dedup();
     for index in later {
         let Some(entry) = log.events_of(index)? else { return Ok(None) };
-        for event in entry {
-            if let EventKind::Adjusted { sku, delta, reference: Some(reference), .. } = event.kind
-                && *reference == *id
-            {
-                *units.entry(sku).or_default() += delta;
-            }
+        for (sku, off) in entry.iter().filter_map(|event| write_off_of(event, id)) {
+            *units.entry(sku).or_default() -= off.cast_signed();
         }
     }
     units.retain(|sku, units| *units > 0 && !seats.contains_key(sku));
@@ -154,13 +170,4 @@ fn answer<P: Port>(
     let order = reply::to_api(app, (&found.order, &found.retired), &options, status, found.index)?;
     units.extend(seats.iter().map(|seated| OrderLine { sku: seated.sku, units: u32::try_from(seated.seats.len()).unwrap_or(u32::MAX) }));
     Ok(TakenBack::new(order, lines_to_api(&units, &seats, &app.names.covering(&units, &seats, || app.port.inventory()))))
-}
-
-/// Whether `found`, a cancelled order, was taken back. Waits for the order log, which alone has that mark.
-pub(super) async fn is_taken_back<P: Port>(caller: &Caller<P>, found: &Found) -> Result<bool, Reply> {
-    if !found.options().is_import() {
-        return Ok(false);
-    }
-    let (whole, _) = Box::pin(any_age::read(caller, found.order.at)).await?;
-    Ok(whole.options().is_taken_back())
 }

@@ -3,10 +3,9 @@
 use std::io;
 
 use holdfast_api::{StockChange, Time};
-use holdfast_inventory::{
-    BY_THE_LINE, EventKind, IMPORTED_UNITS, LogIndex, Order, OrderLine, OrderOptions, OrderRef, SkuId, Stamp, Status,
-};
-use holdfast_node_export::report::{Channel, Ending};
+use holdfast_inventory::history::{Beginning, Ending, Origin, StockMove};
+use holdfast_inventory::{BY_THE_LINE, EventKind, LogIndex, Order, OrderLine, OrderOptions, OrderRef, SkuId, Stamp, Status};
+use holdfast_node_export::report::{Channel, HoldEnd};
 use holdfast_storage::LogPosition;
 
 use crate::app::App;
@@ -76,13 +75,15 @@ impl Job {
                 self.tally.unhold(&returned);
                 if !returned.is_empty() && self.units(&left).is_empty() {
                     self.recent.presales.remove(&order);
-                    self.tally.end_hold(Ending::Released, content.is_some_and(|order| order.node == BY_THE_LINE));
+                    self.tally.end_hold(HoldEnd::Released, content.is_some_and(|order| order.node == BY_THE_LINE));
                 }
             }
             EventKind::Drawn { sku, count, .. } if self.is_on_a_path(sku) => self.tally.draw(at, count),
             EventKind::SoldOut { sku } => self.set_out(at, sku, true),
             EventKind::BackInStock { sku } | EventKind::Restocked { sku, .. } => self.set_out(at, sku, false),
-            EventKind::Adjusted { sku, delta, stock, reason, reference } if is_ours(sku) && &*reason != IMPORTED_UNITS => {
+            EventKind::Adjusted { sku, delta, stock, reason, reference }
+                if is_ours(sku) && is_listed(StockMove::of(delta, &reason, reference.as_deref())) =>
+            {
                 let mut change = StockChange::default();
                 (change.at, change.sku, change.delta, change.stock) = (at, app.names.of(sku, || app.port.inventory()), delta, stock);
                 (change.reason, change.reference) = (reason.into(), reference.map(Into::into));
@@ -100,16 +101,17 @@ impl Job {
             return;
         }
         let noted = annotation();
-        if order.node == BY_THE_LINE && noted.replaces().is_none() {
-            self.tally.serve();
-        }
+        let channel = match Beginning::of(order.node, &noted) {
+            Beginning::New(Origin::WaitingLine) => {
+                self.tally.serve();
+                Some(Channel::Line)
+            }
+            Beginning::New(Origin::Import(_)) => Some(Channel::Import),
+            Beginning::New(Origin::BoxOffice) => Some(Channel::BoxOffice),
+            Beginning::New(Origin::Shop) => (status == Status::Confirmed).then(|| self.channel(order, noted.presale())),
+            Beginning::Replacement(old, _) => (Some(old) != self.recent.cancelled).then_some(Channel::Moved),
+        };
         if status == Status::Confirmed {
-            let channel = match noted.replaces() {
-                None if noted.is_import() => Some(Channel::Import),
-                None if noted.entered().is_some() => Some(Channel::BoxOffice),
-                None => Some(self.channel(order, noted.presale())),
-                old => (old != self.recent.cancelled).then_some(Channel::Moved),
-            };
             self.tally.sell(at, &units, channel);
         } else {
             self.recent.presales.extend(noted.presale().map(|name| (order.at, name.into())));
@@ -136,31 +138,28 @@ impl Job {
         if !was_not_held {
             self.tally.unhold(&units);
         }
-        match status {
-            Status::Confirmed => {
-                self.tally.pay_hold(stamp.0.saturating_sub(order.created.0), was_not_held, is_offer);
-                self.tally.sell(at, &units, Some(self.channel(order, presale)));
-            }
-            Status::Cancelled => {
-                self.recent.cancelled = Some(order.at);
-                let noted = annotation();
-                if noted.is_taken_back() {
-                    self.tally.take_back(at, &units);
-                } else {
-                    self.tally.cancel(at, &units, noted.replaced_by().is_some());
-                }
-            }
+        if status == Status::Confirmed {
+            self.tally.pay_hold(stamp.0.saturating_sub(order.created.0), was_not_held, is_offer);
+            return self.tally.sell(at, &units, Some(self.channel(order, presale)));
+        }
+        if status == Status::Cancelled {
+            self.recent.cancelled = Some(order.at);
+        }
+        match Ending::of(status, &annotation()) {
+            Some(Ending::Cancelled) => self.tally.cancel(at, &units, false),
+            Some(Ending::Replaced(_)) => self.tally.cancel(at, &units, true),
+            Some(Ending::TakenBack) => self.tally.take_back(at, &units),
             // An offer goes on in its replacement.
-            Status::Released if annotation().replaced_by().is_some() => self.tally.end_hold(Ending::Replaced, false),
-            Status::Released => self.tally.end_hold(Ending::Released, is_offer),
-            Status::Expired => {
+            Some(Ending::ReplacedUnpaid(_)) => self.tally.end_hold(HoldEnd::Replaced, false),
+            Some(Ending::Released) => self.tally.end_hold(HoldEnd::Released, is_offer),
+            Some(Ending::Expired) => {
                 if self.recent.expired.0 != self.next.0 {
                     self.recent.expired = (self.next.0, Vec::new());
                 }
                 self.recent.expired.1.push(order.at);
-                self.tally.end_hold(Ending::Expired, is_offer);
+                self.tally.end_hold(HoldEnd::Expired, is_offer);
             }
-            Status::Held { .. } => {}
+            None => {}
         }
     }
 
@@ -192,5 +191,13 @@ impl Job {
         }
         let hours = self.subject.presales.as_ref();
         presale.map(Into::into).or_else(|| presales::running_at(hours?, order.created)).map_or(Channel::Public, Channel::Presale)
+    }
+}
+
+/// Whether the report lists this change of stock. An import would fill the list with a row for each order.
+fn is_listed(moved: StockMove) -> bool {
+    match moved {
+        StockMove::Import | StockMove::TakeBack | StockMove::AdjustmentLikeImport => false,
+        StockMove::WriteOff | StockMove::HouseSale | StockMove::Removal | StockMove::Adjustment => true,
     }
 }

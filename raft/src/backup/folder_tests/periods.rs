@@ -42,7 +42,7 @@ fn from_level_13_on_a_log_file_of_another_history_ends_the_period_and_the_recove
 }
 
 #[test]
-fn a_restore_stops_just_before_an_act_and_counts_what_it_leaves_out() {
+fn a_restore_stops_just_before_an_act_and_hands_over_what_it_leaves_out() {
     let mut shop = Shop::backed_up();
     raise(&mut shop);
     let adjust = AdjustStock { sku: SkuId(0), delta: 5, reason: "found".into(), reference: None, key: "k".into() };
@@ -52,15 +52,24 @@ fn a_restore_stops_just_before_an_act_and_counts_what_it_leaves_out() {
     let orders = vec![OrderRef { index: LogIndex(9), position: 0 }];
     shop.apply(None, Command::Operate(Box::new(OperatorCommand::Erase(Erasure { orders, places: Vec::new() }))));
     shop.log(CLUSTER, 14, 19);
-    let recover = |index| shop.folder().recover(Some(Until::Index(LogIndex(index)))).unwrap();
-    for (index, paid, erasures) in [(9, 6, 1), (12, 3, 1), (15, 1, 1), (17, 0, 1), (19, 0, 0)] {
-        let Recovered { backup, left_out, shortfall, last_act, .. } = recover(index);
+    let recover = |index| {
+        let mut later = Vec::new();
+        let recovered = shop.folder().recover(Some(Until::Index(LogIndex(index))), |applied, state| {
+            assert_eq!(state.digest(), shop.state(applied.index.0).digest());
+            later.push(applied.index.0);
+        });
+        (recovered.unwrap(), later)
+    };
+    for index in [9, 12, 15, 17, 19] {
+        let (Recovered { backup, later_state, is_partial, shortfall, last_act, .. }, later) = recover(index);
         assert_eq!((backup.state.digest(), backup.manifest.index.0, shortfall), (shop.state(index).digest(), index, None));
-        assert_eq!((left_out.paid_orders(), left_out.erasures, left_out.is_partial), (paid, erasures, false), "at {index}");
-        assert_eq!([last_act, left_out.first_act].map(|act| act.map(|(at, _)| at.index.0))[usize::from(index < 16)], Some(16));
+        assert_eq!((later, is_partial), ((index + 1..=19).collect(), false));
+        assert_eq!(later_state.map(|state| state.last_index().0), (index < 19).then_some(19));
+        assert_eq!(last_act.map(|(at, _)| at.index.0), (index >= 16).then_some(16));
     }
     flip(&shop.folder().log(span(14, 19)));
-    assert!(recover(12).left_out.is_partial && recover(12).left_out.paid_orders() == 2);
+    let (recovered, later) = recover(12);
+    assert_eq!((later, recovered.is_partial), (vec![13, 14], true));
 }
 
 /// Each hour has a log file, unless the follower stalls. A base follows at random, and after each stall.

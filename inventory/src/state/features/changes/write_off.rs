@@ -10,10 +10,7 @@ use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::requests::transition::transitioned;
-use crate::{OrderLine, OrderOptions, OrderRef, Outcome, Refusal, Seated, Status, Transition, seal};
-
-/// The reason recorded in a write-off's adjustments. All replicas must write the same text, so changing it requires a new level.
-const REASON: &str = "returned and not restocked";
+use crate::{OrderLine, OrderOptions, OrderRef, Outcome, Refusal, Seated, Status, Transition, WRITTEN_OFF, seal};
 
 /// The units and the seats to keep off sale. Each unit is in exactly one of the two lists.
 #[derive(Default)]
@@ -104,9 +101,9 @@ impl Inventory {
         }
         let id = seal(self.secret(), self.epoch, order);
         for &OrderLine { sku, units } in &units {
-            self.move_stock(cx, sku, -i64::from(units), REASON, Some(&id));
+            self.move_stock(cx, sku, -i64::from(units), WRITTEN_OFF, Some(&id));
         }
-        self.set_blocked(cx, &seats, true, REASON, Some(&id));
+        self.set_blocked(cx, &seats, true, WRITTEN_OFF, Some(&id));
         self.audit(cx, options, "order write-off", order, units.into_iter().chain(seats.iter().map(line_of)));
     }
 }

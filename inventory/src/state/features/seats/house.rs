@@ -4,11 +4,7 @@ use super::SeatParty;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::tables::sku::Use;
-use crate::{EventKind, IMPORTED_UNITS, OrderLine, OrderOptions, Refusal, SeatList, SeatRefusal, Seated};
-
-/// The reason recorded in the adjustment that unblocks house seats. All replicas must write the same text, so changing it requires a new
-/// level.
-const REASON: &str = "house seats sold";
+use crate::{EventKind, HOUSE_SEATS_SOLD, IMPORTED_UNITS, OrderLine, OrderOptions, Refusal, SeatList, SeatRefusal, Seated};
 
 impl Inventory {
     /// Validates an order for house seats, and returns the blocked seats that it names, grouped by map. Every other named seat must be in
@@ -49,7 +45,7 @@ impl Inventory {
 
     /// Unblocks validated house seats. The caller must give them to the order in the same request, so that no other buyer can take them.
     pub(in crate::state::features) fn unblock_house(&mut self, cx: &mut EntryContext, house: &[Seated], is_import: bool) {
-        self.set_blocked(cx, house, false, if is_import { IMPORTED_UNITS } else { REASON }, None);
+        self.set_blocked(cx, house, false, if is_import { IMPORTED_UNITS } else { HOUSE_SEATS_SOLD }, None);
     }
 
     /// The blocked seats among those that a party names. An order that staff enter takes these as house seats, and the others as usual.

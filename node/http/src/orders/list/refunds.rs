@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::{Halt, HaltKind, OrderSearch, ProblemType, Refund, RefundPage, RefundQuery, Time};
+use holdfast_inventory::history::Ending;
 use holdfast_inventory::{Inventory, MAX_PATH, OrderLine, Seated, SkuId, Status};
 use holdfast_node_export::refunds::is_of_earlier_call_off;
 use holdfast_storage::{OrderChange, OrderEvent};
@@ -20,7 +21,7 @@ use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_REFUND_LINKS, MAX_REFUND_ORDERS};
 use crate::orders::chain::Side;
-use crate::orders::order_json::lines_to_api;
+use crate::orders::order_json::{NO_OPTIONS, lines_to_api};
 use crate::orders::{called_off, find, reply};
 use crate::port::Port;
 use crate::reply::{Reply, json_answer, problem};
@@ -120,7 +121,7 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: 
         let was_in_sale = |goods| inventory.path_at(goods, row.order.at.index).any(|sku| sku == sale);
         let is_listed = lines.iter().any(|line| skus.binary_search(&line.sku).is_ok() || was_in_sale(line.sku));
         let in_call_off = index.is_some_and(|index| lines.iter().any(|line| inventory.is_in_call_off(sale, line.sku, index)));
-        let is_of_part = !in_call_off && event.is_some_and(|event| called_off::covers(&inventory, lines, event));
+        let is_of_part = !in_call_off && index.is_some_and(|index| called_off::covers(&inventory, lines, index));
         drop(inventory);
         if is_listed {
             let mut refund = of_cancel(app, lines, seats, event);
@@ -140,10 +141,15 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: 
             OrderChange::Reduced | OrderChange::Amended => {}
         }
     }
-    // A replaced order gets no refund, because its payment counts for the replacement.
+    // Ask the cancel and not the order: a later take-back leaves the refund due.
+    let is_due = match Ending::of(row.status, end.map_or(&NO_OPTIONS, |event| &event.options)) {
+        Some(Ending::Cancelled) => true,
+        Some(Ending::Replaced(_) | Ending::TakenBack | Ending::Released | Ending::ReplacedUnpaid(_)) => false,
+        Some(Ending::Expired) | None => !is_known,
+    };
+    // The order or the state may know of a replacement whose events are lost.
     let is_replaced = row.options.replaced_by().is_some() || app.port.inventory().is_replaced(row.order.at);
-    let is_taken_back = end.is_some_and(|event| event.options.is_taken_back());
-    if !is_replaced && !is_taken_back && (row.status == Status::Cancelled || !is_known && row.status != Status::Released) {
+    if is_due && !is_replaced {
         add(&row.order.lines, row.options.seats(), end);
     }
     found.reverse();

@@ -7,51 +7,52 @@ use std::collections::BTreeMap;
 use std::iter::successors;
 use std::sync::Arc;
 
+use holdfast_inventory::history::Ending;
 use holdfast_inventory::{Applied, EntryAt, EventKind, Inventory, Order, OrderLines, OrderOptions, OrderRef, Seated, Stamp, Status};
 
-use super::LaterStock;
+use super::later_stock::LaterStock;
 
 /// Collects both from the entries after the point.
 #[derive(Debug, Default)]
-pub struct LaterOrders {
+pub(super) struct LaterOrders {
     /// Those accepted after the point, but for holds that were released without a successor.
     lost: BTreeMap<OrderRef, Lost>,
     kept: BTreeMap<OrderRef, Kept>,
     /// What these orders have done to the stock.
-    pub stock: LaterStock,
+    pub(super) stock: LaterStock,
 }
 
 /// An order that was accepted and confirmed after the point.
-pub struct LostOrder<'a> {
+pub(super) struct LostOrder<'a> {
     /// With the lines that it has left. It may have been erased since.
-    pub order: &'a Order,
+    pub(super) order: &'a Order,
     /// Its seats, texts and channel.
-    pub options: &'a OrderOptions,
+    pub(super) options: &'a OrderOptions,
     /// When it was confirmed.
-    pub paid_at: Option<Stamp>,
+    pub(super) paid_at: Option<Stamp>,
     /// The payments of its chain that the restore loses, newest first, each with its order.
-    pub payments: Vec<(OrderRef, &'a str)>,
+    pub(super) payments: Vec<(OrderRef, &'a str)>,
     /// The confirmed order from before the point that it has replaced, directly or not.
-    pub replaces: Option<OrderRef>,
+    pub(super) replaces: Option<OrderRef>,
 }
 
 /// A cancel of paid units of a lost order. The restored cluster will never list its refund.
 #[derive(Debug)]
-pub struct LostCancel {
+pub(super) struct LostCancel {
     /// Its entry.
-    pub at: EntryAt,
+    pub(super) at: EntryAt,
     /// The cancelled units.
-    pub lines: OrderLines,
+    pub(super) lines: OrderLines,
     /// Their seats.
-    pub seats: Vec<Seated>,
+    pub(super) seats: Vec<Seated>,
     /// Whether the order went on with other units.
-    pub is_partial: bool,
+    pub(super) is_partial: bool,
     /// Whether some of these goods were called off at that time.
-    pub in_call_off: bool,
+    pub(super) in_call_off: bool,
 }
 
 /// What happened after the point to an order from before it.
-pub enum LaterChange<'a> {
+pub(super) enum LaterChange<'a> {
     /// It was paid, with this payment if the shop named one.
     Paid(Option<&'a str>),
     /// These units and seats of it were returned.
@@ -78,24 +79,23 @@ struct Kept {
     confirmed_at: Option<Stamp>,
     payment: Option<(Stamp, Arc<str>)>,
     returns: Vec<(Stamp, OrderLines, Vec<Seated>)>,
-    ended: Option<(Stamp, Status)>,
-    replaced_by: Option<OrderRef>,
-    taken_back_at: Option<Stamp>,
+    /// Its last ending.
+    ended: Option<(Stamp, Ending)>,
 }
 
 impl LaterOrders {
     /// The orders that were accepted after the point and are still confirmed, oldest first.
-    pub fn lost(&self) -> impl Iterator<Item = LostOrder<'_>> {
+    pub(super) fn lost(&self) -> impl Iterator<Item = LostOrder<'_>> {
         self.lost.values().filter(|lost| lost.status == Status::Confirmed).map(|last| self.with_chain(last))
     }
 
     /// The cancels of paid units of the orders that were accepted after the point. A replacement or a take-back is none.
-    pub fn cancels(&self) -> impl Iterator<Item = (LostOrder<'_>, &LostCancel)> {
+    pub(super) fn cancels(&self) -> impl Iterator<Item = (LostOrder<'_>, &LostCancel)> {
         self.lost.values().flat_map(move |lost| lost.cancels.iter().map(move |cancel| (self.with_chain(lost), cancel)))
     }
 
     /// Whether this lost order, or the last one that has replaced it, is still confirmed.
-    pub fn ends_confirmed(&self, order: OrderRef) -> bool {
+    pub(super) fn ends_confirmed(&self, order: OrderRef) -> bool {
         let chain = successors(self.lost.get(&order), |lost| self.lost.get(&lost.options.replaced_by()?));
         chain.last().is_some_and(|last| last.status == Status::Confirmed)
     }
@@ -103,26 +103,27 @@ impl LaterOrders {
     fn with_chain<'a>(&'a self, last: &'a Lost) -> LostOrder<'a> {
         let chain = successors(Some(last), |lost| self.lost.get(&lost.options.replaces()?));
         let first = chain.clone().last().and_then(|first| first.options.replaces());
-        let was_confirmed = |order: &OrderRef| self.kept.get(order).is_some_and(|kept| matches!(kept.ended, Some((_, Status::Cancelled))));
+        let was_confirmed = |order: &OrderRef| match self.kept.get(order).and_then(|kept| kept.ended).map(|(_, ending)| ending) {
+            Some(Ending::Replaced(_) | Ending::Cancelled | Ending::TakenBack) => true,
+            Some(Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_)) | None => false,
+        };
         let payments = chain.filter_map(|lost| Some((lost.order.at, lost.options.payment()?))).collect();
         LostOrder { order: &last.order, options: &last.options, paid_at: last.paid_at, payments, replaces: first.filter(was_confirmed) }
     }
 
     /// The changes to repeat in the restored cluster before the lost orders are entered, by order, each with its time.
-    pub fn changes(&self) -> impl Iterator<Item = (OrderRef, Stamp, LaterChange<'_>)> {
+    pub(super) fn changes(&self) -> impl Iterator<Item = (OrderRef, Stamp, LaterChange<'_>)> {
         self.kept.iter().flat_map(|(order, kept)| self.changes_of(kept).into_iter().map(|(at, change)| (*order, at, change)))
     }
 
     fn changes_of<'a>(&self, kept: &'a Kept) -> Vec<(Stamp, LaterChange<'a>)> {
-        if let Some(at) = kept.taken_back_at {
-            return vec![(at, LaterChange::TakenBack)];
-        }
-        let is_replaced = kept.replaced_by.is_some_and(|next| self.ends_confirmed(next));
         // The payment of a cancelled order is repeated too, so that the restored cluster has its refund.
         let cancelled = match kept.ended {
-            Some((at, Status::Cancelled)) => (!is_replaced).then_some((at, LaterChange::Cancelled)),
-            Some((at, _)) => return vec![(at, LaterChange::Released)],
-            None => None,
+            Some((at, Ending::TakenBack)) => return vec![(at, LaterChange::TakenBack)],
+            Some((at, Ending::Released | Ending::ReplacedUnpaid(_))) => return vec![(at, LaterChange::Released)],
+            Some((at, Ending::Cancelled)) => Some((at, LaterChange::Cancelled)),
+            Some((at, Ending::Replaced(next))) => (!self.ends_confirmed(next)).then_some((at, LaterChange::Cancelled)),
+            Some((_, Ending::Expired)) | None => None,
         };
         let paid_at = kept.confirmed_at.or(kept.payment.as_ref().map(|(at, _)| *at));
         let paid = paid_at.map(|at| (at, LaterChange::Paid(kept.payment.as_ref().map(|(_, id)| &**id))));
@@ -135,7 +136,6 @@ impl LaterOrders {
     /// Takes the events of the next entry after the point.
     pub(super) fn take(&mut self, applied @ Applied { index, stamp, events, .. }: &Applied, state: &Inventory) {
         self.stock.take(applied);
-        let mut ended = Vec::new();
         let cancel = |lines: &OrderLines, seats: &[Seated], is_partial| LostCancel {
             at: EntryAt { index: *index, stamp: *stamp },
             lines: lines.clone(),
@@ -152,10 +152,7 @@ impl LaterOrders {
                         Lost { order: order.clone(), options: OrderOptions::NONE, status: *status, paid_at, cancels: Vec::new() },
                     );
                 }
-                EventKind::Changed { order, status, .. } => {
-                    self.take_status(*order, *status, *stamp);
-                    ended.extend(matches!(status, Status::Released | Status::Cancelled).then_some(*order));
-                }
+                EventKind::Changed { order, status, .. } => self.take_status(*order, *status, *stamp),
                 EventKind::Reduced { order, returned, left, .. } => match self.lost.get_mut(order) {
                     Some(lost) => {
                         lost.order.lines.clone_from(left);
@@ -166,24 +163,26 @@ impl LaterOrders {
                 kind => kind.options().into_iter().for_each(|(order, options)| self.take_options(order, &options, *stamp)),
             }
         }
-        // Only now, because the link to a successor follows the end of an order.
-        for order in ended {
-            let Some(lost) = self.lost.get_mut(&order).filter(|lost| lost.options.replaced_by().is_none()) else { continue };
-            if lost.status == Status::Cancelled {
-                lost.cancels.extend((!lost.options.is_taken_back()).then(|| cancel(&lost.order.lines, lost.options.seats(), false)));
-            } else {
-                self.lost.remove(&order);
+        // Only now, because the seats of a cancel follow it.
+        for (order, ending) in (0..events.len()).filter_map(|at| Ending::in_entry(events, at)) {
+            let Some(lost) = self.lost.get_mut(&order) else {
+                self.kept.entry(order).or_default().ended = Some((*stamp, ending));
+                continue;
+            };
+            match ending {
+                Ending::Cancelled => lost.cancels.push(cancel(&lost.order.lines, lost.options.seats(), false)),
+                Ending::Released => drop(self.lost.remove(&order)),
+                // These stay in the table: for a late confirm, as links of their chain, or for the refunds of earlier cancels.
+                Ending::Expired | Ending::ReplacedUnpaid(_) | Ending::Replaced(_) | Ending::TakenBack => {}
             }
         }
     }
 
-    /// A lost hold that has expired stays in the table, because a late confirm may follow.
     fn take_status(&mut self, order: OrderRef, status: Status, at: Stamp) {
         match (self.lost.get_mut(&order), status) {
             (Some(lost), _) => (lost.status, lost.paid_at) = (status, lost.paid_at.or((status == Status::Confirmed).then_some(at))),
             (None, Status::Confirmed) => self.kept.entry(order).or_default().confirmed_at = Some(at),
-            (None, Status::Released | Status::Cancelled) => self.kept.entry(order).or_default().ended = Some((at, status)),
-            (None, Status::Held { .. } | Status::Expired) => {}
+            (None, Status::Held { .. } | Status::Expired | Status::Released | Status::Cancelled) => {}
         }
     }
 
@@ -194,15 +193,11 @@ impl LaterOrders {
             }
             return lost.options.extend(options.iter().cloned());
         }
-        if options.is_taken_back() {
-            self.kept.entry(order).or_default().taken_back_at = Some(at);
-        }
-        if options.payment().is_none() && options.replaced_by().is_none() && options.seats_back().is_empty() {
+        if options.payment().is_none() && options.seats_back().is_empty() {
             return;
         }
         let kept = self.kept.entry(order).or_default();
         kept.payment = options.payment().map(|id| (at, id.into())).or(kept.payment.take());
-        kept.replaced_by = options.replaced_by().or(kept.replaced_by);
         if let Some((_, _, seats)) = kept.returns.last_mut() {
             seats.extend_from_slice(options.seats_back());
         }
