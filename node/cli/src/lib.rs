@@ -42,6 +42,7 @@ mod sale;
 mod screen;
 mod seats;
 mod settings;
+mod sheet;
 pub mod sku;
 mod sku_group;
 mod spreadsheet;

@@ -14,7 +14,7 @@ use holdfast_node_process::exit::Exit;
 use holdfast_node_process::{bounded_file, confined};
 use thiserror::Error;
 
-use crate::sku::import::cells::shown;
+use crate::sheet::cells::shown;
 use crate::{plan, sku};
 
 /// Why the request of an upload is wrong.

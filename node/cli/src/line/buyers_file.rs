@@ -9,12 +9,12 @@ use holdfast_inventory::check_visible;
 use holdfast_node_export::csv;
 
 use crate::limits::MAX_FILE_BUYERS;
-use crate::sku::import::cells::{FORMULA_ERRORS, is_rounded, shown, shown_list};
-use crate::sku::import::file::table::{Table, TableError};
-use crate::sku::import::file::text::SEPARATORS;
-use crate::sku::import::file::{Row, encoding};
-use crate::sku::import::header::{BUYER_HEADINGS, Mismatch, folded};
-use crate::sku::import::sums;
+use crate::sheet::cells::{FORMULA_ERRORS, is_rounded, shown, shown_list};
+use crate::sheet::header::{BUYER_HEADINGS, Mismatch, folded};
+use crate::sheet::sums;
+use crate::sheet::table::{Table, TableError};
+use crate::sheet::text::SEPARATORS;
+use crate::sheet::{Row, encoding};
 
 const NAME_COLUMN: &str = "If this is a table, name its column with --buyer-column";
 

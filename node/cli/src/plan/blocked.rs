@@ -13,7 +13,7 @@ use holdfast_client::{Client, ClientError, IdempotencyKey};
 
 use super::venue::{Category, Fault, plain};
 use crate::output::{counted, word};
-use crate::sku::import::cells::shown;
+use crate::sheet::cells::shown;
 
 /// The opening time of a SKU whose seats are not blocked yet: the start of the year 9999. The console uses the same value.
 pub(super) const UNFINISHED: Time = Time(253_370_764_800_000);

@@ -4,7 +4,7 @@ use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::venue::{Category, Venue};
-use crate::sku::import::cells::{shown, shown_list};
+use crate::sheet::cells::{shown, shown_list};
 
 impl Venue {
     /// Returns the category named `wanted`. Without a name, the venue must have exactly one category, which is returned.

@@ -5,8 +5,8 @@ use thiserror::Error;
 
 use super::names::BadName;
 use crate::output::word;
+use crate::sheet::cells::{SkuError, shown};
 use crate::sku::hazards::way_to_add_seats;
-use crate::sku::import::cells::{SkuError, shown};
 
 /// Why the SKUs of a file cannot be created in a sale.
 #[derive(Debug, Error)]

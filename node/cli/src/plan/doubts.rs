@@ -6,8 +6,8 @@
 use thiserror::Error;
 
 use super::ranges::{self, numbered};
-use crate::sku::import::cells::{is_digits, shown};
-use crate::sku::import::sums;
+use crate::sheet::cells::{is_digits, shown};
+use crate::sheet::sums;
 
 /// Words and signs, in lower case, that people write between the ends of a range or between two names.
 const LINKS: &str =

@@ -13,9 +13,9 @@ use super::pretix::Aisles;
 use super::venue::{Draft, Fault, Point, Ranking, Venue};
 use super::{json, picture, sheet};
 use crate::failure::Failure;
-use crate::sku::import::file::encoding;
-use crate::sku::import::file::workbook::{Workbook, WorkbookError};
-use crate::sku::import::read_file;
+use crate::sheet::encoding;
+use crate::sheet::read_file;
+use crate::sheet::workbook::{Workbook, WorkbookError};
 
 /// Why a file cannot be parsed into seating plans.
 #[derive(Debug, Error)]

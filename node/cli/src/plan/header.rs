@@ -4,10 +4,10 @@ use clap::Args;
 use thiserror::Error;
 
 use crate::output::word;
-use crate::sku::import::cells::{shown, shown_list};
-use crate::sku::import::file::Row;
-use crate::sku::import::header::folded;
-use crate::sku::import::limits::HEADER_WITHIN_ROWS;
+use crate::sheet::Row;
+use crate::sheet::cells::{shown, shown_list};
+use crate::sheet::header::folded;
+use crate::sheet::limits::HEADER_WITHIN_ROWS;
 
 // The kinds of columns in a sheet of seats. Each is an index into `Header::columns`, `OPTIONS`, `BASIC` and `USUAL`.
 pub(super) const ROW: usize = 0;

@@ -20,8 +20,8 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, counted, word};
 use crate::seats::{self, Names, read_names};
+use crate::sheet::cells;
 use crate::sku::hazards::{Survey, way_to_add_seats};
-use crate::sku::import::cells;
 use crate::sku::import::into_sale::Target;
 use crate::sku::{self, Terms};
 

@@ -12,7 +12,7 @@ use super::limits::MAX_FILE_SEATS;
 use super::names;
 use super::pretix;
 use super::venue::{Draft, Fault, FileLocation, NO_CATEGORY, Ranking, Seat};
-use crate::sku::import::cells::shown;
+use crate::sheet::cells::shown;
 
 /// The text of a file.
 #[derive(Clone, Copy)]

@@ -4,8 +4,8 @@ use holdfast_inventory::{MAX_SEAT_NAME_BYTES, NameError, check_sku_text};
 use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::sku::import::cells::shown;
-use crate::sku::import::file::encoding::is_decoded_twice;
+use crate::sheet::cells::shown;
+use crate::sheet::encoding::is_decoded_twice;
 
 /// Why a text cannot be a name. `what` is the thing that it should name, such as `row`.
 #[derive(Debug, Error)]

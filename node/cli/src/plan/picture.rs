@@ -13,7 +13,7 @@ use super::header::is_among;
 use super::layout;
 use super::limits::MAX_SIGNS;
 use super::venue::{OFF_SALE, Point, Run, distance, median, rounded};
-use crate::sku::import::header::folded;
+use crate::sheet::header::folded;
 
 /// The value of `--stage` that leaves the stage out.
 pub(super) const NO_STAGE: &str = "none";

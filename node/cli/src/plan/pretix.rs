@@ -14,7 +14,7 @@ use super::limits::{MAX_CATEGORIES, MAX_FILE_SEATS};
 use super::names::row_name;
 use super::picture::Signs;
 use super::venue::{Draft, Fault, NO_CATEGORY, OFF_SALE, Point, Seat, distance, median};
-use crate::sku::import::cells::{shown, shown_list};
+use crate::sheet::cells::{shown, shown_list};
 
 /// A gap between seats counts as an aisle if it is at least this many times the typical gap.
 const AISLE: f64 = 1.5;

@@ -4,7 +4,7 @@ use holdfast_api::{NamedPlan, PlanPreview};
 
 use super::file::PlanFile;
 use super::venue::Category;
-use crate::sku::import::file::sample::Sample;
+use crate::sheet::sample::Sample;
 
 pub(crate) fn of(bytes: &[u8], options: &PlanFile) -> PlanPreview {
     let mut preview = PlanPreview::default();

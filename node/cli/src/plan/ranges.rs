@@ -3,7 +3,7 @@
 use thiserror::Error;
 
 use super::limits::MAX_RANGE;
-use crate::sku::import::cells::{is_digits, shown};
+use crate::sheet::cells::{is_digits, shown};
 
 const AS_TEXT: &str = "A spreadsheet turns 1-12 into a date, but not 1..12";
 pub(super) const ROWS_RULE: &str = "write a range like 1..20 or A..F, or give each row a line of its own";

@@ -12,15 +12,15 @@ use super::merged::{Merged, NotMerged};
 use super::venue::{Draft, Fault, FileLocation, NO_CATEGORY, OFF_SALE, Seat};
 use super::{doubts, names, ranges, status, unread};
 use crate::output::word;
-use crate::sku::import::cells::{FORMULA_ERRORS, shown};
-use crate::sku::import::file::encoding::{Decoded, Guess};
-use crate::sku::import::file::quotes::QuotesError;
-use crate::sku::import::file::table::{TableError, header_in_text, header_in_workbook};
-use crate::sku::import::file::text;
-use crate::sku::import::file::workbook::{Workbook, WorkbookError};
-use crate::sku::import::file::{Doubt, Row};
-use crate::sku::import::header::Mismatch;
-use crate::sku::import::limits::MAX_SHEET_ROWS;
+use crate::sheet::cells::{FORMULA_ERRORS, shown};
+use crate::sheet::encoding::{Decoded, Guess};
+use crate::sheet::header::Mismatch;
+use crate::sheet::limits::MAX_SHEET_ROWS;
+use crate::sheet::quotes::QuotesError;
+use crate::sheet::table::{TableError, header_in_text, header_in_workbook};
+use crate::sheet::text;
+use crate::sheet::workbook::{Workbook, WorkbookError};
+use crate::sheet::{Doubt, Row};
 
 /// The columns whose cells may be merged.
 const NAMES: [(usize, &str); 3] = [(ROW, "row"), (ZONE, "zone"), (CATEGORY, "category")];

@@ -4,8 +4,8 @@ use thiserror::Error;
 
 use super::header::is_among;
 use super::unread::is_off_sale;
-use crate::sku::import::cells::shown;
-use crate::sku::import::header::folded;
+use crate::sheet::cells::shown;
+use crate::sheet::header::folded;
 
 // Known cell values, in lower case and separated by spaces.
 const YES: &str = "yes y true 1 x ja 是";

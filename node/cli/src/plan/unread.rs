@@ -5,8 +5,8 @@ use thiserror::Error;
 
 use super::header::is_among;
 use super::ranges::numbered;
-use crate::sku::import::cells::shown;
-use crate::sku::import::header::folded;
+use crate::sheet::cells::shown;
+use crate::sheet::header::folded;
 
 // Known headings and cell values, in lower case and separated by spaces.
 const STEPS: &str = "step stepsize seatstep increment incrementby seatincrement inc incr interval by countby schritt schrittweite pas paso";

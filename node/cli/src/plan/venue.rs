@@ -15,7 +15,7 @@ use super::limits::{MAX_CATEGORIES, MAX_COORDINATE, MAX_FILE_SEATS, MAX_NOTES, M
 use super::picture::Signs;
 use super::unread::is_off_sale;
 use crate::output::{counted, word};
-use crate::sku::import::cells::shown;
+use crate::sheet::cells::shown;
 
 /// The category name that seats get if the file has no categories.
 pub(super) const NO_CATEGORY: &str = "seats";

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use clap::{Args, ValueEnum};
 
-use crate::sku::import::header::folded;
+use crate::sheet::header::folded;
 
 #[derive(Debug, Default, Args)]
 pub(super) struct Choices {

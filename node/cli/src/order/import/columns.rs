@@ -9,9 +9,9 @@ use jiff::tz::TimeZone;
 use super::choices::Choices;
 use super::dates::{DateOrder, read_zone};
 use super::signs::Signs;
-use crate::sku::import::cells::{DecimalMark, shown, shown_list};
-use crate::sku::import::file::{Row, encoding};
-use crate::sku::import::header::{BUYER_HEADINGS, Mismatch, folded};
+use crate::sheet::cells::{DecimalMark, shown, shown_list};
+use crate::sheet::header::{BUYER_HEADINGS, Mismatch, folded};
+use crate::sheet::{Row, encoding};
 
 #[derive(Debug, Default, Args)]
 pub(super) struct Hints {

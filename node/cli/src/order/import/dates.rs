@@ -7,7 +7,7 @@ use jiff::tz::TimeZone;
 use thiserror::Error;
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::sku::import::cells::{is_digits, shown};
+use crate::sheet::cells::{is_digits, shown};
 
 /// The first letters of each month's name, in English and German.
 const MONTHS: [&str; 12] = ["jan", "feb", "mar mär mrz", "apr", "may mai", "jun", "jul", "aug", "sep", "oct okt", "nov", "dec dez"];

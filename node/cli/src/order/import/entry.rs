@@ -7,7 +7,7 @@ use holdfast_api::{LineInfo, Metadata, Time};
 use serde::{Deserialize, Serialize};
 
 use super::row::plain_number;
-use crate::sku::import::file::table::in_temporary_file;
+use crate::sheet::table::in_temporary_file;
 
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]

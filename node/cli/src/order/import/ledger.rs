@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::choices::Scope;
 use crate::output::word;
-use crate::sku::import::cells::shown;
+use crate::sheet::cells::shown;
 
 /// Whether the cluster's stock includes the units of the imported orders.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -15,8 +15,8 @@ use super::row::Reader;
 use super::sheet::Sheet;
 use super::signs::Meaning;
 use crate::output::word;
-use crate::sku::import::cells::{self, DecimalMark};
-use crate::sku::import::file::Row;
+use crate::sheet::Row;
+use crate::sheet::cells::{self, DecimalMark};
 
 /// The missing options, in alphabetical order. `ledger` is `None` if the cluster has not answered.
 pub(super) fn of(sheet: &Sheet, hints: &Hints, ledger: Option<&Ledger>) -> Vec<String> {

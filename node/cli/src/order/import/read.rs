@@ -15,10 +15,10 @@ use super::group;
 use super::limits::{MAX_ORDER_ROWS, MAX_ORDERS, SAMPLED_PAYMENTS, SHOWN_NOTED};
 use super::row::{Kind, OrderRow, Reader};
 use super::sheet::Sheet;
-use crate::sku::import::cells::shown;
-use crate::sku::import::file::Row;
-use crate::sku::import::file::table::TableError;
-use crate::sku::import::sums;
+use crate::sheet::Row;
+use crate::sheet::cells::shown;
+use crate::sheet::sums;
+use crate::sheet::table::TableError;
 
 /// The orders of a file.
 pub(super) struct Orders {

@@ -15,10 +15,10 @@ use super::sheet::Sheet;
 use super::signs::{Meaning, Role};
 use crate::output::word;
 use crate::seats::{self, read_names};
-use crate::sku::import::cells::{self, FORMULA_ERRORS, flag, is_digits, shown};
-use crate::sku::import::file::encoding::{Guess, is_decoded_twice};
-use crate::sku::import::file::{Doubt, Row};
-use crate::sku::import::header::folded;
+use crate::sheet::cells::{self, FORMULA_ERRORS, flag, is_digits, shown};
+use crate::sheet::encoding::{Guess, is_decoded_twice};
+use crate::sheet::header::folded;
+use crate::sheet::{Doubt, Row};
 
 // Known statuses, in lower case without spaces. Ambiguous ones such as `processing` are in neither list.
 const PAID: &str = "paid confirmed completed complete bezahlt";

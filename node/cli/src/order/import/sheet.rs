@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use super::columns::{Header, Hints};
-use crate::sku::import::cells::shown_list;
-use crate::sku::import::file::Row;
-use crate::sku::import::file::table::{Table, TableError};
+use crate::sheet::Row;
+use crate::sheet::cells::shown_list;
+use crate::sheet::table::{Table, TableError};
 
 pub(super) struct Sheet {
     pub(super) header: Header,

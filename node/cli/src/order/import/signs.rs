@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use super::choices::Choices;
 use crate::output::word;
-use crate::sku::import::cells::{flag, shown};
-use crate::sku::import::file::Row;
-use crate::sku::import::header::folded;
+use crate::sheet::Row;
+use crate::sheet::cells::{flag, shown};
+use crate::sheet::header::folded;
 
 /// A heading with one of these, or a value in a second column of statuses, may mark a paid order as cancelled.
 const ENDINGS: [&str; 7] = ["refund", "cancel", "void", "chargeback", "dispute", "storn", "erstatt"];

@@ -17,7 +17,7 @@ use super::entry::{Action, Entry};
 use super::sheet::Sheet;
 use super::{needs, read};
 use crate::order::show;
-use crate::sku::import::limits::BLOCK_BYTES;
+use crate::sheet::limits::BLOCK_BYTES;
 use crate::spreadsheet::Target;
 
 const HEAD: &str = "Order,Status,Email,SKU,Quantity\n";

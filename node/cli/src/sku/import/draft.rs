@@ -2,13 +2,14 @@
 
 use std::collections::HashMap;
 
-use super::cells::{self, SkuError, UNCALCULATED};
-use super::file::{Doubt, Row};
 use super::header::{Header, PlacedRule};
 use super::hints::Hints;
 use super::plan::{Action, Entry, NO_SKU, NO_SKU_IN_SHOPIFY};
 use super::source::{BACKORDERS_ALLOWED, Effect, UNCOUNTED, UNLIMITED};
 use super::sums;
+use crate::sheet::cells::{self, SkuError, UNCALCULATED};
+use crate::sheet::sums::is_label;
+use crate::sheet::{Doubt, Row};
 
 const VARIANTS_UNREAD: &str = "not for sale, but its list of variants is too long to be read: delete its row and theirs";
 
@@ -91,7 +92,7 @@ impl<'a> Drafts<'a> {
         let Some(name) = self.name(row) else {
             let (action, reason) = match source {
                 _ if row.cell(self.header.stock).is_empty() => return None,
-                _ if row.cells.iter().any(|cell| sums::is_label(cell)) => (Action::Skipped, sums::NOTE),
+                _ if row.cells.iter().any(|cell| is_label(cell)) => (Action::Skipped, sums::NOTE),
                 _ if source.is_shopify() => (Action::Skipped, NO_SKU_IN_SHOPIFY),
                 _ => (if source.is_shop() { Action::Skipped } else { Action::Wrong }, NO_SKU),
             };

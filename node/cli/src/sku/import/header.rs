@@ -1,15 +1,14 @@
 //! Finds the header of a sheet, and with it the separator, the exporting program and the columns.
 
 use clap::ValueEnum;
-use thiserror::Error;
-use unicode_normalization::UnicodeNormalization;
 
-use super::cells::shown_list;
-use super::file::Row;
 use super::hints::Hints;
-use super::limits::MAX_COLUMNS;
 use super::plan::WITHOUT_SKUS;
 use super::source::{Effect, Headings, Rule, Source};
+use crate::sheet::Row;
+use crate::sheet::cells::shown_list;
+use crate::sheet::header::{Mismatch, folded};
+use crate::sheet::limits::MAX_COLUMNS;
 
 /// A sheet's header row, and the positions of the columns in use. [`Layout`](super::source::Layout) explains what each column means.
 #[derive(Clone, Debug)]
@@ -44,18 +43,6 @@ pub(super) struct PlacedRule {
     pub(super) unless: Option<usize>,
 }
 
-/// Why a row is not the header.
-#[derive(Debug, Error)]
-#[error("{reason}")]
-pub(crate) struct Mismatch {
-    /// How much the row resembles a header: its count of recognized columns, then its count of cells. If no row is a header, the error of
-    /// the closest row is reported.
-    pub(crate) closeness: (usize, usize),
-    pub(crate) reason: String,
-}
-
-/// The usual headings of a column of buyers, [`folded`].
-pub(crate) const BUYER_HEADINGS: &str = "buyer buyerid customer customerid email emailaddress customeremail billingemail kunde";
 /// Words, [`folded`], by which a heading seems to name a SKU setting. The import does not read such a column, and tells the user so.
 const SETTINGS: [&str; 8] = ["opensat", "closesat", "opening", "closing", "limit", "holdtime", "holdttl", "presale"];
 /// A sheet with two of these headings, [`folded`], looks like a shop's export.
@@ -234,10 +221,4 @@ pub(super) fn read(row: Row<'_>, hints: &Hints) -> Result<Header, Mismatch> {
         backorders: columns.first(layout.backorders),
         rules: columns.rules(source, stock, published),
     })
-}
-
-/// Normalizes a heading for comparison: lower case, without spaces and punctuation.
-pub(crate) fn folded(heading: &str) -> String {
-    let letters: String = heading.nfc().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
-    if letters.is_empty() { heading.to_owned() } else { letters }
 }

@@ -3,10 +3,10 @@
 use clap::Args;
 use encoding_rs::Encoding;
 
-use super::cells::DecimalMark;
-use super::file::encoding;
 use super::list::Form;
 use super::source::Source;
+use crate::sheet::cells::DecimalMark;
+use crate::sheet::encoding;
 
 #[derive(Debug, Default, Args)]
 pub(super) struct Hints {

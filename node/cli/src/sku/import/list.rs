@@ -6,13 +6,14 @@
 
 use thiserror::Error;
 
-use super::cells::{self, is_number};
 use super::draft::Draft;
-use super::file::{Row, sample};
-use super::header::{self, Header, Mismatch, folded};
+use super::header::{self, Header};
 use super::hints::Hints;
-use super::limits::HEADER_WITHIN_ROWS;
 use super::plan::Action;
+use crate::sheet::cells::{self, is_number};
+use crate::sheet::header::{Mismatch, folded};
+use crate::sheet::limits::HEADER_WITHIN_ROWS;
+use crate::sheet::{Row, sample};
 
 /// The headings of a SKU column, [`folded`] and separated by spaces.
 const SKUS: &str = "sku artikelnummer";

@@ -5,22 +5,20 @@
 //!
 //! | step | files |
 //! |---|---|
-//! | bytes to rows | `file` |
+//! | bytes to rows of cells | [`crate::sheet`] |
 //! | the columns, and the program that wrote them | `header`, `source`, `hints` |
-//! | rows to entries, starting in `sheet` | `shape`, `draft` and `cells` for one row; `settle`, `sums` and `variants` across rows |
+//! | rows to entries, starting in `sheet` | `shape` and `draft` for one row; `settle`, `sums` and `variants` across rows |
 //! | the same reading for the console, which also takes plain lists | `preview`, `list` |
 //! | entries to changes | `plan`, `into_sale`, `apply` |
 
 mod apply;
-pub(crate) mod cells;
 mod draft;
-pub(crate) mod file;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
-pub(crate) mod header;
+mod header;
 mod hints;
 pub(crate) mod into_sale;
-pub(crate) mod limits;
+mod limits;
 mod list;
 mod plan;
 pub(crate) mod preview;
@@ -28,22 +26,19 @@ mod settle;
 mod shape;
 mod sheet;
 mod source;
-pub(crate) mod sums;
+mod sums;
 #[cfg(test)]
 mod tests;
 mod variants;
 
 use std::fmt::Display;
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Args;
 use holdfast_client::Client;
-use holdfast_node_process::bounded_file;
 
 use self::hints::Hints;
 use self::into_sale::Target;
-use self::limits::MAX_SHEET_BYTES;
 use self::plan::Action;
 use super::create::Terms;
 use super::stock::Setter;
@@ -51,6 +46,7 @@ use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
 use crate::progress::Progress;
+use crate::sheet::read_file;
 
 #[derive(Debug, Args)]
 #[allow(clippy::struct_excessive_bools, reason = "they are flags")]
@@ -117,16 +113,4 @@ impl ImportArgs {
         let of_sale = target.map(|target| target.remarks(&plan));
         output::lines(&[plan.remarks(&self.terms, of_sale.is_some()), of_sale.unwrap_or_default(), vec![plan.summary()]].concat())
     }
-}
-
-pub(crate) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
-    let read = if path == Path::new("-") {
-        bounded_file::read_from(io::stdin(), MAX_SHEET_BYTES)
-    } else {
-        bounded_file::read(path, MAX_SHEET_BYTES)
-    };
-    read.map_err(|error| match error.kind() {
-        io::ErrorKind::FileTooLarge => io::Error::other(format!("the file is larger than {} MiB: split it", MAX_SHEET_BYTES >> 20)),
-        _ => error,
-    })
 }

@@ -5,11 +5,11 @@ use std::collections::HashMap;
 use holdfast_api::{SaleState, SkuInfo, SkuKind};
 use serde::Serialize;
 
-use super::cells::is_digits;
 use super::limits::MAX_SHOWN_TITLE_CHARS;
 use super::source::Source;
 use crate::failure::Failure;
 use crate::output::{self, counted, or_dash};
+use crate::sheet::cells::{is_digits, shown_list};
 use crate::sku::create::Terms;
 use crate::sku::stock::way_to_reopen;
 
@@ -253,7 +253,7 @@ impl ImportPlan {
                 !self.unread_columns.is_empty(),
                 format!(
                     "Columns that were not read: {}. Hours and limits come from options, or from `holdfast sku set`.",
-                    super::cells::shown_list(&self.unread_columns, "; ")
+                    shown_list(&self.unread_columns, "; ")
                 ),
             ),
             (hidden > 0, format!("The sheet has {}. Such rows count like the others.", counted(hidden, "hidden or filtered row"))),

@@ -4,11 +4,11 @@ use clap::Args;
 use holdfast_api::limits::MAX_UPLOAD_ROWS;
 use holdfast_api::{ItemEntry, ItemsPreview};
 
-use super::file::sample::{self, Sample};
 use super::hints::Hints;
 use super::list;
 use super::plan::Entry;
 use super::sheet::{self, Found};
+use crate::sheet::sample::{self, Sample};
 
 /// The options of an upload.
 #[derive(Debug, Args)]

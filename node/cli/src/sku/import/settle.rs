@@ -2,14 +2,14 @@
 
 use std::collections::HashMap;
 
-use super::cells::{self, DecimalMark};
 use super::draft::Draft;
-use super::file::encoding::is_decoded_twice;
 use super::header::Header;
 use super::hints::Hints;
 use super::plan::{Action, Entry};
 use super::source::Source;
 use super::{sums, variants};
+use crate::sheet::cells::{self, DecimalMark};
+use crate::sheet::encoding::is_decoded_twice;
 
 pub(super) fn entries(mut drafts: Vec<Draft>, header: &Header, hints: &Hints) -> Vec<Entry> {
     let source = header.source;

@@ -1,10 +1,10 @@
 //! Refuses a row whose cells may have slipped into the wrong columns, for example because of an unquoted comma.
 
-use super::cells;
-use super::file::Row;
 use super::header::Header;
-use super::limits::MAX_COLUMNS;
 use super::plan::{Action, Entry};
+use crate::sheet::Row;
+use crate::sheet::cells;
+use crate::sheet::limits::MAX_COLUMNS;
 
 /// Checks that a row's cells line up with the headings. If not, the error is the entry that reports the row as wrong. A row that passes may
 /// come with a remark for the user.

@@ -5,16 +5,18 @@ use std::collections::BTreeSet;
 use holdfast_api::limits::MAX_UPLOAD_ROWS;
 use thiserror::Error;
 
-use super::cells::{self, shown_list};
 use super::draft::Drafts;
-use super::file::table::{TableError, header_in_text, header_in_workbook};
-use super::file::workbook::{Workbook, WorkbookError};
-use super::file::{Row, encoding, sample, text};
-use super::header::{self, Header, Mismatch};
+use super::header::{self, Header};
 use super::hints::Hints;
-use super::limits::{MAX_PLAN_TEXT_BYTES, MAX_SHEET_ROWS};
+use super::limits::MAX_PLAN_TEXT_BYTES;
 use super::plan::{Action, Entry, ImportPlan};
 use super::{list, settle, shape};
+use crate::sheet::cells::{self, shown_list};
+use crate::sheet::header::Mismatch;
+use crate::sheet::limits::MAX_SHEET_ROWS;
+use crate::sheet::table::{TableError, header_in_text, header_in_workbook};
+use crate::sheet::workbook::{Workbook, WorkbookError};
+use crate::sheet::{Row, encoding, sample, text};
 
 /// Why a whole file of SKUs is refused.
 #[derive(Debug, Error)]

@@ -3,7 +3,7 @@
 use clap::ValueEnum;
 use serde::Serialize;
 
-use super::cells::{flag, is_digits};
+use crate::sheet::cells::{flag, is_digits};
 
 /// The program that exported a sheet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]

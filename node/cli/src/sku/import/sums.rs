@@ -1,59 +1,12 @@
 //! Finds rows that add up other rows. Imported, such a row would put all units on sale a second time.
 
-use super::cells::{self, DecimalMark};
 use super::draft::Draft;
 use super::plan::Action;
 use super::source::Source;
+use crate::sheet::cells::{self, DecimalMark};
+use crate::sheet::sums::is_label;
 
 pub(super) const NOTE: &str = "a sum, not a SKU";
-
-/// Labels that mark a row as a total, in lower case.
-const LABELS: [&str; 39] = [
-    "total",
-    "totals",
-    "subtotal",
-    "grand total",
-    "sum",
-    "total result",
-    "summe",
-    "gesamt",
-    "gesamtsumme",
-    "zwischensumme",
-    "insgesamt",
-    "ergebnis",
-    "gesamtergebnis",
-    "totaal",
-    "eindtotaal",
-    "subtotaal",
-    "total général",
-    "sous-total",
-    "somme",
-    "totale",
-    "totale complessivo",
-    "total general",
-    "total geral",
-    "suma",
-    "razem",
-    "celkem",
-    "summa",
-    "totalt",
-    "i alt",
-    "yhteensä",
-    "összesen",
-    "toplam",
-    "итого",
-    "всего",
-    "σύνολο",
-    "合計",
-    "合计",
-    "总计",
-    "합계",
-];
-
-/// Whether the text is nothing but a label of a sum.
-pub(crate) fn is_label(text: &str) -> bool {
-    text.len() < 32 && LABELS.contains(&text.to_lowercase().trim_end_matches([':', ' ']))
-}
 
 /// Marks rows of totals as skipped. In a user's own sheet, a name that is exactly a label such as `Total` is enough. In a shop's export, or
 /// for a longer name such as `Total Recall`, the row's units must also equal the sum of the rows above.

@@ -90,5 +90,5 @@ fn a_file_of_two_encodings_garbles_no_name() {
 fn utf_16_without_a_mark_is_read_if_it_is_named() {
     let bytes: Vec<u8> = "sku,stock\nшарф,4".encode_utf16().flat_map(u16::to_le_bytes).collect();
     assert!(refusal(&bytes).contains("--encoding"));
-    assert_eq!(names(&bytes, super::super::file::encoding::named("UTF-16LE").ok()).unwrap(), ["шарф"]);
+    assert_eq!(names(&bytes, crate::sheet::encoding::named("UTF-16LE").ok()).unwrap(), ["шарф"]);
 }

@@ -12,8 +12,9 @@ use proptest::prelude::*;
 
 use super::hints::Hints;
 use super::plan::{Action, Entry};
+use super::sheet;
 use super::source::Source;
-use super::{cells, sheet};
+use crate::sheet::cells;
 
 const OWN: &str = include_str!("../fixtures/own.csv");
 
@@ -194,7 +195,7 @@ proptest! {
         let records = csv::ReaderBuilder::new().has_headers(false).flexible(true).from_reader(text.as_bytes()).into_records();
         let cells = records.map(|record| record.unwrap().iter().map(|cell| cell.trim().to_owned()).collect::<Vec<_>>());
         let expected: Vec<_> = cells.filter(|cells| cells.iter().any(|cell| !cell.is_empty())).collect();
-        prop_assert_eq!(super::file::text::rows(&text, b',').map(|row| row.cells).collect::<Vec<_>>(), expected);
+        prop_assert_eq!(crate::sheet::text::rows(&text, b',').map(|row| row.cells).collect::<Vec<_>>(), expected);
     }
 
     #[test]

@@ -46,7 +46,7 @@ fn variants_of_a_product_that_is_not_for_sale_stay_off_sale_in_any_order() {
 
 #[test]
 fn a_disabled_product_whose_variants_cannot_all_be_read_is_wrong() {
-    let variants = "sku=tee-s|".repeat(super::super::limits::MAX_CELL_BYTES);
+    let variants = "sku=tee-s|".repeat(crate::sheet::limits::MAX_CELL_BYTES);
     for (online, read) in [(1, "2 Skipped tee -"), (2, "2 Wrong tee -")] {
         let text = format!("sku,qty,product_online,configurable_variations\ntee,,{online},{variants}sku=tee-m\ntee-m,5,1,\n");
         assert_eq!(outline(text, &Hints::default())[0], read);

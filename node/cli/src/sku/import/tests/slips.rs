@@ -2,8 +2,8 @@
 
 use holdfast_api::SkuInfo;
 
-use super::cells::DecimalMark;
 use super::*;
+use crate::sheet::cells::DecimalMark;
 
 #[test]
 fn a_quotation_mark_that_swallows_rows_is_named_and_cannot_be_skipped() {

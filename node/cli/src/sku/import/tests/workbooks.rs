@@ -7,8 +7,8 @@ use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
 use super::super::fuzz::{PARTS, workbook};
-use super::super::limits::{MAX_CELL_BYTES, MAX_UNPACKED_BYTES};
 use super::*;
+use crate::sheet::limits::{MAX_CELL_BYTES, MAX_UNPACKED_BYTES};
 
 fn stock<'a>(book: &'a mut Workbook, name: &str) -> &'a mut Worksheet {
     book.add_worksheet().set_name(name).unwrap().write_row(0, 0, ["SKU", "Stock"]).unwrap()

@@ -6,8 +6,8 @@ use std::io::{self, BufRead as _, BufReader, Read as _, Seek as _};
 use encoding_rs::{Decoder, Encoding, UTF_8};
 use thiserror::Error;
 
-use super::super::limits::{BLOCK_BYTES, MAX_STREAMED_ROW_BYTES};
 use super::encoding::{EncodingError, Evidence, Guess, check_text, with_line_feeds};
+use super::limits::{BLOCK_BYTES, MAX_STREAMED_ROW_BYTES};
 use super::{Row, text};
 
 /// Why a text file cannot be read.

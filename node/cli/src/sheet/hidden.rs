@@ -8,7 +8,7 @@ use quick_xml::XmlVersion;
 use quick_xml::events::{BytesStart, Event};
 use zip::ZipArchive;
 
-use super::super::limits::MAX_SHEET_ROWS;
+use super::limits::MAX_SHEET_ROWS;
 
 type Archive<'a> = ZipArchive<Cursor<&'a [u8]>>;
 

@@ -6,10 +6,10 @@ use holdfast_inventory::{NameError, check_sku_text};
 use thiserror::Error;
 use unicode_normalization::UnicodeNormalization;
 
-use super::file::encoding::is_decoded_twice;
+use super::encoding::is_decoded_twice;
 use super::limits::MAX_SHOWN_CHARS;
 
-pub(super) const UNCALCULATED: &str = "a formula has no result yet: open the workbook in a spreadsheet, and save it";
+pub(crate) const UNCALCULATED: &str = "a formula has no result yet: open the workbook in a spreadsheet, and save it";
 
 /// Why a cell is not a name of a SKU.
 #[derive(Debug, Error)]
@@ -57,7 +57,7 @@ pub(crate) enum DecimalMark {
 impl DecimalMark {
     /// Infers the decimal mark of a column that a program has formatted with three decimals throughout. That needs one number in which the
     /// mark cannot separate thousands, such as `0.000` or `1500.000`. `None` for any other column, which may be typed by hand.
-    pub(super) fn of_column<'a>(cells: impl Iterator<Item = &'a str> + Clone) -> Option<Self> {
+    pub(crate) fn of_column<'a>(cells: impl Iterator<Item = &'a str> + Clone) -> Option<Self> {
         let numbers = cells.map(|cell| unguarded(cell).trim_start_matches('-')).filter(|cell| is_number(cell));
         [Self::Point, Self::Comma].into_iter().find(|mark| {
             let mut wholes =
@@ -108,7 +108,7 @@ pub(crate) fn name(cell: &str) -> Result<String, SkuError> {
 }
 
 /// A title on one line, cut to the length that the cluster accepts.
-pub(super) fn title(cell: &str) -> Option<String> {
+pub(crate) fn title(cell: &str) -> Option<String> {
     let words: Vec<&str> = unguarded(cell).split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty()).collect();
     (!words.is_empty()).then(|| words.join(" ").nfc().take(MAX_TITLE_CHARS).collect())
 }
@@ -175,7 +175,7 @@ pub(crate) fn shown_list(texts: &[String], between: &str) -> String {
 }
 
 /// Whether the text is a number in some notation, whole or not.
-pub(super) fn is_number(text: &str) -> bool {
+pub(crate) fn is_number(text: &str) -> bool {
     text.contains(|c: char| c.is_ascii_digit()) && text.chars().all(|c| c.is_ascii_digit() || c.is_whitespace() || ".,'’-".contains(c))
 }
 

@@ -6,7 +6,7 @@ use std::io::{self, Cursor, Read};
 use quick_xml::events::Event;
 use zip::ZipArchive;
 
-use super::super::limits::{MAX_ARCHIVE_PARTS, MAX_SETTINGS_BYTES, MAX_UNPACKED_BYTES, STYLE_BYTES};
+use super::limits::{MAX_ARCHIVE_PARTS, MAX_SETTINGS_BYTES, MAX_UNPACKED_BYTES, STYLE_BYTES};
 use super::workbook::WorkbookError;
 
 /// Facts about a workbook that the library calamine does not report.

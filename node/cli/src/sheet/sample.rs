@@ -3,7 +3,7 @@
 use encoding_rs::Encoding;
 use holdfast_api::FileOutline;
 
-use super::super::limits::{HEADER_WITHIN_ROWS, MAX_OUTLINE_CHARS, MAX_OUTLINE_ENTRIES};
+use super::limits::{HEADER_WITHIN_ROWS, MAX_OUTLINE_CHARS, MAX_OUTLINE_ENTRIES};
 use super::workbook::Workbook;
 use super::{Row, encoding, text};
 

@@ -6,9 +6,9 @@ use std::io::Cursor;
 use calamine::{DataRef, Reader as _, SheetType, SheetVisible, Xlsx, XlsxCellReader};
 use thiserror::Error;
 
-use super::super::cells::{is_digits, shown, shown_list};
-use super::super::limits::{MAX_ARCHIVE_PARTS, MAX_CELL_BYTES, MAX_COLUMNS, MAX_SHEET_ROWS, MAX_UNPACKED_BYTES, MAX_WORKSHEETS};
 use super::archive::{self, damaged};
+use super::cells::{is_digits, shown, shown_list};
+use super::limits::{MAX_ARCHIVE_PARTS, MAX_CELL_BYTES, MAX_COLUMNS, MAX_SHEET_ROWS, MAX_UNPACKED_BYTES, MAX_WORKSHEETS};
 use super::{Doubt, Row, hidden, kept, trimmed};
 
 /// Numbers of this size or larger are rounded, because a spreadsheet keeps only 15 digits.

@@ -9,8 +9,8 @@ use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{Encoding, MACINTOSH, UTF_8, WINDOWS_1250, WINDOWS_1252, WINDOWS_1257};
 use thiserror::Error;
 
-use super::super::cells::shown;
-use super::super::limits::{MAX_GUESSED_BYTES, SURE_GUESS_BYTES};
+use super::cells::shown;
+use super::limits::{MAX_GUESSED_BYTES, SURE_GUESS_BYTES};
 
 const WAY_OUT: &str = "name its encoding with --encoding, or save the sheet as .xlsx or as \"CSV UTF-8\"";
 /// Symbols that are common in Western product names, and so do not suggest a wrongly guessed encoding. Their bytes in Windows-1252 are not

@@ -2,7 +2,7 @@
 
 use csv_core::ReadFieldResult;
 
-use super::super::limits::{MAX_CELL_BYTES, MAX_COLUMNS};
+use super::limits::{MAX_CELL_BYTES, MAX_COLUMNS};
 use super::quotes::Quotes;
 use super::{Row, Written, kept, trimmed};
 

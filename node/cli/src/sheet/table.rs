@@ -8,11 +8,11 @@ use std::path::Path;
 use encoding_rs::Encoding;
 use thiserror::Error;
 
-use super::super::cells::{shown, shown_list};
-use super::super::header::Mismatch;
-use super::super::limits::{HEADER_WITHIN_ROWS, MAX_SHEET_BYTES};
 use super::Row;
+use super::cells::{shown, shown_list};
 use super::encoding::Guess;
+use super::header::Mismatch;
+use super::limits::{HEADER_WITHIN_ROWS, MAX_SHEET_BYTES};
 use super::stream::{Stream, StreamError};
 use super::text::{self, SEPARATORS};
 use super::workbook::{Workbook, WorkbookError};

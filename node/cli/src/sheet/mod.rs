@@ -1,4 +1,4 @@
-//! From the bytes of a file to rows of cells.
+//! Reads CSV files and workbooks for every command that takes one: from the bytes of a file to rows of cells. `spreadsheet` writes them.
 //!
 //! | file | purpose |
 //! |---|---|
@@ -8,19 +8,29 @@
 //! | `sample` | the first rows of any file |
 //! | `quotes` | distinguishes multi-line cells from rows merged by stray quotation marks |
 //! | `archive`, `workbook`, `hidden` | bounds an `.xlsx` file, reads its cells, and finds its hidden rows |
+//! | `header`, `cells`, `sums` | compares headings; parses single cells; recognizes a row of totals |
 
 mod archive;
+pub(crate) mod cells;
 pub(crate) mod encoding;
+pub(crate) mod header;
 mod hidden;
+pub(crate) mod limits;
 pub(crate) mod quotes;
 pub(crate) mod sample;
 pub(crate) mod stream;
+pub(crate) mod sums;
 pub(crate) mod table;
 pub(crate) mod text;
 pub(crate) mod workbook;
 
+use std::io;
+use std::path::Path;
+
+use holdfast_node_process::bounded_file;
+
+use self::limits::{MAX_CELL_BYTES, MAX_SHEET_BYTES};
 use self::quotes::Quotes;
-use super::limits::MAX_CELL_BYTES;
 
 /// A row that is not empty.
 #[derive(Debug, Default)]
@@ -29,7 +39,7 @@ pub(crate) struct Row<'a> {
     pub(crate) line: u64,
     /// The cells, trimmed.
     pub(crate) cells: Vec<String>,
-    /// Whether the row has text beyond [`MAX_COLUMNS`](super::limits::MAX_COLUMNS), which `cells` lacks.
+    /// Whether the row has text beyond [`MAX_COLUMNS`](limits::MAX_COLUMNS), which `cells` lacks.
     pub(crate) is_too_wide: bool,
     /// The row's raw text. `None` in a workbook.
     pub(crate) written: Option<Written<'a>>,
@@ -78,6 +88,19 @@ impl Row<'_> {
     fn is_empty(&self) -> bool {
         !self.is_too_wide && self.cells.iter().all(String::is_empty)
     }
+}
+
+/// Reads a whole file, or standard input for `-`.
+pub(crate) fn read_file(path: &Path) -> io::Result<Vec<u8>> {
+    let read = if path == Path::new("-") {
+        bounded_file::read_from(io::stdin(), MAX_SHEET_BYTES)
+    } else {
+        bounded_file::read(path, MAX_SHEET_BYTES)
+    };
+    read.map_err(|error| match error.kind() {
+        io::ErrorKind::FileTooLarge => io::Error::other(format!("the file is larger than {} MiB: split it", MAX_SHEET_BYTES >> 20)),
+        _ => error,
+    })
 }
 
 /// Returns the text to store for a cell of `length` bytes that begins with `start`. If the cell was truncated, a NUL is appended, so that
