@@ -18,11 +18,15 @@ fn readers_of_history_match_its_meanings_exhaustively() {
 fn breaches(page: &Page) -> Vec<String> {
     let text = page.text.split("\nmod tests {").next().unwrap_or_default();
     let lines: Vec<&str> = text.lines().map(code).collect();
-    let uses_enums = text.contains("holdfast_inventory::history");
+    let uses_enums = text.split(';').any(|statement| statement.contains("holdfast_inventory::") && statement.contains("history"));
+    let is_wrapped = |at: usize| lines[..at].iter().rev().take(2).any(|line| line.ends_with("matches!("));
     let fault = |at: usize, line: &str| {
         if line.contains("OrderOption::TakenBack") && !COPY_THE_MARK.contains(&page.path.as_str()) {
             Some("reads the mark of a take-back: match `Ending` instead")
-        } else if uses_enums && names_variant(line) && ["matches!", "if let", "&& let", " else {"].iter().any(|test| line.contains(test)) {
+        } else if uses_enums
+            && names_variant(line)
+            && (is_wrapped(at) || ["matches!", "if let", "&& let", " else {"].iter().any(|test| line.contains(test)))
+        {
             Some("tests for one meaning: match them all")
         } else if uses_enums && has_wildcard(line) && earlier_arms(&lines, at).any(names_variant) {
             Some("has a wildcard: name each meaning")
@@ -40,7 +44,11 @@ fn names_variant(line: &str) -> bool {
 }
 
 fn has_wildcard(line: &str) -> bool {
-    let is_wildcard = |pattern: &str| pattern.replace("Some", "").chars().all(|c| "_(), ".contains(c)) && pattern.contains('_');
+    // A name that binds the value matches as much as `_` does.
+    let is_wildcard = |pattern: &str| {
+        let rest = pattern.replace("Some", "");
+        rest.chars().all(|c| c.is_lowercase() || "_(), ".contains(c)) && rest.chars().any(|c| c.is_lowercase() || c == '_')
+    };
     line.split_once("=>").is_some_and(|(patterns, _)| patterns.split(" if ").take(1).flat_map(|all| all.split('|')).any(is_wildcard))
 }
 
@@ -54,10 +62,13 @@ fn earlier_arms<'a>(lines: &[&'a str], at: usize) -> impl Iterator<Item = &'a st
 
 #[test]
 fn a_planted_shortcut_is_found() {
-    let found =
-        |text: &str| breaches(&Page { path: "node/x.rs".into(), text: format!("use holdfast_inventory::history::Ending;\n{text}") });
+    let found = |text: &str| {
+        breaches(&Page { path: "node/x.rs".into(), text: format!("use holdfast_inventory::{{Event, history::Ending}};\n{text}") })
+    };
     for shortcut in [
         "matches!(ending, Ending::TakenBack)",
+        "matches!(\n  ending,\n  Ending::TakenBack\n)",
+        "match ending {\n  Ending::Cancelled => true,\n  other => false,\n}",
         "if let Some(Ending::Cancelled) = ending {",
         "let Origin::Import(id) = origin else { return };",
         "match ending {\n  Some(Ending::Cancelled) => true,\n  _ => false,\n}",
