@@ -41,6 +41,8 @@ pub(in crate::compare) async fn measure(asked: &Compare, turn: &Turn) -> Result<
     }
     let peers = [
         ("three nodes", "PostgreSQL, joined, three copies", [Side::Three, Side::ReplicatedPostgreSql], Some(2.0)),
+        ("three nodes", "Redis, three copies, as usually run", [Side::Three, Side::UsualRedis], None),
+        ("three nodes", "Redis, three copies, synced on two", [Side::Three, Side::DurableRedis], None),
         ("one node", "PostgreSQL, joined, one copy", [Side::One, Side::JoinedPostgreSql], Some(2.0)),
         ("one node", "Redis, pipelined, no HTTP", [Side::One, Side::JoinedRedis], None),
         ("Rust client", "PostgreSQL, a purchase at a time", [Side::Client, Side::PostgreSql], Some(5.0)),

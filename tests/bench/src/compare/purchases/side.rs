@@ -17,7 +17,7 @@ use crate::compare::peer::{Peer, Site};
 use crate::compare::postgresql::{JoinedPostgreSql, ReplicatedPostgreSql, SkipLocked};
 use crate::compare::recommended::Recommended;
 use crate::compare::run::{Compare, in_turn};
-use crate::compare::stack::{JoinedRedis, Redis};
+use crate::compare::stack::{DurableRedis, JoinedRedis, Redis, UsualRedis};
 use crate::compare::subject::{Subject, watch};
 use crate::generator;
 
@@ -55,6 +55,12 @@ pub enum Side {
     /// Pipelined calls without HTTP.
     #[value(name = "redis-one")]
     JoinedRedis,
+    /// The same with two replicas. An answer waits for no sync and no replica.
+    #[value(name = "redis-three")]
+    UsualRedis,
+    /// The same, but an answer waits until the primary and a replica have synced. It needs Redis 7.2.
+    #[value(name = "redis-durable")]
+    DurableRedis,
     /// Single requests to a service before Redis.
     #[value(name = "redis-single")]
     Redis,
@@ -93,6 +99,8 @@ pub(super) async fn rounds(asked: &Compare, turn: &Turn, sides: &[Side]) -> Resu
                 Side::ReplicatedPostgreSql => peer::<ReplicatedPostgreSql>(&site, clients, asked.seconds).await?,
                 Side::Redis => peer::<Redis>(&site, clients, asked.seconds).await?,
                 Side::JoinedRedis => peer::<JoinedRedis>(&site, clients, asked.seconds).await?,
+                Side::UsualRedis => peer::<UsualRedis>(&site, clients, asked.seconds).await?,
+                Side::DurableRedis => peer::<DurableRedis>(&site, clients, asked.seconds).await?,
                 _ => {
                     let nodes = if matches!(side, Side::One | Side::OtherOne) { 1 } else { Holdfast::NODES };
                     let cluster = Recommended::start_nodes(&site, nodes).await?;

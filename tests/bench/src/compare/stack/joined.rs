@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail, ensure};
+use tokio::process::Command;
 use tokio::task::JoinSet;
 
 use super::replies::Reply;
@@ -19,22 +20,31 @@ use crate::compare::wrk::Told;
 
 /// The usual stack, whose service nobody asks. Dropped: killed.
 #[derive(Debug)]
-pub struct JoinedRedis(Redis);
+pub struct JoinedRedis<const REPLICAS: usize = 0, const IS_DURABLE: bool = true>(Redis);
 
-impl Peer for JoinedRedis {
+/// Three copies as they are usually run: an answer waits neither for a sync nor for a replica, so a failover can lose it.
+pub type UsualRedis = JoinedRedis<2, false>;
+
+/// Three copies, as durable as they can be: an answer waits until the primary and a replica have synced. It needs Redis 7.2.
+pub type DurableRedis = JoinedRedis<2, true>;
+
+impl<const REPLICAS: usize, const IS_DURABLE: bool> Peer for JoinedRedis<REPLICAS, IS_DURABLE> {
     const SYSTEM: System = System::JoinedRedis;
     const LADDER: &'static [u32] = &JOINED_REDIS_LADDER;
 
     async fn why_not() -> Option<String> {
-        Redis::why_not().await
+        if let Some(reason) = Redis::why_not().await {
+            return Some(reason);
+        }
+        (IS_DURABLE && REPLICAS > 0 && !has_waitaof().await).then(|| "redis-server is older than 7.2, and lacks WAITAOF".to_owned())
     }
 
-    async fn start(site: &Site<'_>) -> Result<JoinedRedis> {
-        Redis::start(site).await.map(JoinedRedis)
+    async fn start(site: &Site<'_>) -> Result<Self> {
+        Redis::start_copies(site, REPLICAS, IS_DURABLE).await.map(Self)
     }
 
     async fn measure(&self, clients: u32, seconds: u32) -> Result<Measured> {
-        let shop = Arc::new(Shop::connect(self.0.at).await?);
+        let shop = Arc::new(Shop::connect(self.0.at, IS_DURABLE && REPLICAS > 0).await?);
         let load = async {
             let began = Instant::now();
             let buyers: JoinSet<_> = (0..clients).map(|_| buy(Arc::clone(&shop), began + Duration::from_secs(seconds.into()))).collect();
@@ -50,6 +60,13 @@ impl Peer for JoinedRedis {
     async fn end(self) -> Result<()> {
         self.0.end().await
     }
+}
+
+async fn has_waitaof() -> bool {
+    let told = Command::new("redis-server").arg("--version").output().await.map(|told| told.stdout).unwrap_or_default();
+    let told = String::from_utf8_lossy(&told);
+    let version = told.split_once("v=").map_or("", |(_, version)| version);
+    version.split('.').take(2).map(|part| part.parse().unwrap_or(0)).collect::<Vec<u32>>() >= vec![7, 2]
 }
 
 /// The purchases of `purchases.lua`, one after the other. Returns the time of each call, and fails at the first refusal.

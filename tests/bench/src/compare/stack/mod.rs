@@ -6,6 +6,6 @@ pub mod resp;
 pub mod server;
 pub mod shop;
 
-pub use self::joined::JoinedRedis;
+pub use self::joined::{DurableRedis, JoinedRedis, UsualRedis};
 pub use self::server::Redis;
 pub use self::shop::serve;

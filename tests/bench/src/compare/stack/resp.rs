@@ -21,8 +21,8 @@ struct Asked {
     answer: oneshot::Sender<Reply>,
 }
 
-/// Who waits for answers on one connection, in order.
-type Waiting = Arc<Mutex<VecDeque<oneshot::Sender<Reply>>>>;
+/// Who waits for answers on one connection, in order. `None` stands for a `WAITAOF`.
+type Waiting = Arc<Mutex<VecDeque<Option<oneshot::Sender<Reply>>>>>;
 
 /// A few connections to one Redis.
 #[derive(Debug)]
@@ -32,8 +32,8 @@ pub struct Resp {
 }
 
 impl Resp {
-    /// Connects.
-    pub async fn connect(to: SocketAddr) -> Result<Resp> {
+    /// Connects. If `is_durable`, commands that are sent together share one `WAITAOF`, and are answered when a replica has synced them too.
+    pub async fn connect(to: SocketAddr, is_durable: bool) -> Result<Resp> {
         let mut connections = Vec::new();
         for _ in 0..REDIS_CONNECTIONS {
             let stream = TcpStream::connect(to).await?;
@@ -41,8 +41,8 @@ impl Resp {
             let ((reader, writer), (sender, asked)) = (stream.into_split(), mpsc::channel(REDIS_QUEUED));
             let waiting = Waiting::default();
             // Each ends with the connection; who still waits then hears that nobody answers.
-            tokio::spawn(write(writer, asked, Arc::clone(&waiting)));
-            tokio::spawn(read(reader, waiting));
+            tokio::spawn(write(writer, asked, Arc::clone(&waiting), is_durable));
+            tokio::spawn(read(reader, waiting, is_durable));
             connections.push(sender);
         }
         Ok(Resp { connections, next: AtomicUsize::new(0) })
@@ -68,7 +68,7 @@ fn encode(words: &[&[u8]]) -> Vec<u8> {
     bytes
 }
 
-async fn write(mut to: OwnedWriteHalf, mut asked: mpsc::Receiver<Asked>, waiting: Waiting) -> io::Result<()> {
+async fn write(mut to: OwnedWriteHalf, mut asked: mpsc::Receiver<Asked>, waiting: Waiting, is_durable: bool) -> io::Result<()> {
     let (mut together, mut bytes) = (Vec::new(), Vec::new());
     while asked.recv_many(&mut together, REDIS_QUEUED).await > 0 {
         {
@@ -76,7 +76,11 @@ async fn write(mut to: OwnedWriteHalf, mut asked: mpsc::Receiver<Asked>, waiting
             let mut waiting = waiting.lock().unwrap_or_else(PoisonError::into_inner);
             for one in together.drain(..) {
                 bytes.extend(one.command);
-                waiting.push_back(one.answer);
+                waiting.push_back(Some(one.answer));
+            }
+            if is_durable {
+                bytes.extend(encode(&[b"WAITAOF", b"1", b"1", b"0"]));
+                waiting.push_back(None);
             }
         }
         to.write_all(&bytes).await?;
@@ -85,14 +89,21 @@ async fn write(mut to: OwnedWriteHalf, mut asked: mpsc::Receiver<Asked>, waiting
     Ok(())
 }
 
-async fn read(mut from: OwnedReadHalf, waiting: Waiting) -> io::Result<()> {
+async fn read(mut from: OwnedReadHalf, waiting: Waiting, is_durable: bool) -> io::Result<()> {
     let mut buffer = BytesMut::new();
+    let mut unsynced = Vec::new();
     while from.read_buf(&mut buffer).await? > 0 {
         let mut waiting = waiting.lock().unwrap_or_else(PoisonError::into_inner);
         while let Some(reply) = take(&mut buffer) {
-            if let Some(answer) = waiting.pop_front() {
-                // Whoever asked may have hung up.
-                drop(answer.send(reply));
+            // Whoever asked may have hung up.
+            match waiting.pop_front().flatten() {
+                Some(answer) if is_durable => unsynced.push((answer, reply)),
+                Some(answer) => drop(answer.send(reply)),
+                None => {
+                    for (answer, own) in unsynced.drain(..) {
+                        drop(answer.send(if reply == Reply::Numbers { own } else { reply.clone() }));
+                    }
+                }
             }
         }
     }

@@ -42,7 +42,7 @@ struct Paid<'a> {
 pub fn serve(address: &str, redis: SocketAddr) -> Result<()> {
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
     runtime.block_on(async {
-        let shop = Shop::connect(redis).await?;
+        let shop = Shop::connect(redis, false).await?;
         let routes =
             Router::new().route("/v1/orders", post(order)).route("/v1/orders/{id}/confirm", post(confirm)).with_state(Arc::new(shop));
         Ok(axum::serve(tokio::net::TcpListener::bind(address).await?, routes).await?)
@@ -75,8 +75,8 @@ async fn confirm(State(shop): State<Arc<Shop>>, Path(number): Path<u64>, body: B
 }
 
 impl Shop {
-    pub(super) async fn connect(redis: SocketAddr) -> Result<Shop> {
-        let redis = Resp::connect(redis).await?;
+    pub(super) async fn connect(redis: SocketAddr, is_durable: bool) -> Result<Shop> {
+        let redis = Resp::connect(redis, is_durable).await?;
         let load = async |script: &str| match redis.ask(&[b"SCRIPT", b"LOAD", script.as_bytes()]).await? {
             Reply::Text(hash) => Ok(hash),
             other => bail!("the script is not taken: {other:?}"),
