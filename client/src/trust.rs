@@ -52,8 +52,11 @@ impl Trust {
         let builder = rustls::ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .map_err(|error| ClientError::Usage { detail: format!("TLS is not available: {error}") })?;
-        let roots = self.0.clone().unwrap_or_else(|| Arc::clone(&SYSTEM));
-        Ok(Arc::new(builder.with_root_certificates(roots).with_no_client_auth()))
+        Ok(Arc::new(builder.with_root_certificates(self.roots()).with_no_client_auth()))
+    }
+
+    pub(crate) fn roots(&self) -> Arc<RootCertStore> {
+        self.0.clone().unwrap_or_else(|| Arc::clone(&SYSTEM))
     }
 }
 

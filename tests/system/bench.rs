@@ -3,9 +3,12 @@
 use anyhow::{Context, Result};
 use holdfast_tests::buyer::Wanted;
 use holdfast_tests::cluster::Cluster;
-use holdfast_tests::command_line::ask;
+use holdfast_tests::command_line::{against, ask, run};
 use holdfast_tests::http::{self, Call};
+use holdfast_tests::keys::{Keys, SECRET_FILE};
 use holdfast_tests::operator::create_sku;
+use holdfast_tests::program;
+use holdfast_tests::turn::Turn;
 use serde_json::json;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -138,5 +141,35 @@ async fn a_payment_that_a_shop_adds_during_a_checked_run_is_no_violation() -> Re
         failed = amend => return failed,
     };
     assert_eq!(said.json()?["violations"], json!([]));
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn browsers_buy_with_tokens_on_one_connection_each_while_a_shop_confirms() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = Cluster::prepare(&turn, crate::options().nodes(1).set("access", "secret_file", SECRET_FILE))?;
+    std::fs::write(cluster.dir().join(SECRET_FILE), "5".repeat(64))?;
+    cluster.start_all().await?;
+    let keys = Keys::require(program!(), cluster.dir(), cluster.admin(1)).await?;
+    let bench = async |line: &str| {
+        let mut command = against(program!(), &[cluster.node(1)], &line.split(' ').collect::<Vec<_>>());
+        command.env("HOLDFAST_KEY", &keys.operator).env("HOLDFAST_SHOP_KEY", &keys.shop);
+        run(command).await
+    };
+    for (button, succeeded, sold_out) in [("seat", 6, 4), ("join", 10, 0)] {
+        let line = format!("bench opening --button {button} --pages 10 --stock 6 --threads 2 --seconds 1 --within-ms 100 --json");
+        let report = bench(&line).await?.json()?;
+        let phases = report["phases"].as_array().context("no phases")?;
+        let sum = |count: &str| phases.iter().filter_map(|phase| phase.pointer(count)?.as_u64()).sum::<u64>();
+        assert_eq!(["/arrived", "/connections", "/succeeded", "/refused/sold-out"].map(sum), [10, 10, succeeded, sold_out], "{report}");
+        assert_eq!(phases[2]["confirms"]["failed"], json!({}), "{report}");
+        assert!(phases[2]["confirms"]["new_client"]["count"].as_u64() > Some(0), "{report}");
+    }
+
+    let report = bench("bench visits --buyers 2 --at 50 --seconds 2 --json").await?.json()?;
+    assert!(report["capacity_per_second"].as_f64() > Some(0.0) && report["phases"][1]["what"] == "50 %", "{report}");
+
+    let refused = bench(&format!("bench opening --pages 1 --front https://{}", cluster.api(1))).await?;
+    assert!(refused.code != Some(0) && refused.stderr.contains("does not answer with TLS"), "{refused:?}");
     cluster.end().await
 }

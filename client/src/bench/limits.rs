@@ -104,7 +104,7 @@ pub const RETRY_PAUSE: Duration = Duration::from_millis(25);
 pub const MAX_FOLLOW_UPS: usize = 65_536;
 /// Orders that each thread of the `mix` benchmark remembers, so that it can read them or send them again.
 pub const REMEMBERED_ORDERS: usize = 1_024;
-/// How long a buyer in the `line` benchmark retries to get a definite response.
+/// How long a buyer in the `line` benchmark, and by default a browser, retries to get a definite response.
 pub const BUYER_PATIENCE: Duration = Duration::from_secs(30);
 /// In the `line` benchmark, the length of two pauses: from the last join to the draw, and from the draw to the opening.
 pub const LINE_PAUSE: Duration = Duration::from_secs(3);
@@ -125,3 +125,26 @@ pub(super) const RECOVERED_SHARE: f64 = 0.85;
 
 /// Longest response to the request that warms a connection up.
 pub(super) const WARM_UP_HEAD_BYTES: usize = 8 << 10;
+
+/// Most browsers that are open at once. Each has one connection.
+pub const MAX_BROWSERS: usize = 100_000;
+/// Default number of pages that wait for an opening.
+pub const OPENING_PAGES: usize = 6_000;
+/// Default rate at which those pages load.
+pub const LOADED_PAGES_PER_SECOND: f64 = 500.0;
+/// Default number of browsers at a time with which the capacity for visits is measured.
+pub const VISITING_BUYERS: usize = 128;
+/// Default number of seats for a crowd of browsers.
+pub(super) const HALL_SEATS: u64 = 20_000;
+/// The sale whose line browsers join opens this much later, which is after any run.
+pub(super) const LINE_STANDS_FOR: Duration = Duration::from_hours(24);
+/// A browser stops keeping a response's body at this length.
+pub(super) const KEPT_BODY_BYTES: usize = 4 << 10;
+/// The shop beside a crowd of browsers confirms a hold this often.
+pub(super) const SHOP_CONFIRM_EVERY: Duration = Duration::from_millis(50);
+/// One in so many of those confirms is made by a new client.
+pub(super) const NEW_CLIENT_EVERY: usize = 4;
+/// The shop places its holds in batches of this size.
+pub(super) const SHOP_HOLDS_AT_ONCE: usize = 256;
+/// Its holds outlast the crowd by this time.
+pub(super) const SHOP_HOLD_MARGIN: Duration = Duration::from_mins(2);

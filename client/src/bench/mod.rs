@@ -5,8 +5,8 @@
 //! with the results so far. It creates its own SKUs, `bench-…`, and closes them at the end. Their orders stay in the cluster until it
 //! forgets them.
 //!
-//! Outside `joined`, a request costs one write and one read on one thread, without an HTTP library or a timer: on a shared machine, the
-//! generator takes its processor time away from the nodes.
+//! Outside `joined` and `browsers`, a request costs one write and one read on one thread, without an HTTP library or a timer: on a shared
+//! machine, the generator takes its processor time away from the nodes.
 //!
 //! | module | holds |
 //! |---|---|
@@ -14,6 +14,7 @@
 //! | `ladder`, `rate`, `flash`, `mix`, `batch` | one benchmark each |
 //! | `purchase`, `joined`, `lean` | whole purchases: as single requests, joined by the client, and joined by the generator itself |
 //! | `overload` | purchases made against purchases offered, with confirms judged apart from holds |
+//! | `browsers` | crowds on the shop page, each browser with its own connection: an opening, and a stream of visits |
 //! | `line` | the same sale with direct orders and with a waiting line |
 //! | `session`, `measure`, `load` | the cluster and the run's SKUs; one measurement over all threads |
 //! | `thread`, `worker`, `connection`, `pacer`, `schedule` | one thread: its connections, and which sends when |
@@ -25,6 +26,7 @@
 
 mod answer;
 mod batch;
+pub mod browsers;
 mod check;
 mod connection;
 mod error;

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Instant, SystemTime};
 
-use holdfast_api::{ClusterStatus, CreateSku, Health, paths};
+use holdfast_api::{ClusterStatus, Health, NewSku, paths};
 use tokio::sync::watch;
 
 use super::error::BenchError;
@@ -148,12 +148,26 @@ impl<'a> Session<'a> {
     }
 
     async fn put_on_sale(&mut self, stock: u64, hold_ttl_ms: Option<u64>, per_buyer_limit: Option<u32>) -> Result<Arc<str>, BenchError> {
-        let sku = format!("{}{}", self.prefix(), self.own_skus.len());
-        let title = Some("holdfast bench".to_owned());
-        let wanted = CreateSku { sku: sku.clone(), stock, per_buyer_limit, hold_ttl_ms, title, ..CreateSku::default() };
-        let made = self.client.create_sku(&wanted).await?;
-        let sku: Arc<str> = sku.into();
-        self.own_skus.push(OwnSku { name: Arc::clone(&sku), stock, hold_ttl_ms: made.hold_ttl_ms, per_buyer_limit });
+        let mut wanted = NewSku::goods("");
+        wanted.stock = Some(stock);
+        wanted.hold_ttl_ms = hold_ttl_ms;
+        wanted.per_buyer_limit = per_buyer_limit;
+        self.add(wanted).await
+    }
+
+    /// Creates the SKU `wanted`, with a name of the run's own.
+    pub(super) async fn add(&mut self, mut wanted: NewSku) -> Result<Arc<str>, BenchError> {
+        wanted.sku = format!("{}{}", self.prefix(), self.own_skus.len());
+        wanted.title = Some("holdfast bench".to_owned());
+        let made = self.client.add_sku(&wanted).await?;
+        let sku: Arc<str> = wanted.sku.into();
+        let stock = wanted.stock.unwrap_or(0);
+        self.own_skus.push(OwnSku {
+            name: Arc::clone(&sku),
+            stock,
+            hold_ttl_ms: made.hold_ttl_ms,
+            per_buyer_limit: wanted.per_buyer_limit,
+        });
         Ok(sku)
     }
 

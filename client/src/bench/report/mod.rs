@@ -4,6 +4,7 @@ mod curve;
 mod page;
 mod plot;
 mod point;
+mod rehearsal;
 mod table;
 
 use holdfast_api::ClusterStatus;
@@ -12,6 +13,7 @@ use serde::Serialize;
 use super::target::Target;
 pub use curve::{Curve, CurvePoint};
 pub use point::{Flash, Latency, Little, Nodes, Point, Quantiles};
+pub use rehearsal::{BrowserCounts, Confirms, Phase, Rehearsal};
 pub use table::Table;
 
 /// The results of a run.

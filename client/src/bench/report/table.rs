@@ -157,7 +157,7 @@ fn quantile(point: &Point, of: fn(&super::Quantiles) -> f64) -> String {
     point.latency.acknowledged.as_ref().map_or_else(dash, |quantiles| figure(of(quantiles)))
 }
 
-fn by_name(counts: &std::collections::BTreeMap<&'static str, u64>) -> String {
+pub(super) fn by_name(counts: &std::collections::BTreeMap<impl fmt::Display, u64>) -> String {
     let parts: Vec<_> = counts.iter().map(|(name, count)| format!("{name} {count}")).collect();
     if parts.is_empty() { "0".into() } else { parts.join(", ") }
 }
@@ -167,7 +167,7 @@ pub(super) fn figure(ms: f64) -> String {
     if ms < 10.0 { format!("{ms:.2}") } else { format!("{ms:.1}") }
 }
 
-fn whole(number: f64) -> String {
+pub(super) fn whole(number: f64) -> String {
     format!("{number:.0}")
 }
 
@@ -175,7 +175,7 @@ fn yes_no(yes: bool) -> String {
     if yes { "yes" } else { "no" }.to_owned()
 }
 
-fn dash() -> String {
+pub(super) fn dash() -> String {
     "-".to_owned()
 }
 

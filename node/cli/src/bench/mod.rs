@@ -1,5 +1,6 @@
 //! `holdfast bench`: measures the throughput and latency of a cluster.
 
+mod browsers;
 mod line;
 mod numbers;
 mod overload;
@@ -19,6 +20,7 @@ use holdfast_node_process::stop;
 use serde::Serialize;
 use tokio::sync::watch;
 
+use self::browsers::{OpeningArgs, VisitsArgs};
 use self::numbers::{connections, exponent, percents, pids, rate, rates, seconds, sizes, skus, threads};
 use self::overload::OverloadArgs;
 use self::progress::Progress;
@@ -51,6 +53,15 @@ enum Action {
     /// Each crowd arrives at a fixed rate, whatever the answers are. A hold is sent once. Its confirm uses other connections, and is
     /// repeated for up to 10 s. The buyers use the key in `HOLDFAST_SHOP_KEY` if it is set. --check is not supported.
     Overload(OverloadArgs),
+    /// Rehearse an opening: browsers load the shop page, wait for --seconds, and all press the button.
+    ///
+    /// Each browser has its own connection, and makes the page's requests and retries. The key in `HOLDFAST_SHOP_KEY` signs their tokens. A
+    /// shop confirms other holds at --api meanwhile. --check and --report are not supported.
+    Opening(OpeningArgs),
+    /// Measure new browsers that load the shop page and buy at once, below and above the capacity.
+    ///
+    /// The browsers and the shop are those of `bench opening`. Each crowd has a warm-up of half of --seconds.
+    Visits(VisitsArgs),
     /// Find the plateau, the highest throughput: doubles the connections until two doublings gain less than 3 %.
     Ladder(LadderArgs),
     /// Measure latency at fixed request rates, counted from the time when each request was due.
@@ -183,6 +194,7 @@ enum Load {
     Purchases(bench::purchase::Plan),
     Joined(bench::joined::Plan),
     Overload(bench::overload::Plan),
+    Browsers(bench::browsers::Plan),
 }
 
 impl BenchArgs {
@@ -226,6 +238,11 @@ pub(crate) async fn run(args: BenchArgs) -> Result<(), Failure> {
             progress.clear();
             let curve = curve?;
             return publish(&common, &curve.report, &curve, &curve.tables(), || curve.page());
+        }
+        Load::Browsers(plan) => {
+            let rehearsal = bench::browsers::run(&settings, &plan, &progress, is_stopping).await;
+            progress.clear();
+            return browsers::report(&rehearsal?, common.endpoints.json);
         }
     };
     progress.clear();
@@ -283,6 +300,8 @@ impl Action {
         match self {
             Self::Purchase(args) => &args.common,
             Self::Overload(args) => &args.common,
+            Self::Opening(args) => &args.browsers.common,
+            Self::Visits(args) => &args.browsers.common,
             Self::Ladder(args) => &args.common,
             Self::Rate(args) => &args.common,
             Self::Flash(args) => &args.common,
@@ -295,6 +314,8 @@ impl Action {
         Ok(Load::Orders(match self {
             Self::Purchase(args) => return Ok(args.load()),
             Self::Overload(args) => return Ok(Load::Overload(args.plan())),
+            Self::Opening(args) => return args.plan().map(Load::Browsers),
+            Self::Visits(args) => return args.plan().map(Load::Browsers),
             Self::Ladder(args) => Mode::Ladder { most: args.connections },
             Self::Rate(args) => Mode::Rate { plateau: args.plateau, percents: list::all(&args.at), connections: args.connections },
             Self::Flash(args) => Mode::Flash {

@@ -9,8 +9,8 @@ use super::numbers::{connections, rate, within};
 use super::{Common, Load};
 use crate::endpoints::credential_in;
 
-/// Environment variable with the shop's API key, with which `--joined` and `overload` buy. It is separate from `HOLDFAST_KEY`, because the
-/// benchmark also needs a key that may create a SKU, which a shop's key may not.
+/// Environment variable with the shop's API key, with which `--joined`, `overload` and browsers buy. It is separate from `HOLDFAST_KEY`,
+/// because the benchmark also needs a key that may create a SKU, which a shop's key may not.
 pub(super) const SHOP_KEY_VARIABLE: &str = "HOLDFAST_SHOP_KEY";
 
 #[derive(Debug, Args)]
