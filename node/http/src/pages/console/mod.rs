@@ -3,7 +3,7 @@
 //! | folder | holds |
 //! |---|---|
 //! | this one | the frame, the addresses of the views, the calls, signing in, the audit log |
-//! | `sales` | the list of sales, the page of one with its tabs, and creating or copying them |
+//! | `sales` | the list of sales, the page of one with its tabs, stopping one, and creating or copying them |
 //! | `seats` | the map of a sale or item with a plan, blocking its seats, warnings about them, and the plan of a new sale |
 //! | `orders` | finding, showing, cancelling and exporting orders |
 //! | `office` | changing an order, selling at the box office, and calling a sale off |
@@ -82,6 +82,7 @@ const FILES: &[(&str, &str)] = files![
     "sales/schedule.js",
     "sales/settings.js",
     "sales/state.js",
+    "sales/stop.js",
     "sales/table.js",
     "seats/block.js",
     "seats/hall.js",

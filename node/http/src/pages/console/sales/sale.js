@@ -11,7 +11,7 @@ import { h, patch } from "../ui/dom.js";
 import { button, card, facts, figures, heading, messageView, notice } from "../ui/parts.js";
 import { counted, duration, number } from "../ui/words.js";
 import { fullMoment, zoneName } from "../ui/zones.js";
-import { mayCallOff, readSku, stockButton, stopButtons } from "./changes.js";
+import { readSku, stockButton } from "./changes.js";
 import { withClosedItems } from "./closed.js";
 import { copyTab } from "./copy.js";
 import { addTab } from "./create.js";
@@ -23,6 +23,7 @@ import { presalesTab } from "./presales.js";
 import { removalTab } from "./removal.js";
 import { settingsTab } from "./settings.js";
 import { bar, isDraft, isIncomplete, leftText, nameOf, stateChip, stoppedItems } from "./state.js";
+import { mayCallOff, stopButtons } from "./stop.js";
 import { readTable, skuTable } from "./table.js";
 
 /** @import { Row, Sku, Tab, View } from "../types.js" */

@@ -6,9 +6,10 @@ import { ROWS_ON_A_PAGE } from "../limits.js";
 import { h, patch } from "../ui/dom.js";
 import { amount, link, pager, table, unseenHeading } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
-import { stockButton, stopButtons } from "./changes.js";
+import { stockButton } from "./changes.js";
 import { withClosedItems } from "./closed.js";
 import { bar, leftText, nameOf, stateChip, stoppedItems } from "./state.js";
+import { stopButtons } from "./stop.js";
 
 /** @import { Row, Table } from "../types.js" */
 
