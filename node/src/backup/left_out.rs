@@ -107,7 +107,7 @@ mod tests {
             sell(3, "cid"),
         ];
         let later = Stamp(2 * Params::default().idempotency_ttl.0);
-        let erasing = [Command::Tick, Command::Operate(Box::new(OperatorCommand::Erase(erasure)))];
+        let erasing = [Command::Tick, Command::Operate(Box::new(OperatorCommand::Erase(erasure))).by(Some(Who::new("eve")))];
         selling.into_iter().map(|command| (Stamp(1_000), command)).chain(erasing.map(|command| (later, command))).collect()
     }
 

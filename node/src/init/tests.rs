@@ -217,7 +217,7 @@ pub(crate) fn has_fast_pair(folder: &Path) -> bool {
 
 #[test]
 fn new_keys_are_p256_and_enroll_replaces_an_older_one_only_on_request() {
-    let (_room, top) = written("init a b");
+    let (_room, top) = written("init a b c");
     assert!(has_fast_pair(&top.join("node-1")));
     assert_eq!(authority::read_key(&top.join(authority::KEY)).unwrap().algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
     give_slow_key(&top, 2, "b");
