@@ -159,7 +159,9 @@ class Walk:
         return self.c.post(f"skus/{self.random.choice(stopped or self.goods)}/open")
 
     def change_settings(self) -> Answer:
-        hours = {self.random.choice(["opens_at", "closes_at"]): self.c.after(self.random.choice([-1, 1, 2]))}
+        # A later opening revives the sale's presale, and a line beside that would raise the level to 12.
+        fields = ["closes_at"] if 7 <= self.c.level < 12 else ["opens_at", "closes_at"]
+        hours = {self.random.choice(fields): self.c.after(self.random.choice([-1, 1, 2]))}
         changes: list[Any] = [hours, {"closes_at": None}, {"per_buyer_limit": self.random.randrange(2, 7)}, {"title": "New"}]
         return self.c.patch(self.any_sku(), **self.random.choice(changes))
 
