@@ -247,6 +247,8 @@ async fn ensure_whole(cluster: &Cluster, id: u64, written: &Written) -> Result<(
         let now = get(admin, path).await?;
         ensure!(includes(&now, was), "{path} was {was}, and is {now}");
         others.extend(path.strip_prefix("/v1/orders/").or(was["order"]["id"].as_str()).map(str::to_owned));
+        // No place shows an offer that its winner has changed.
+        others.extend(was["replaces"].as_str().map(str::to_owned));
     }
     for (sku, units) in &written.skus {
         ensure!(units_of(cluster, id, sku).await? == *units, "{sku} had {units:?}");

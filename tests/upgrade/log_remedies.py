@@ -49,13 +49,12 @@ def paused_choice(c: Calls) -> None:
 def pause_past_the_hours(c: Calls) -> None:
     """A presale ends during a pause, and staff give it more time although a buyer waits."""
     fans = {"name": "fans", "opens_at": c.after(-HOUR), "closes_at": c.after(5)}
-    later = c.after(6)
     gig = c.sku("gig", stock=5, opens_at=c.after(HOUR), presales=[fans])
     c.line(gig)
     c.waits(gig, "ann")
     c.switch(gig, "pause")
     until("the end of the presale", lambda: c.after(-1) > fans["closes_at"])
-    expect(c.patch(gig, presales=[fans | {"closes_at": later}]), "ok" if c.level >= 14 else "sale-rule")
+    expect(c.patch(gig, presales=[fans | {"closes_at": c.after(2)}]), "ok" if c.level >= 14 else "sale-rule")
     c.switch(gig, "resume")
 
 
