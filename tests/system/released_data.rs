@@ -148,6 +148,13 @@ async fn is_restored_whole(release: Release, backup: &str) -> Result<()> {
     ensure_whole(&cluster, 1, &written).await?;
     sell_seats_on(&cluster, &written).await?;
     ensure_pictures(&cluster, &written).await?;
+    // It also closes a sale whose line runs, such as that of a changed offer.
+    for successor in written.reads.values().filter(|order| order["replaces"].is_string()) {
+        let goods = successor["lines"][0]["sku"].as_str().context("an order without a SKU")?;
+        if let Some(sale) = get(cluster.admin(1), &format!("/v1/skus/{goods}")).await?["sale"].as_str() {
+            http::call(cluster.admin(1), &Call::new(hyper::Method::POST, format!("/v1/skus/{sale}/open"))).await?.expect(200)?;
+        }
+    }
     replace_on(&cluster, &written).await?;
     ensure_access(&cluster, &written).await?;
     cluster.end().await

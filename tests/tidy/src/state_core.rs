@@ -99,9 +99,10 @@ fn function(line: &str) -> Option<&str> {
 fn uses(page: &Page, members: &BTreeSet<&str>, types: &[&str]) -> BTreeSet<String> {
     let code: String = product_lines(page).map(|(_, line)| line.trim()).collect::<Vec<_>>().join(" ").replace(" .", ".");
     let is_reference = |between: &str| words(between).count() <= 2 && !between.contains([',', '(', ')']);
-    let typed = code.match_indices("Inventory").filter_map(|(at, _)| code[..at].rsplit_once(": ").filter(|(_, rest)| is_reference(rest)));
+    let declarations =
+        code.match_indices("Inventory").filter_map(|(at, _)| code[..at].rsplit_once(": ").filter(|(_, rest)| is_reference(rest)));
     let has_impl = code.contains("impl Inventory");
-    let owners = typed.filter_map(|(before, _)| words(before).last()).chain(["state"]).chain(has_impl.then_some("self"));
+    let owners = declarations.filter_map(|(before, _)| words(before).last()).chain(["state"]).chain(has_impl.then_some("self"));
     let prefixes = owners.map(|owner| format!("{owner}.")).chain(["Self::".to_owned(), "Inventory::".to_owned()]);
     let taken = prefixes.flat_map(|prefix| code.split(&prefix).skip(1).filter_map(|rest| words(rest).next()).collect::<Vec<_>>());
     let patterns = ["let Inventory {"].into_iter().chain(has_impl.then_some("let Self {")).flat_map(|start| code.split(start).skip(1));
