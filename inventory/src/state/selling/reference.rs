@@ -51,7 +51,7 @@ fn label(reason: Reason) -> &'static str {
         Reason::Closed => "closed",
         Reason::NotOpen => "not open yet",
         Reason::Draw => "a draw is pending",
-        Reason::HeldBack => "buyers wait for paused goods",
+        Reason::HeldBack => "only a pause keeps the line from serving a buyer",
         Reason::Queue => "buyers wait for goods that are not over",
         Reason::Turn => "the free units suffice for a waiting buyer",
         Reason::LeftWaiting => "buyers wait only for goods that are over",
