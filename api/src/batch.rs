@@ -63,12 +63,18 @@ pub struct KeyedConfirm<'a> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "pay-7731", pattern = "^[!-~]{1,255}$")]
     pub payment: Option<Cow<'a, str>>,
+    /// The number of units that were paid for, as in a single confirm.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::whole::optional")]
+    pub if_units: Option<u32>,
+    /// Accept other seats after an expiry, as in a single confirm.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub reseat: bool,
 }
 
 impl<'a> KeyedConfirm<'a> {
     /// A confirm of this order.
     pub fn new(id: &'a str, payment: Option<&'a str>) -> Self {
-        Self { id: id.into(), payment: payment.map(Cow::Borrowed) }
+        Self { id: id.into(), payment: payment.map(Cow::Borrowed), if_units: None, reseat: false }
     }
 }
 

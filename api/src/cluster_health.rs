@@ -36,6 +36,9 @@ pub struct ClusterHealth {
     /// Cluster time at the answer. Absent from an older build.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub now: Option<Time>,
+    /// The latest outage, if it ended within the last day.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_outage: Option<crate::Outage>,
 }
 
 /// What a member says about itself.

@@ -32,6 +32,10 @@ pub struct Entered {
     /// added: `house` takes those that are blocked. Not with `replaces`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub add_units: bool,
+    /// If the buyer waits in a line for goods of the same sale, the order ends her place. Default: it lowers the place by its own units of
+    /// the goods that she waits for.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub settle_place: bool,
 }
 
 /// A rule of a sale that an entered order may pass.

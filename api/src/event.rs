@@ -6,7 +6,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{LineInfo, OrderInfo, OrderStatus, SaleState, Time};
+use crate::{LineInfo, OrderInfo, OrderStatus, RefundRecord, SaleState, Time};
 
 /// Position of an event in history. `Last-Event-ID` carries it as `<index>-<position>`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -187,6 +187,12 @@ pub enum FeedChange {
         /// The name of the SKU or sale. The event also applies to everything under it.
         sku: String,
     },
+    /// The shop owes a buyer money. Only with `refunds=true`.
+    #[non_exhaustive]
+    RefundDue {
+        /// The record.
+        refund: Box<RefundRecord>,
+    },
     /// An event of a newer server that this build does not know.
     #[serde(other)]
     Unknown,
@@ -213,6 +219,7 @@ impl FeedChange {
             Self::SalePostponed { .. } => "sale-postponed",
             Self::SaleCalledOff { .. } => "sale-called-off",
             Self::SaleReopened { .. } => "sale-reopened",
+            Self::RefundDue { .. } => "refund-due",
             Self::Unknown => "unknown",
         }
     }
@@ -229,6 +236,16 @@ impl FeedChange {
             | Self::OrderAmended { order } => Some(order),
             _ => None,
         }
+    }
+
+    /// The refund, if the event is `refund-due`.
+    pub fn refund(&self) -> Option<&RefundRecord> {
+        if let Self::RefundDue { refund } = self { Some(refund) } else { None }
+    }
+
+    /// See [`RefundDue`](Self::RefundDue).
+    pub fn refund_due(refund: RefundRecord) -> Self {
+        Self::RefundDue { refund: Box::new(refund) }
     }
 
     /// The event that gave the order its status.

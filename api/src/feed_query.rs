@@ -18,7 +18,7 @@ pub struct EventQuery {
     pub buyer: Option<String>,
 }
 
-/// Query of `GET /v1/events`. The api listener requires `buyer`.
+/// Query of `GET /v1/events`. The api listener requires `buyer` or `refunds`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -40,6 +40,10 @@ pub struct FeedQuery {
     /// without data. Default: `true`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub follow: Option<bool>,
+    /// `true` adds the events `refund-due`. Not with `buyer`. The api listener then needs a key, and sends only these events and gaps.
+    /// Default: `false`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refunds: Option<bool>,
 }
 
 impl FeedQuery {

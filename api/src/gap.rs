@@ -180,6 +180,11 @@ impl GapEvent {
 }
 
 impl FeedEvent {
+    /// The refund, if the event is `refund-due`.
+    pub fn refund(&self) -> Option<&crate::RefundRecord> {
+        if let Self::Change(event) = self { event.change.refund() } else { None }
+    }
+
     /// Reads the `data:` of an event.
     pub fn from_json(data: &[u8]) -> Result<Self, serde_json::Error> {
         let event: ChangeEvent = serde_json::from_slice(data)?;

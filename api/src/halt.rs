@@ -55,6 +55,23 @@ pub struct Postpone {
     pub dry_run: bool,
 }
 
+/// Body of `POST /v1/skus/{sku}/open`, which may also have none.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct OpenSku {
+    /// End only a close, and leave any pause or call-off. Default: also end a pause or a call-off, unless the SKU was closed during it.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub only_close: bool,
+}
+
+impl OpenSku {
+    /// An opening that ends nothing but a close.
+    pub fn only_close() -> Self {
+        Self { only_close: true }
+    }
+}
+
 /// An opening or a closing time that moves.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]

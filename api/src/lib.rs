@@ -22,7 +22,8 @@
 //! | `beacon_format`, `line_record` | the one spelling of a draw's number; what became of each ticket |
 //! | `time`, `idempotency_key`, `whole`, `names` | text formats of times, of the key header, of whole numbers and of lists of names |
 //! | `overview`, `sku_table` | what the console shows |
-//! | `refund` | the refunds of a sale |
+//! | `refund_record`, `refund` | the record of a refund; the cancels of a sale |
+//! | `outage` | the latest outage |
 //! | `upload`, `export` | the files that it reads and writes |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
 //! | `settings`, `capacity`, `node_facts` | the replicated settings; how full the cluster is; what each node reports of its set-up |
@@ -81,6 +82,7 @@ mod order_history;
 mod order_limits;
 mod order_line;
 mod order_list;
+mod outage;
 mod overview;
 pub mod paths;
 mod place;
@@ -91,6 +93,7 @@ mod problem_kind;
 mod problem_reference;
 mod problem_type;
 mod refund;
+mod refund_record;
 mod removal;
 mod report;
 mod retention;
@@ -140,6 +143,7 @@ pub use order_history::*;
 pub use order_limits::*;
 pub use order_line::*;
 pub use order_list::*;
+pub use outage::*;
 pub use overview::*;
 pub use place::*;
 pub use place_list::*;
@@ -149,6 +153,7 @@ pub use problem_kind::*;
 pub use problem_reference::*;
 pub use problem_type::*;
 pub use refund::*;
+pub use refund_record::*;
 pub use removal::*;
 pub use report::*;
 pub use retention::*;

@@ -139,6 +139,9 @@ pub struct LineBoard {
     /// Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub passed: Option<u64>,
+    /// How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a draw by its merchant.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub choices_changed: Option<u64>,
     /// What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
     /// `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0, and
     /// may gain others. Absent before the draw closes, and below level 14.
@@ -254,6 +257,7 @@ impl From<Board> for LineBoard {
             shortest_offer_ms: None,
             removed: None,
             passed: None,
+            choices_changed: None,
             changes: None,
             halt: None,
             notice: None,

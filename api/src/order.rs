@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 pub use self::metadata::parse_metadata;
 pub use self::request::{NewKeyedOrder, NewOrder};
 pub use crate::whole::optional_whole;
-use crate::{Channel, LineInfo, ReturnLine, Time};
+use crate::{Channel, LineInfo, RefundRecord, ReturnLine, Rule, Time};
 
 /// What a shop notes on an order: the fields of a JSON object.
 pub type Metadata = serde_json::Map<String, serde_json::Value>;
@@ -25,12 +25,61 @@ pub struct ConfirmOrder {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "pay-7731", pattern = "^[!-~]{1,255}$")]
     pub payment: Option<String>,
+    /// The number of units that were paid for. If a held or expired order has another number, the confirm asks for a refund, and the
+    /// order stays as it is.
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::whole::optional")]
+    pub if_units: Option<u32>,
+    /// If the hold has expired and its seats are taken, accept the best other seats side by side. Not for a buyer who named her seats.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub reseat: bool,
+}
+
+/// Body of `POST /v1/orders/{id}/extend`, which may also have none.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ExtendOrder {
+    /// For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
+    /// chain, plus one extension. Default: one extension, once. A node before 0.8.0 ignores it, so check `expires_at`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Time>,
+}
+
+/// Body of `POST /v1/orders/{id}/honour`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct HonourOrder {
+    /// The id of the payment, exactly as the shop would send it: 1–255 visible ASCII characters.
+    #[schema(example = "pay-7731", pattern = "^[!-~]{1,255}$")]
+    pub payment: String,
+    /// The rules of the sale that it may override. A closed sale needs none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 4)]
+    pub pass: Vec<Rule>,
+    /// If the order's seats are taken, give it the best other seats side by side.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub reseat: bool,
+}
+
+impl ExtendOrder {
+    /// An extension until this time.
+    pub fn until(until: Time) -> Self {
+        Self { until: Some(until) }
+    }
+}
+
+impl HonourOrder {
+    /// Honours an order for this payment.
+    pub fn paid_by(payment: &str) -> Self {
+        Self { payment: payment.to_owned(), pass: Vec::new(), reseat: false }
+    }
 }
 
 impl ConfirmOrder {
     /// A confirm by this payment.
     pub fn paid_by(payment: &str) -> Self {
-        Self { payment: Some(payment.to_owned()) }
+        Self { payment: Some(payment.to_owned()), ..Self::default() }
     }
 }
 
@@ -142,6 +191,9 @@ pub struct OrderInfo {
     /// Whether its import was taken back. It is then cancelled and shows no payment. That is no reason for a refund.
     #[serde(default, skip_serializing_if = "is_false")]
     pub taken_back: bool,
+    /// In the answer to a cancel or a confirm: the refund that it has made due.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refund: Option<Box<RefundRecord>>,
 }
 
 impl OrderInfo {
@@ -167,6 +219,7 @@ impl OrderInfo {
             channel: None,
             placed_at: None,
             taken_back: false,
+            refund: None,
         }
     }
 }
@@ -244,6 +297,7 @@ mod tests {
             channel: None,
             placed_at: None,
             taken_back: false,
+            refund: None,
             status: OrderStatus::Held,
             buyer: "b".into(),
             lines: vec![LineInfo::new("tee-m", 2)],

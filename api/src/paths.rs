@@ -50,6 +50,8 @@ pub const TAGS: &str = "/v1/skus/{sku}/line/tags";
 pub const NOTICE: &str = "/v1/skus/{sku}/line/notice";
 /// Read, lower and leave a place in a line.
 pub const PLACE: &str = "/v1/places/{place}";
+/// Change the choices of a place.
+pub const PLACE_CHOICES: &str = "/v1/places/{place}/choices";
 /// Create and list orders.
 pub const ORDERS: &str = "/v1/orders";
 /// Create many independent orders.
@@ -68,7 +70,9 @@ pub const RELEASE: &str = "/v1/orders/{id}/release";
 pub const CANCEL: &str = "/v1/orders/{id}/cancel";
 /// Undo the import of an order.
 pub const TAKE_BACK: &str = "/v1/orders/{id}/take-back";
-/// Extend the hold of an order, once.
+/// Confirm an expired order, for staff.
+pub const HONOUR: &str = "/v1/orders/{id}/honour";
+/// Extend the hold of an order.
 pub const EXTEND: &str = "/v1/orders/{id}/extend";
 /// Find the orders that need no import.
 pub const IMPORT_LOOKUP: &str = "/v1/imports/lookup";
@@ -96,6 +100,10 @@ pub const PLACES_EXPORT: &str = "/v1/exports/places";
 pub const REFUNDS_EXPORT: &str = "/v1/exports/refunds";
 /// List the refunds of a sale.
 pub const REFUNDS: &str = "/v1/skus/{sku}/refunds";
+/// List the records of refunds.
+pub const REFUND_RECORDS: &str = "/v1/refunds";
+/// The records of refunds as CSV.
+pub const REFUND_RECORDS_EXPORT: &str = "/v1/exports/refund-records";
 /// How a sale went.
 pub const REPORT: &str = "/v1/skus/{sku}/report";
 /// The report of a sale as CSV.

@@ -134,6 +134,24 @@ pub struct LowerPlace {
     pub quantity: u32,
 }
 
+/// Body of `POST /v1/places/{place}/choices`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ChangeChoices {
+    /// All goods that the place is to wait for: its choices so far in their order, followed by new ones. A choice can be left out only if it
+    /// is finally sold out. The place keeps its turn.
+    #[schema(min_items = 1, max_items = 4)]
+    pub choices: Vec<String>,
+}
+
+impl ChangeChoices {
+    /// Waits for these goods from now on.
+    pub fn new(choices: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        Self { choices: choices.into_iter().map(Into::into).collect() }
+    }
+}
+
 /// Status of a place: `waiting → served | left | over_limit`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]

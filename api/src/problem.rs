@@ -64,8 +64,8 @@ pub struct Problem {
     /// `Apply-Before`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub server_time: Option<Time>,
-    /// `hold-expired`, and `order-state` and `unknown-order` of a confirm: whether the shop must refund the payment. No other answer calls for a
-    /// refund.
+    /// `hold-expired`, and `order-state`, `order-stale` and `unknown-order` of a confirm: whether a shop that reads no `refund` must refund
+    /// the payment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refund_required: Option<bool>,
     /// `order-state`: the order's status.

@@ -45,6 +45,9 @@ pub struct RefundPage {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct Refund {
+    /// The id of the [record](crate::RefundRecord) that pays it. Rows with the same id are one refund. Absent for a cancel before level 15.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<String>,
     /// The order's id.
     pub order: String,
     /// The shop's identifier of the buyer. Empty if the buyer was erased.

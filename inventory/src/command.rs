@@ -102,6 +102,11 @@ pub enum Command<'a> {
     /// Carry out an operator's command without recording who gave it. Operator commands that were introduced at [`Level::L6_SAFEGUARDS`] or
     /// later have no variant of their own in this enum: they are always wrapped in this variant or in [`By`](Self::By).
     Operate(Box<OperatorCommand>),
+    /// A test clock is about to jump. No gap between stamps that begins by this time is an [outage](crate::OUTAGE_GAP).
+    SkipTime {
+        /// The time to which it jumps.
+        until: Stamp,
+    },
 }
 
 impl Command<'_> {
@@ -150,6 +155,7 @@ impl Command<'_> {
             Self::Line(command) => command.level(),
             Self::By { command, .. } => command.level(),
             Self::Operate(command) => command.level().max(Level::OPTION_LISTS),
+            Self::SkipTime { .. } => Level::OUTAGES,
             Self::Bootstrap(_)
             | Self::CreateSku(_)
             | Self::PatchSku(_)

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    AuditEntry, Level, Optional, Order, OrderLines, OrderOption, OrderOptions, OrderRef, PlaceRef, SaleState, Seat, SkuId, Stamp, Status,
+    AuditEntry, Level, Optional, Order, OrderLines, OrderOption, OrderOptions, OrderRef, PlaceRef, RefundDue, SaleState, Seat, SkuId,
+    Stamp, Status,
 };
 
 /// One of the events that applying a log entry has produced.
@@ -154,6 +155,8 @@ pub enum EventKind {
         /// `true` if the seats were blocked, `false` if they were unblocked.
         blocked: bool,
     },
+    /// The shop owes a buyer money. For a cancel, this event comes after the order's own events and their audit entry.
+    RefundDue(Arc<RefundDue>),
 }
 
 impl EventKind {

@@ -110,7 +110,13 @@ impl Level {
     /// A line keeps the time and the [tag](crate::OrderOption::Tag) of each join, and a [notice](crate::Notice). A served buyer can be barred.
     pub const L14_REMEDIES: Self = Self(14);
 
-    /// The level of release 0.8.0. Its formats and rules are those of level 14.
+    /// An [outage](crate::OutageReport) stops the clock of every hold, and a postponement that of every offer. A shop can extend a hold
+    /// [until a time](crate::OrderOption::Until). A late confirm passes buyers who wait for other goods, and can get
+    /// [other seats](crate::OrderOption::Reseat). Staff can [honour](crate::OrderOption::Honour) an expired order.
+    ///
+    /// History has a [record](crate::RefundDue) of each refund. An opening can [end only a close](crate::OperatorCommand::EndClose).
+    ///
+    /// A waiting buyer can [change her choices](crate::PlaceChange::Choose). An entered order takes only its own units from her place.
     pub const L15_PAYMENTS: Self = Self(15);
 
     /// The newest level that this build knows.

@@ -202,6 +202,13 @@ pub enum Refusal {
         /// False if the buyer may join again once the draw has closed.
         for_good: bool,
     },
+    /// New choices of a place drop or move one that is not finally sold out.
+    ChoiceStays {
+        /// The place.
+        place: PlaceRef,
+        /// The choice.
+        sku: SkuId,
+    },
 }
 
 impl Refusal {
@@ -233,6 +240,7 @@ impl Refusal {
             Refusal::OrderState { .. }
             | Refusal::PlaceServed { .. }
             | Refusal::PlaceOver { .. }
+            | Refusal::ChoiceStays { .. }
             | Refusal::OtherPayment
             | Refusal::Replaced
             | Refusal::Offered => 14,

@@ -7,7 +7,9 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 
 use crate::name::RELEASED_NAME_BYTES;
-use crate::{ChangePlace, Join, Level, MAX_NAME_BYTES, NodeId, OrderLines, OrderRef, PlaceRef, Seq, SessionId, SkuId, Stamp, With};
+use crate::{
+    ChangePlace, Join, Level, MAX_NAME_BYTES, NodeId, OrderLines, OrderRef, PlaceChange, PlaceRef, Seq, SessionId, SkuId, Stamp, With,
+};
 
 /// The requests of one session in one entry. `apply` decides them in order.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,6 +110,7 @@ impl Request<'_> {
             Request::OrderWith(_) => Level::ORDER_OPTIONS,
             Request::ReleasePart(_) | Request::CancelPart(_) => Level::PARTIAL_RETURNS,
             Request::Join(_) | Request::Leave { .. } => Level::WAITING_LINES,
+            Request::ChangePlace(ChangePlace { change: PlaceChange::Choose, .. }) => Level::CHOICES_CHANGE,
             Request::ChangePlace(_) => Level::PLACE_CHANGES,
             Request::With(with) => Level::OPTION_LISTS.max(with.request.since()).max(with.options.level()),
         }

@@ -81,6 +81,7 @@ pub use orders::read::audit_log::StoredAuditEntry;
 pub use orders::read::listing::{BuyerChain, ListPage, Query};
 pub use orders::read::order_history::{OrderChange, OrderEvent, StoredOrderHistory};
 pub use orders::read::order_reader::StoredOrder;
+pub use orders::read::refunds::StoredRefund;
 pub use orders::start::aside::{OrderDamage, set_aside_in, why_set_aside};
 pub use orders::upkeep::backfill::PageBlock;
 pub use platform::{forget_cached, in_background};

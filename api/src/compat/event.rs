@@ -156,6 +156,7 @@ impl From<FeedChange> for Change {
             | FeedChange::SalePostponed { .. }
             | FeedChange::SaleCalledOff { .. }
             | FeedChange::SaleReopened { .. }
+            | FeedChange::RefundDue { .. }
             | FeedChange::Unknown => Self::Unknown,
         }
     }

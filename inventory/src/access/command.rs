@@ -186,6 +186,11 @@ pub enum OperatorCommand {
         /// `None` clears the notice.
         text: Option<Box<str>>,
     },
+    /// Open a SKU, but leave its pause or call-off, whenever that began.
+    EndClose {
+        /// The SKU or sale.
+        sku: SkuId,
+    },
 }
 
 impl OperatorCommand {
@@ -222,6 +227,7 @@ impl OperatorCommand {
             Self::Postpone { .. } => Level::POSTPONING,
             Self::Bar { .. } => Level::BARS,
             Self::Open { .. } => Level::OPEN_KEEPS_HALT,
+            Self::EndClose { .. } => Level::END_CLOSE,
             Self::SetNotice { .. } => Level::LINE_NOTICES,
         }
     }
@@ -250,7 +256,7 @@ impl OperatorCommand {
                 AuditAction::new("sku adjust", &name(adjust.sku), &format!("{:+}, {}", adjust.delta, adjust.reason))
             }
             Self::SetSale { sku, open } => AuditAction::new(if *open { "sku open" } else { "sku close" }, &name(*sku), ""),
-            Self::Open { sku, .. } => AuditAction::new("sku open", &name(*sku), ""),
+            Self::Open { sku, .. } | Self::EndClose { sku } => AuditAction::new("sku open", &name(*sku), ""),
             Self::RemoveSku { sku, .. } => AuditAction::new("sku remove", &name(*sku), ""),
             Self::RaiseLevel { to } => AuditAction::new("level raise", &to.to_string(), ""),
             Self::Member(command) => {
@@ -345,6 +351,7 @@ impl Command<'_> {
             | Self::Grant(_)
             | Self::SetMode { .. }
             | Self::Tick
+            | Self::SkipTime { .. }
             | Self::RaiseWithMembers { .. }
             | Self::By { .. } => return None,
         })

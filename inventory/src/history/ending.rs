@@ -63,7 +63,8 @@ impl Ending {
             | EventKind::Drawn { .. }
             | EventKind::Annotated { .. }
             | EventKind::Restocked { .. }
-            | EventKind::Blocked { .. } => None,
+            | EventKind::Blocked { .. }
+            | EventKind::RefundDue(_) => None,
         }
     }
 }

@@ -211,4 +211,25 @@ impl Level {
     pub const DOOR_KEYS: Self = Self::L14_REMEDIES;
     /// A build reports when it is short of memory, and when that ends.
     pub const PEERS_TELL_MEMORY: Self = Self::L14_REMEDIES;
+
+    /// A gap between two stamps stops the clock of every hold.
+    pub const OUTAGES: Self = Self::L15_PAYMENTS;
+    /// The clock of an offer stands still while its sale is postponed.
+    pub const POSTPONING_KEEPS_OFFERS: Self = Self::L15_PAYMENTS;
+    /// A hold can be extended until a time.
+    pub const EXTEND_UNTIL: Self = Self::L15_PAYMENTS;
+    /// A line stops a late confirm or an entered order only if a waiting buyer needs its units.
+    pub const LINES_JUDGE_BY_GOODS: Self = Self::L15_PAYMENTS;
+    /// A late confirm can get other seats, so the state knows which holds have named theirs.
+    pub const RESEATING: Self = Self::L15_PAYMENTS;
+    /// Staff can honour an expired order.
+    pub const HONOURING: Self = Self::L15_PAYMENTS;
+    /// History has a record of each refund.
+    pub const REFUND_RECORDS: Self = Self::L15_PAYMENTS;
+    /// An opening can end only a close.
+    pub const END_CLOSE: Self = Self::L15_PAYMENTS;
+    /// A waiting buyer can change her choices.
+    pub const CHOICES_CHANGE: Self = Self::L15_PAYMENTS;
+    /// An entered order takes only its own units from its buyer's place, and gives them back if it is undone.
+    pub const ENTERED_LOWERS_PLACE: Self = Self::L15_PAYMENTS;
 }

@@ -25,6 +25,8 @@ pub struct Board {
     pub changes: Option<BTreeMap<DrawChange, u64>>,
     /// Units of orders that staff have entered past the line.
     pub passed: u64,
+    /// How often buyers and shops have changed the choices of a waiting place.
+    pub choices_changed: u64,
     /// The next position in the serving order: the first one whose turn has not come.
     pub front: Rank,
     /// The hash of the draw's secret, which is published in advance: see [`draw_commitment`](crate::draw_commitment). `None` in a

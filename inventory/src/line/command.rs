@@ -114,6 +114,9 @@ pub enum PlaceChange {
     Remove,
     /// Lower the place's quantity to this number, which must not exceed the current one. The place keeps its turn.
     Lower(u32),
+    /// Give the place the [choices](crate::OrderOption::Choices) of the request: its own in their order, without any that are finally sold
+    /// out, followed by new ones. The place keeps its turn.
+    Choose,
 }
 
 impl LineCommand {

@@ -54,11 +54,11 @@ impl OrderOption {
 }
 
 impl OrderOptions {
-    /// Whether these options replace an order, take house seats, keep returned units off sale, or let staff enter or take back an order.
+    /// Whether these options replace an order, take house seats, keep returned units off sale, or let staff enter, honour or take back an order.
     #[inline]
     pub fn is_change(&self) -> bool {
-        use OrderOption::{Entered, Former, House, Replaces, TakeBack, WriteOff};
-        self.iter().any(|option| matches!(option, Replaces(_) | Former(_) | House | WriteOff | Entered(_) | TakeBack(_)))
+        use OrderOption::{Entered, Former, Honour, House, Replaces, TakeBack, WriteOff};
+        self.iter().any(|option| matches!(option, Replaces(_) | Former(_) | House | WriteOff | Entered(_) | TakeBack(_) | Honour(_)))
     }
 
     /// See [`OrderOption::Replaces`].

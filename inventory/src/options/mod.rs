@@ -12,6 +12,7 @@ mod entered;
 mod fast_codec;
 mod list;
 mod order;
+mod read;
 mod sku;
 mod take_back;
 

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Entered, Optional, Options, TakeBack};
+use super::{Entered, Optional, Options, Passes, TakeBack};
 use crate::{
-    Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_TAG_BYTES, MAX_WHO_BYTES, Millis, OrderRef, OrderRequest, Request,
-    SeatPreference, Seated, Seats, SkuId, Stamp, Status, Who, is_presale_name,
+    ChainPayments, ChangePlace, Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_TAG_BYTES, MAX_WHO_BYTES, Millis, OrderRef,
+    OrderRequest, PlaceChange, RefundDue, Request, SeatPreference, Seats, Stamp, Status, Who, is_presale_name,
 };
 
 /// Longest [`OrderOption::Reference`], in characters.
@@ -91,6 +91,34 @@ pub enum OrderOption {
     InCallOff,
     /// In a join: the text by which the shop groups places, such as a hash of the buyer's network.
     Tag(Arc<str>),
+    /// In an extension: the hold lasts at least until this time.
+    Until {
+        /// The time.
+        until: Stamp,
+        /// When the first order in its chain of replacements was accepted. The longest hold counts from then.
+        began: Stamp,
+    },
+    /// A late confirm accepts other seats if its own are taken.
+    Reseat,
+    /// The order has got other seats. Appears only in the `Annotated` event that follows its late confirm.
+    Reseated,
+    /// In a confirm: the node has read the order's history, with its records of refunds. Its fields are those of
+    /// [`Forgotten`](Self::Forgotten). The confirm is refused as outdated if the order may have changed since.
+    HistoryRead {
+        /// An index that the node had applied before the read.
+        read_at: LogIndex,
+        /// The order's status as the node read it.
+        status: Status,
+    },
+    /// Staff confirm an expired order of any age, and override these rules. The request also needs a [`Payment`](Self::Payment) and
+    /// [`HistoryRead`](Self::HistoryRead).
+    Honour(Passes),
+    /// In a cancel: the payments that its refund record names. Required from [`Level::REFUND_RECORDS`] on.
+    Payments(Arc<ChainPayments>),
+    /// This confirm only writes the record of a refund. The request also needs [`HistoryRead`](Self::HistoryRead).
+    Refund(Arc<RefundDue>),
+    /// An entered order settles its buyer's waiting place whole, whatever goods of that sale it has.
+    SettlesPlace,
 }
 
 /// The options of a request or an event.
@@ -151,6 +179,14 @@ impl OrderOption {
             Self::TakenBack => Traits { rank: 22, level: Level::TAKE_BACK, is_kept: true, is_personal: false },
             Self::InCallOff => Traits { rank: 23, level: Level::CALL_OFFS_ARE_REMEMBERED, is_kept: false, is_personal: false },
             Self::Tag(_) => Traits { rank: 24, level: Level::JOIN_TAGS, is_kept: false, is_personal: true },
+            Self::Until { .. } => Traits { rank: 25, level: Level::EXTEND_UNTIL, is_kept: false, is_personal: false },
+            Self::Reseat => Traits { rank: 26, level: Level::RESEATING, is_kept: false, is_personal: false },
+            Self::Reseated => Traits { rank: 27, level: Level::RESEATING, is_kept: true, is_personal: false },
+            Self::HistoryRead { .. } => Traits { rank: 28, level: Level::REFUND_RECORDS, is_kept: false, is_personal: false },
+            Self::Honour(_) => Traits { rank: 29, level: Level::HONOURING, is_kept: false, is_personal: false },
+            Self::Payments(_) => Traits { rank: 30, level: Level::REFUND_RECORDS, is_kept: false, is_personal: true },
+            Self::Refund(_) => Traits { rank: 31, level: Level::REFUND_RECORDS, is_kept: false, is_personal: true },
+            Self::SettlesPlace => Traits { rank: 32, level: Level::ENTERED_LOWERS_PLACE, is_kept: false, is_personal: false },
         }
     }
 }
@@ -178,7 +214,15 @@ impl Optional for OrderOption {
             Self::SeatPreferences(preferences) => !preferences.is_empty(),
             Self::Entered(entered) => entered.is_in_bounds(),
             Self::TakeBack(back) => back.is_in_bounds(),
+            Self::Honour(passes) => *passes | Passes::ALL == Passes::ALL,
+            Self::Payments(payments) => payments.is_in_bounds(),
+            Self::Refund(refund) => refund.is_in_bounds(),
             Self::HoldTtl(_)
+            | Self::Until { .. }
+            | Self::Reseat
+            | Self::Reseated
+            | Self::HistoryRead { .. }
+            | Self::SettlesPlace
             | Self::By(_)
             | Self::Forgotten { .. }
             | Self::Seats(_)
@@ -215,19 +259,28 @@ impl OrderOption {
         self.is_kept() && !matches!(self, Self::Seats(_))
     }
 
-    fn fits(&self, request: &Request<'_>) -> bool {
+    pub(super) fn fits(&self, request: &Request<'_>) -> bool {
         match self {
             Self::HoldTtl(_) => matches!(request, Request::Order(order) if !order.confirm),
             Self::Reference(_) | Self::Metadata(_) | Self::Presale(_) | Self::Replaces(_) | Self::Former(_) | Self::CartBegan(_) => {
                 matches!(request, Request::Order(_))
             }
-            Self::House | Self::Entered(_) => matches!(request, Request::Order(order) if order.confirm),
+            Self::House | Self::Entered(_) | Self::SettlesPlace => matches!(request, Request::Order(order) if order.confirm),
             Self::WriteOff | Self::Audited(_) => {
                 matches!(request, Request::Cancel(_) | Request::CancelPart(_) | Request::Order(OrderRequest { confirm: true, .. }))
             }
-            Self::Choices(_) | Self::Tag(_) => matches!(request, Request::Join(_)),
-            Self::Payment(_) | Self::PaymentHash(_) | Self::NewestOrder(_) | Self::InCallOff => matches!(request, Request::Confirm(_)),
-            Self::Forgotten { .. } => matches!(request, Request::Cancel(_) | Request::CancelPart(_)),
+            Self::Choices(_) => matches!(request, Request::Join(_) | Request::ChangePlace(ChangePlace { change: PlaceChange::Choose, .. })),
+            Self::Tag(_) => matches!(request, Request::Join(_)),
+            Self::Until { .. } => matches!(request, Request::Extend(_)),
+            Self::Payment(_)
+            | Self::PaymentHash(_)
+            | Self::NewestOrder(_)
+            | Self::InCallOff
+            | Self::Reseat
+            | Self::HistoryRead { .. }
+            | Self::Honour(_)
+            | Self::Refund(_) => matches!(request, Request::Confirm(_)),
+            Self::Forgotten { .. } | Self::Payments(_) => matches!(request, Request::Cancel(_) | Request::CancelPart(_)),
             Self::SeatPreferences(_) => matches!(request, Request::Order(_) | Request::ReleasePart(_) | Request::CancelPart(_)),
             Self::Seats(_) => matches!(
                 request,
@@ -239,113 +292,8 @@ impl OrderOption {
                     | Request::CancelPart(_)
             ),
             Self::TakeBack(_) => matches!(request, Request::Cancel(_)),
-            Self::SeatsBack(_) | Self::ReplacedBy(_) | Self::TakenBack => false,
+            Self::SeatsBack(_) | Self::ReplacedBy(_) | Self::TakenBack | Self::Reseated => false,
             Self::By(_) => true,
         }
-    }
-}
-
-impl OrderOptions {
-    /// Builds a list from the three options that [`Level::L1_SHOPS`] serialized as fields.
-    pub fn of_order(hold_ttl: Option<Millis>, reference: Option<&str>, metadata: Option<&str>) -> Self {
-        let mut options = Self::NONE;
-        options.extend(hold_ttl.map(OrderOption::HoldTtl));
-        options.extend(reference.map(|text| OrderOption::Reference(text.into())));
-        options.extend(metadata.map(|text| OrderOption::Metadata(text.into())));
-        options
-    }
-
-    /// See [`OrderOption::HoldTtl`].
-    pub fn hold_ttl(&self) -> Option<Millis> {
-        self.iter().find_map(|option| if let OrderOption::HoldTtl(ttl) = option { Some(*ttl) } else { None })
-    }
-
-    /// See [`OrderOption::Reference`].
-    pub fn reference(&self) -> Option<&str> {
-        self.iter().find_map(|option| if let OrderOption::Reference(text) = option { Some(&**text) } else { None })
-    }
-
-    /// See [`OrderOption::Metadata`].
-    pub fn metadata(&self) -> Option<&str> {
-        self.iter().find_map(|option| if let OrderOption::Metadata(text) = option { Some(&**text) } else { None })
-    }
-
-    /// See [`OrderOption::Payment`].
-    pub fn payment(&self) -> Option<&str> {
-        self.iter().find_map(|option| if let OrderOption::Payment(text) = option { Some(&**text) } else { None })
-    }
-
-    /// See [`OrderOption::PaymentHash`].
-    pub fn payment_hash(&self) -> Option<Fingerprint> {
-        self.iter().find_map(|option| if let OrderOption::PaymentHash(hash) = option { Some(*hash) } else { None })
-    }
-
-    /// See [`OrderOption::By`].
-    pub fn author(&self) -> &Author {
-        self.iter().find_map(|option| if let OrderOption::By(author) = option { Some(author) } else { None }).unwrap_or(&Author::Shop)
-    }
-
-    /// See [`OrderOption::Presale`].
-    pub fn presale(&self) -> Option<&str> {
-        self.iter().find_map(|option| if let OrderOption::Presale(name) = option { Some(&**name) } else { None })
-    }
-
-    /// See [`OrderOption::Choices`]. Empty without that option.
-    pub fn choices(&self) -> &[SkuId] {
-        self.iter().find_map(|option| if let OrderOption::Choices(goods) = option { Some(&**goods) } else { None }).unwrap_or_default()
-    }
-
-    /// See [`OrderOption::Tag`].
-    pub fn tag(&self) -> Option<&str> {
-        self.iter().find_map(|option| if let OrderOption::Tag(text) = option { Some(&**text) } else { None })
-    }
-
-    /// See [`OrderOption::Forgotten`].
-    pub fn forgotten(&self) -> Option<(LogIndex, Status)> {
-        self.iter().find_map(|option| if let OrderOption::Forgotten { read_at, status } = *option { Some((read_at, status)) } else { None })
-    }
-
-    /// See [`OrderOption::SeatPreferences`]. Empty without that option.
-    #[inline]
-    pub fn seat_preferences(&self) -> &[SeatPreference] {
-        self.iter().find_map(|option| if let OrderOption::SeatPreferences(all) = option { Some(&**all) } else { None }).unwrap_or_default()
-    }
-
-    /// See [`OrderOption::Seats`]. Empty without that option.
-    #[inline]
-    pub fn seats(&self) -> &[Seated] {
-        self.iter().find_map(|option| if let OrderOption::Seats(all) = option { Some(&**all) } else { None }).unwrap_or_default()
-    }
-
-    /// See [`OrderOption::SeatsBack`]. Empty without that option.
-    pub fn seats_back(&self) -> &[Seated] {
-        self.iter().find_map(|option| if let OrderOption::SeatsBack(all) = option { Some(&**all) } else { None }).unwrap_or_default()
-    }
-
-    /// Sets [`OrderOption::SeatPreferences`], unless `preferences` is empty. They are sorted by SKU, so the caller's order does not matter.
-    pub fn set_seat_preferences(&mut self, preferences: impl IntoIterator<Item = SeatPreference>) {
-        let mut preferences: Vec<SeatPreference> = preferences.into_iter().collect();
-        preferences.sort_by_key(|preference| preference.sku);
-        if !preferences.is_empty() {
-            self.set(OrderOption::SeatPreferences(preferences));
-        }
-    }
-
-    /// Sets [`OrderOption::Seats`], unless there are no seats.
-    pub fn set_seats(&mut self, seats: &[Seated]) {
-        if !seats.is_empty() {
-            self.set(OrderOption::Seats(seats.into()));
-        }
-    }
-
-    /// The options of a request that history copies and stores with the order.
-    pub(crate) fn kept_of_request(&self) -> impl Iterator<Item = &OrderOption> + Clone {
-        self.iter().filter(|option| option.is_noted())
-    }
-
-    /// Whether `request` may have these options.
-    pub(crate) fn fit(&self, request: &Request<'_>) -> bool {
-        let is_entered_payment = |option: &OrderOption| matches!(option, OrderOption::Payment(_)) && self.entered().is_some();
-        self.is_well_formed() && self.iter().all(|option| option.fits(request) || is_entered_payment(option))
     }
 }

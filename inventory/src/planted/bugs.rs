@@ -209,6 +209,30 @@ pub enum Planted {
     EnteredKeepsPlace,
     /// The units that an imported order has brought stay on sale when it is taken back.
     TakeBackKeepsUnits,
+    /// Holds run on during an outage.
+    OutageTakesHolds,
+    /// A hold gains the length of every outage twice, without a bound.
+    BonusUnbounded,
+    /// The first entry after a restore counts as the end of an outage.
+    RestoreIsOutage,
+    /// Offers run on while their sale is postponed.
+    PostponingTakesOffers,
+    /// An extension until a time has no bound.
+    UntilUnbounded,
+    /// A late confirm takes capacity that a buyer of other goods waits for.
+    LateTakesSharedCapacity,
+    /// A late confirm gets other seats although its buyer had named hers.
+    ReseatNamed,
+    /// Staff can honour a payment that was refused.
+    HonourRefused,
+    /// A partial return makes no refund record.
+    ReturnWithoutRefund,
+    /// A cancel is applied although its order has got a payment since the node read it.
+    RefundMissesPayment,
+    /// A choice that can still be served is dropped from a place.
+    DropLiveChoice,
+    /// A set-aside place that gains a choice is not queued for it.
+    NewChoiceNotQueued,
 }
 
 #[cfg(feature = "planted-bugs")]

@@ -23,17 +23,19 @@ impl Inventory {
             Entry::Command(stamp, _) => *stamp,
             Entry::Blank | Entry::Members(_) | Entry::Membership(_) => self.clock,
         };
-        self.clock = self.clock.max(stamp);
+        let before = self.clock;
+        self.clock = before.max(stamp);
         let mut cx = EntryContext::new(index, self.clock);
         let outcome = match entry {
             Entry::Blank => CommandOutcome::Done,
             Entry::Members(members) => self.set_members(&mut cx, Membership::of_voters(members)),
             Entry::Membership(membership) => self.set_members(&mut cx, membership.clone()),
             Entry::Command(_, command) => {
+                hooks::time_passed(self, &cx, before, command);
                 self.sweep(&mut cx);
                 let outcome = self.run(&mut cx, command);
                 self.touch_sales(&mut cx);
-                hooks::end_of_command(self, &mut cx);
+                hooks::end_of_command(self, &mut cx, command);
                 outcome
             }
         };
@@ -54,6 +56,7 @@ impl Inventory {
             Command::Grant(grants) => self.grant(cx, grants),
             Command::SetMode { skus, mode } => self.set_mode(cx, skus, *mode),
             Command::Tick => self.tick(cx),
+            Command::SkipTime { .. } => CommandOutcome::Done,
             Command::RaiseWithMembers { to, records } => self.raise_with_members(*to, records),
             _ => unreachable!("all other commands are those of operators"),
         }
@@ -73,7 +76,6 @@ impl Inventory {
     fn tick(&mut self, cx: &mut EntryContext) -> CommandOutcome {
         self.note_time(cx);
         self.forget_buyers(cx);
-        hooks::tick(self, cx);
         CommandOutcome::Done
     }
 

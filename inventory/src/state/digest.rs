@@ -93,6 +93,9 @@ impl Inventory {
         self.hash_seats(&mut hash);
         self.hash_if_set(&mut hash);
         self.pauses.hash_into(&mut hash);
+        if let Some(begin) = self.refunds_begin {
+            hash.u64(begin.0);
+        }
         self.imports.hash_into(&mut hash);
         self.remedies.hash_into(&mut hash);
         if self.level >= Level::DIGEST_COVERS_SETTINGS {
@@ -177,6 +180,7 @@ fn hash_event(hash: &mut Keyed, kind: &EventKind, buffer: &mut Vec<u8>) {
         }
         EventKind::Annotated { .. } | EventKind::Amended { .. } | EventKind::Restocked { .. } => hash.u64(10).bytes(encoded(kind, buffer)),
         EventKind::Blocked { .. } => hash.u64(11).bytes(encoded(kind, buffer)),
+        EventKind::RefundDue(_) => hash.u64(13).bytes(encoded(kind, buffer)),
         EventKind::Reduced { order, returned, left, .. } => {
             hash.u64(7).u64(order.index.0).u64(u64::from(order.position)).lines(returned).lines(left)
         }

@@ -1,9 +1,10 @@
 //! Hashes of requests. They need only the cluster's secret, so a node can hash a request without locking the state.
 
 use super::hashing::{Domain, Keyed};
+use crate::order::units_of;
 use crate::planted::{self, Planted};
 use crate::{
-    BuyerHash, Fingerprint, KeyHash, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, PlaceRef, Receipt, Secret, codec,
+    BuyerHash, Fingerprint, KeyHash, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, PlaceRef, Receipt, RefundId, Secret, codec,
 };
 
 /// Computes hashes keyed with a cluster's secret, which never changes after the bootstrap.
@@ -58,6 +59,25 @@ impl Hashes {
     /// Fingerprint of the id of a payment.
     pub fn payment(&self, id: &str) -> Fingerprint {
         Fingerprint(Keyed::new(&self.0, Domain::Payment).bytes(id.as_bytes()).narrow())
+    }
+
+    /// The id of the refund of a whole payment that was made for `order`. Without a payment, the id of a record that moves no money.
+    pub fn refund_of_payment(&self, order: OrderRef, payment: Option<Fingerprint>) -> RefundId {
+        let mut hash = Keyed::new(&self.0, Domain::Refund);
+        let id = RefundId(hash.u64(0).u64(order.index.0).u64(order.position.into()).u64(payment.map_or(0, |payment| payment.0)).wide());
+        if payment.is_some() { id.payable() } else { id.unpaid() }
+    }
+
+    /// The id of the refund of the `returned` units, after which the order has the lines `left`. Other SKUs than the returned ones do not
+    /// count, so their returns may be repeated in any order after a restore.
+    pub fn refund_of_part(&self, order: OrderRef, returned: &[OrderLine], left: &[OrderLine]) -> RefundId {
+        let (mut hash, mut sorted) = (Keyed::new(&self.0, Domain::Refund), OrderLines::from(returned));
+        sorted.sort_unstable();
+        hash.u64(1).u64(order.index.0).u64(order.position.into()).lines(&sorted);
+        for line in &sorted {
+            hash.u64(units_of(left, line.sku).into());
+        }
+        RefundId(hash.wide()).payable()
     }
 
     /// Hash of an imported order's id in the shop `source`.

@@ -57,6 +57,7 @@ pub(super) enum Domain {
     Presale = 20,
     SetStock = 21,
     Import = 22,
+    Refund = 23,
 }
 
 /// A hasher that is keyed with the cluster's secret.

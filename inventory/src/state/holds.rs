@@ -27,6 +27,8 @@ pub struct LiveHold<'a> {
 pub(super) struct Deadline {
     /// During a pause: the cluster time plus the time left.
     pub(super) until: Stamp,
+    /// When it would end if a postponement were taken back now. Otherwise equal to `until`.
+    pub(super) earliest: Stamp,
     /// A SKU whose running pause keeps the hold live.
     pub(super) paused_by: Option<SkuId>,
 }

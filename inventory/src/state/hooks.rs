@@ -12,16 +12,16 @@ use super::selling::Reason;
 use super::tables::records::{HeldOrder, Phase};
 use super::tables::sku::Use;
 use super::{Inventory, Sku};
-use crate::{Author, NodeId, OrderLine, OrderOptions, OrderRef, Refusal, Seated, Seats, SkuId, Stamp};
+use crate::{Author, Command, NodeId, OrderLine, OrderOptions, OrderRef, Refusal, Seated, Seats, SkuId, Stamp};
 
 /// An order's own lines, followed by those that they imply for sales.
 type AllLines<'a> = Cow<'a, [OrderLine]>;
 
 // What the core asks.
 
-/// Whether the SKU's waiting line gives this reason not to sell. Default: false.
-pub(super) fn line_claims(state: &Inventory, sku: &Sku, reason: Reason, clock: Stamp) -> bool {
-    state.line_claims(sku, reason, clock)
+/// Whether the SKU's waiting line gives this reason not to sell. With `taken`, only buyers who need those units count. Default: false.
+pub(super) fn line_claims(state: &Inventory, sku: &Sku, reason: Reason, clock: Stamp, taken: Option<&[OrderLine]>) -> bool {
+    state.line_claims(sku, reason, clock) && taken.is_none_or(|taken| state.is_awaited(sku.id, taken, reason == Reason::LeftWaiting))
 }
 
 /// Since when the goods have not been served because other goods are paused. Default: None.
@@ -79,6 +79,12 @@ pub(super) fn next_work(state: &Inventory) -> Option<Stamp> {
 
 // What the core tells.
 
+/// The clock has advanced from `before` for this command. No hold has expired yet.
+#[inline]
+pub(super) fn time_passed(state: &mut Inventory, cx: &EntryContext, before: Stamp, command: &Command<'_>) {
+    state.note_gap(cx, before, command);
+}
+
 /// An order has taken these units, implied lines included. A `new` order has its buyer and options, and a late confirm has none.
 #[inline]
 pub(super) fn units_taken(state: &mut Inventory, lines: &[OrderLine], node: NodeId, new: Option<(&str, &OrderOptions)>) {
@@ -88,9 +94,19 @@ pub(super) fn units_taken(state: &mut Inventory, lines: &[OrderLine], node: Node
     }
 }
 
-/// Somebody has returned these units of an order. An expiry is no return.
-pub(super) fn units_returned(state: &mut Inventory, order: OrderRef, lines: &[OrderLine], by: &Author) {
+/// Somebody has returned these units of an order. An expiry is no return. `is_cancelled` says that the order has ended by a cancel.
+pub(super) fn units_returned(
+    state: &mut Inventory,
+    cx: &mut EntryContext,
+    order: OrderRef,
+    lines: &[OrderLine],
+    by: &Author,
+    is_cancelled: bool,
+) {
     state.note_return_of_offer(order, lines, by);
+    if is_cancelled {
+        state.give_places_back(cx, order, lines);
+    }
 }
 
 /// An order's validated seats follow its units.
@@ -105,14 +121,12 @@ pub(super) fn phase_changed(state: &mut Inventory, order: OrderRef, lines: &[Ord
     state.note_phase_of_offer(order, lines, phase);
 }
 
-/// A command has run. A waiting line now turns free units into ordinary orders.
-pub(super) fn end_of_command(state: &mut Inventory, cx: &mut EntryContext) {
+/// A command has run. After a tick, the features forget what they no longer need. A waiting line then turns free units into ordinary orders.
+pub(super) fn end_of_command(state: &mut Inventory, cx: &mut EntryContext, command: &Command<'_>) {
+    if matches!(command, Command::Tick) {
+        state.forget_pauses(cx);
+        state.forget_imports();
+    }
     state.serve_lines(cx);
     state.watch_touched_draws(cx);
-}
-
-/// The leader has logged a tick, on which the features forget what they no longer need.
-pub(super) fn tick(state: &mut Inventory, cx: &EntryContext) {
-    state.forget_pauses(cx);
-    state.forget_imports();
 }

@@ -45,6 +45,14 @@ pub(super) const PACE_CREDIT: Millis = Millis(100);
 pub(super) const LINE_PAUSE: Millis = Millis(1_000);
 /// How many SKUs have their settings in one hash of the whole state. A million at once would stop all sales for a quarter of a second.
 pub(super) const COMPARED_SKUS: u32 = 256;
+/// Most outages that the state keeps apart. It keeps one only while a hold from before it may be live.
+pub(super) const MAX_OUTAGES: usize = 64;
+/// Most times of sales that the report of an outage names.
+pub(super) const MAX_MISSED_TIMES: usize = 16;
+/// Outages that are at most this far apart share a report.
+pub(super) const OUTAGES_APART: Millis = Millis(600_000);
+/// How long an idle leader may log nothing. While nothing is due, a gap counts as an outage only beyond this time.
+pub(super) const IDLE_GAP: Millis = Millis(10_000);
 
 // The following limits affect no outcome of `apply`.
 

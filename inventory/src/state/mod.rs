@@ -97,7 +97,7 @@ use snapshot::singles::Latest;
 use tables::deadlines::Deadlines;
 use tables::gradual_map::GradualMap;
 use tables::pages::{Packed, Pages};
-use tables::records::{Adjustment, Buyer, Hold, KeyEntry, OrderRecord, PartEntry};
+use tables::records::{Adjustment, Buyer, Hold, KeyEntry, Marks, OrderRecord, PartEntry};
 use tables::session::Sessions;
 use tables::sku_table::SkuTable;
 use tables::slots::Slots;
@@ -163,6 +163,10 @@ pub struct Inventory {
     erased_buyers: Pages<BuyerHash>,
     /// For each held or expired order that named a presale, the hash of the presale's name. See [`Level::HOLDS_KEEP_PRESALE`].
     presales: Pages<Fingerprint>,
+    /// Empty below [`Level::RESEATING`].
+    marks: Pages<Marks>,
+    /// The last entry before [`Level::REFUND_RECORDS`]. None below that level.
+    refunds_begin: Option<LogIndex>,
     /// Parameters that were added after the first release. They have their defaults below [`Level::MORE_PARAMS`].
     more_params: MoreParams,
     /// Where history begins, if an operator has dropped its older part. None below [`Level::DROP_HISTORY`].
@@ -230,6 +234,8 @@ impl Inventory {
             maps: Maps::default(),
             erased_buyers: Pages::new(secret),
             presales: Pages::new(secret),
+            marks: Pages::new(secret),
+            refunds_begin: None,
             more_params: MoreParams::default(),
             history_begin: None,
             monitors: Arc::default(),

@@ -10,6 +10,7 @@ use super::limits::HOLD_GRANULE;
 use super::tables::deadlines::Deadlines;
 use super::tables::records::Hold;
 use super::tables::session::Sessions;
+use crate::planted::{self, Planted};
 use crate::{Applied, Entry, FirstMember, Level, LogIndex, MemberRecords, Membership, Millis, NodeId, Policy, SkuId};
 
 impl Inventory {
@@ -94,6 +95,9 @@ impl Inventory {
         // The new cluster has no backup yet. The monitors stay, so that a program which nobody starts again becomes overdue.
         if self.level >= Level::RESTORES_ARE_RECORDED {
             self.latest.backup = None;
+        }
+        if !planted::is(Planted::RestoreIsOutage) {
+            self.excuse_gaps_until(self.clock);
         }
         self.stop_lines();
         self.stop_maps();

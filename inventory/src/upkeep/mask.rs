@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use crate::planted::{self, Planted};
-use crate::{BuyerHash, BuyerName, ErasedOrders, EventKind, KeyHash, Order, OrderOption};
+use crate::{BuyerHash, BuyerName, Doubt, ErasedOrders, EventKind, KeyHash, Order, OrderOption, RefundDue};
 
 /// Removes the personal data of erased orders from an event. Returns true if the event changed.
 pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
@@ -29,6 +29,7 @@ pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
             }
             changes
         }
+        EventKind::RefundDue(refund) => mask_refund(refund, erased),
         EventKind::Adjusted { sku: _, delta: _, stock: _, reason: _, reference: _ }
         | EventKind::SoldOut { sku: _ }
         | EventKind::BackInStock { sku: _ }
@@ -51,6 +52,21 @@ pub fn mask_order(order: &mut Order, erased: &ErasedOrders) -> bool {
     }
     previous.take_if(|previous| erased.contains(*previous));
     true
+}
+
+/// Removes the payments of erased orders from a refund, which then needs a person. Its id stays. Returns true if the refund changed.
+pub fn mask_refund(refund: &mut Arc<RefundDue>, erased: &ErasedOrders) -> bool {
+    let RefundDue { order, payments, key, id: _, reason: _, is_whole: _, lines: _, seats: _, earlier: _, doubt: _ } = &**refund;
+    let (has_payment, has_key) = (payments.iter().any(|paid| erased.contains(paid.order)), key.is_some() && erased.contains(*order));
+    if has_payment {
+        let refund = Arc::make_mut(refund);
+        refund.payments.retain(|paid| !erased.contains(paid.order));
+        refund.doubt = Some(Doubt::Erased);
+    }
+    if has_key {
+        Arc::make_mut(refund).key = None;
+    }
+    has_payment || has_key
 }
 
 fn needs_mask(order: &Order, erased: &ErasedOrders) -> bool {

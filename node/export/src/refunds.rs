@@ -1,16 +1,40 @@
-//! The export of refunds: a row for each line of a cancel.
+//! The exports of refunds: a row for each record, or for each line of a cancel of a sale.
 
-use holdfast_api::{Halt, Refund};
+use holdfast_api::{Halt, Refund, RefundRecord};
 
 use crate::orders::UNKNOWN;
 use crate::{Cell, name_list};
 
 /// The first row.
 #[rustfmt::skip]
-pub const HEADINGS: [&str; 15] = [
+pub const HEADINGS: [&str; 16] = [
     "order", "in_call_off", "buyer", "reference", "payments", "sku", "units", "seats", "from", "to", "retired", "cancelled_at", "index",
-    "replaces", "note",
+    "replaces", "note", "refund_id",
 ];
+
+/// The first row of the export of records.
+pub const RECORD_HEADINGS: [&str; 9] = ["id", "at", "order", "reason", "payments", "due", "earlier", "check", "index"];
+
+/// What is due by a record, in words.
+pub fn due(refund: &RefundRecord) -> String {
+    let lines = refund.lines.iter().map(|line| format!("{} × {}", line.quantity, line.sku));
+    if refund.whole_payment { "the whole payment".to_owned() } else { lines.collect::<Vec<_>>().join(", ") }
+}
+
+/// The row of a record.
+pub fn record_row(refund: &RefundRecord) -> Vec<Cell<'_>> {
+    vec![
+        Cell::text(&refund.id),
+        Cell::Time(refund.at),
+        Cell::text(&refund.order),
+        Cell::text(refund.reason.to_string()),
+        Cell::text(refund.payments.join(" ")),
+        Cell::text(due(refund)),
+        Cell::text(refund.earlier.join(" ")),
+        Cell::optional(refund.check.as_deref()),
+        Cell::Number(refund.index),
+    ]
+}
 
 /// Whether the refund belongs to the call-off, in one word.
 pub fn in_call_off(refund: &Refund) -> &'static str {
@@ -45,6 +69,7 @@ pub fn rows(refund: &Refund) -> impl Iterator<Item = Vec<Cell<'_>>> {
             refund.index.map_or(Cell::Empty, Cell::Number),
             Cell::optional(refund.replaces.as_deref()),
             Cell::text(&refund.note),
+            Cell::optional(refund.id.as_deref()),
         ]
     })
 }

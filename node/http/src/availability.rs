@@ -1,7 +1,8 @@
 //! `GET /v1/skus/{sku}/availability`: how many units are left.
 //!
 //! Like an order, this call reports "sold out" only from fresh state. That also applies to presales and to the SKUs under a sale. If the
-//! state is not fresh, the node requests a read index, and answers `stale` if none comes.
+//! state is not fresh, the node requests a read index, and answers `stale` if none comes. Any other answer may be two seconds
+//! old. A node that is cut off for longer would keep a sale closed that has opened, so it answers `stale` too.
 //!
 //! A response with units to buy may be cached for a second: if they are gone by then, the order is refused. A response with nothing to buy
 //! is never cached, because a buyer who reads it gives up.
@@ -85,8 +86,8 @@ pub(crate) async fn read_as_asked<P: Port, T, F: Future<Output = Result<T, Reply
     Ok((read_locally(app, |complete_until| read(sku, complete_until), has_sold_out).await?, true))
 }
 
-/// Runs `read` on this node's state, which may be slightly behind. If the result shows something as sold out and the state is not known to
-/// be fresh, waits for a read index and reads again.
+/// Runs `read` on this node's state, which may be slightly behind. Waits for a read index and reads again if the result shows something as sold
+/// out and the state is not known to be fresh, or if the node has had no read index for seconds.
 async fn read_locally<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     app: &App<P>,
     read: impl Fn(Stamp) -> F,
@@ -96,7 +97,7 @@ async fn read_locally<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     // Check freshness before reading. Checked afterwards, a read index that arrived in between would make a stale result seem fresh.
     let is_fresh = app.port.is_fresh();
     let now = read(app.port.fresh_as_of().unwrap_or_default()).await?;
-    if !has_sold_out(&now) || is_fresh {
+    if is_fresh || !has_sold_out(&now) && app.port.has_recent_read_index() {
         return Ok(now);
     }
     if !app.port.request_read_index().await {

@@ -73,6 +73,12 @@ pub const MAX_LOG_READS: u32 = 4;
 pub const MAX_REFUND_LINKS: usize = 1_000;
 /// Most orders in a page of refunds. Each needs its history, and a busy node must still respond within a client's timeout of 2 s.
 pub const MAX_REFUND_ORDERS: u32 = 200;
+/// Most records on a page of refunds, and most that one page looks at to find them.
+pub const REFUNDS_PAGE: (usize, usize) = (200, 4_000);
+/// Most refused payments that history keeps of one order. A further one has its refund only in the response.
+pub const MAX_REFUSED_PAYMENTS: usize = 16;
+/// How long `status` and the console report an outage.
+pub const OUTAGE_SHOWN_FOR: Millis = Millis(24 * 3_600_000);
 /// Most attempts of a step, such as a cancel, while another request changes the same order, for example by a partial return.
 pub const MAX_STEP_TRIES: u32 = 5;
 /// Attempts of a cancel with `any_age`. An attempt fails if any order in the same cancel slot is cancelled concurrently.

@@ -23,6 +23,12 @@ pub(crate) enum Planted {
     AnswerFromRequest,
     /// A replacement ignores `if_units`.
     IgnoreIfUnits,
+    /// The refund of a cancel names no payment of the orders that its order has replaced.
+    RefundIgnoresChain,
+    /// The refund of a refused payment is not written to history.
+    RefusalOnlyInResponse,
+    /// Staff can honour a payment whose refund is in history.
+    HonourIgnoresHistory,
     /// A confirm looks for its payment only in its own order, and not in the rest of the chain.
     NoticeIgnoresChain,
     /// A payment id that arrives after its order was replaced is never recorded.

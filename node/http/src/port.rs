@@ -84,6 +84,9 @@ pub trait Port: Send + Sync + 'static {
     /// Whether a majority has confirmed this node's state within [`READY_READ_INDEX_AGE`](crate::limits::READY_READ_INDEX_AGE).
     fn has_recent_read_index(&self) -> bool;
 
+    /// How many SKUs were ever created, as of the entries that this node has applied. It takes no lock.
+    fn sku_numbers(&self) -> u32;
+
     /// The version of the access policy that this node has applied. It includes every change of the policy up to any read index that this
     /// node has reached.
     fn policy_version(&self) -> u64;

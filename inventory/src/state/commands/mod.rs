@@ -56,7 +56,8 @@ impl Inventory {
         let is_so = self.is_so(command);
         let outcome = self.operate(cx, command);
         let (mut action, result) = (command.action(|sku| self.name_of(sku)), AuditResult::of(&outcome, is_so));
-        if let OperatorCommand::SetSale { sku, open: true } | OperatorCommand::Open { sku, .. } = command
+        if let OperatorCommand::SetSale { sku, open: true } | OperatorCommand::Open { sku, .. } | OperatorCommand::EndClose { sku } =
+            command
             && let Some(sku) = self.skus.get(*sku).filter(|sku| sku.halt.is_some())
         {
             action.detail = if sku.is_called_off() { "still called off" } else { "still paused" }.into();
@@ -74,6 +75,7 @@ impl Inventory {
             OperatorCommand::AdjustStock(adjust) => CommandOutcome::Sku(self.adjust_stock(cx, adjust)),
             OperatorCommand::SetSale { sku, open } => CommandOutcome::Sku(self.set_sale(cx, *sku, *open)),
             OperatorCommand::Open { sku, key } => CommandOutcome::Sku(self.open_once(cx, *sku, *key)),
+            OperatorCommand::EndClose { sku } => CommandOutcome::Sku(self.end_close(cx, *sku)),
             OperatorCommand::RemoveSku { sku, if_version } => CommandOutcome::Sku(self.remove_sku(cx, *sku, *if_version)),
             OperatorCommand::RaiseLevel { to } => self.raise_level(*to),
             OperatorCommand::Member(command) => CommandOutcome::Member(self.change_member(cx, command)),
@@ -139,6 +141,7 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::Bar { .. }
         | OperatorCommand::SetNotice { .. }
         | OperatorCommand::Open { .. }
+        | OperatorCommand::EndClose { .. }
         | OperatorCommand::RetireSku { .. }
         | OperatorCommand::RemoveSku { .. } => CommandOutcome::Sku(Err(of_sku)),
         OperatorCommand::RaiseLevel { .. } | OperatorCommand::AcceptGaps(_) => CommandOutcome::Done,

@@ -25,6 +25,7 @@ impl Inventory {
         }
         self.touch(cx, patch.sku, |sku| sku.version = version);
         self.skus.set_settings(patch.sku, settings);
+        self.follow_opening(patch.sku);
         Ok(SkuDone { sku: patch.sku, version, replayed: false, index: cx.index })
     }
 

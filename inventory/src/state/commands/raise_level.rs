@@ -21,6 +21,9 @@ impl Inventory {
         if self.level >= Level::CANCEL_AT_ANY_AGE && !self.slots.are_kept() {
             self.slots = Slots::after(self.last_index);
         }
+        if self.level >= Level::REFUND_RECORDS {
+            self.refunds_begin.get_or_insert(self.last_index);
+        }
         CommandOutcome::Done
     }
 

@@ -1,9 +1,9 @@
-//! `SetSale`, `Open`: stop or resume the selling of a SKU at once. The SKU's version does not change, because the version covers only the
+//! `SetSale`, `Open`, `EndClose`: stop or resume the selling of a SKU at once. The SKU's version does not change, because the version covers only the
 //! settings, and being stopped is not a setting.
 //!
 //! Opening also ends a pause or a call-off, because released programs see those as a stop. But from level 14 on, if the SKU was
 //! closed during its halt, opening ends only that close. A job that closes, adjusts and opens so leaves the halt as it found it. Only
-//! the key of `Open` tells its retry from a second opening.
+//! the key of `Open` tells its retry from a second opening. `EndClose` never ends a halt, also not one that began after the close.
 
 use crate::planted::{self, Planted};
 use crate::state::Inventory;
@@ -37,6 +37,18 @@ impl Inventory {
             self.remedies.note_opening(id, key);
         } else if self.remedies.was_opened_by(id, key) || self.is_set_to(id, true) {
             return Ok(SkuDone { sku: id, version, replayed: true, index: cx.index });
+        }
+        self.set_sale(cx, id, true)
+    }
+
+    pub(super) fn end_close(&mut self, cx: &mut EntryContext, id: SkuId) -> Result<SkuDone, SkuRefusal> {
+        let sku = self.skus.get(id).ok_or(SkuRefusal::Unknown)?;
+        let is_closed = self.is_closed_since_halt(id) || sku.stopped.is_some() && !sku.is_called_off();
+        if !is_closed {
+            return Ok(SkuDone { sku: id, version: sku.version, replayed: true, index: cx.index });
+        }
+        if sku.halt.is_some() {
+            self.remedies.set_closed_later(id, true);
         }
         self.set_sale(cx, id, true)
     }

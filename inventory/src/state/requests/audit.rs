@@ -1,35 +1,31 @@
 //! The entries that requests write into the audit log. All replicas must write the same texts, so changing one requires a new level.
 
 use crate::state::entry::EntryContext;
-use crate::state::tables::records::Phase;
 use crate::state::{Inventory, hooks};
-use crate::{AuditAction, AuditEntry, AuditResult, Author, EventKind, OrderLine, OrderOptions, OrderRef, Who, seal};
+use crate::{AuditAction, AuditEntry, AuditResult, Author, EventKind, OrderLine, OrderOptions, OrderRef, Status, Who, seal};
 
 impl Inventory {
-    /// Records who returned these units of an order whose status was `from`. A return by an operator gets an audit entry.
+    /// Records who returned these units of an order, which then has `status`. A return by an operator gets an audit entry.
     pub(in crate::state) fn record_return(
         &mut self,
         cx: &mut EntryContext,
         by: &Author,
-        from: Phase,
+        status: Status,
         order: OrderRef,
         lines: &[OrderLine],
     ) {
-        self.record_audit_entry(cx, by, if from == Phase::Held { "order release" } else { "order cancel" }, order, lines);
+        hooks::units_returned(self, cx, order, lines, by, status == Status::Cancelled);
+        if let Author::Operator(who) = by {
+            let what = if matches!(status, Status::Held { .. } | Status::Released) { "order release" } else { "order cancel" };
+            self.write_audit_entry(cx, who, what, order, (lines, ""));
+        }
     }
 
-    /// Like [`record_return`](Self::record_return), but `what` names the action in the audit entry.
-    pub(in crate::state) fn record_audit_entry(
-        &mut self,
-        cx: &mut EntryContext,
-        by: &Author,
-        what: &str,
-        order: OrderRef,
-        lines: &[OrderLine],
-    ) {
-        hooks::units_returned(self, order, lines, by);
+    /// Like [`record_return`](Self::record_return), for an order that another one replaces.
+    pub(in crate::state) fn record_replacement(&mut self, cx: &mut EntryContext, by: &Author, order: OrderRef, lines: &[OrderLine]) {
+        hooks::units_returned(self, cx, order, lines, by, false);
         if let Author::Operator(who) = by {
-            self.write_audit_entry(cx, who, what, order, (lines, ""));
+            self.write_audit_entry(cx, who, "order replace", order, (lines, ""));
         }
     }
 

@@ -14,7 +14,7 @@ use crate::state::sales::presales;
 use crate::state::selling::{Caller, Exception, Reason};
 use crate::state::tables::records::Buyer;
 use crate::state::{Inventory, Sku};
-use crate::{BuyerHash, Fingerprint, OrderLine, Refusal, SaleState, SessionId, SkuId, Stamp};
+use crate::{BuyerHash, Fingerprint, OrderLine, Passes, Refusal, SaleState, SessionId, SkuId, Stamp};
 
 /// For whom an order's lines are validated.
 #[derive(Clone, Copy)]
@@ -29,10 +29,20 @@ pub(in crate::state) struct Basket<'a> {
 pub(in crate::state) enum Hours<'a> {
     /// Each SKU must be on sale at this stamp, either to everybody or in the named presale.
     At(Stamp, Option<&'a str>),
-    /// For a late confirm. Before the opening time, the order must be admitted by its presale. The value is the hash of that presale's name.
-    Late(Option<Fingerprint>),
+    /// For a late confirm.
+    Late(&'a Late<'a>),
     /// Opening hours and stops are ignored.
     Any,
+}
+
+/// What a late confirm has besides its lines.
+pub(in crate::state) struct Late<'a> {
+    /// The hash of the name of its presale, which must admit it before the opening time.
+    pub(in crate::state) presale: Option<Fingerprint>,
+    /// Its own and its implied lines.
+    pub(in crate::state) all: &'a [OrderLine],
+    /// The rules that staff override.
+    pub(in crate::state) passes: Passes,
 }
 
 impl Inventory {
@@ -94,17 +104,23 @@ impl Inventory {
                 let stop = self.stop(sku, Caller::Order, clock, |exception| exception == Exception::InPresale && presale.is_some());
                 refuse_by_hours(sku, stop, clock, presale.is_some())?
             }
-            Hours::Late(own) => {
-                let is_met = |exception| exception == Exception::InPresale && self.fits_own_presale(sku, own, buyer, units);
+            Hours::Late(late) => {
+                let overrides_hours = late.passes.has(Passes::HOURS | Passes::PRESALE);
+                let is_met = |exception| {
+                    exception == Exception::InPresale && (overrides_hours || self.fits_own_presale(sku, late.presale, buyer, units))
+                };
                 match self.stop(sku, Caller::LateConfirm, self.clock, is_met) {
                     Some(Reason::NotOpen) => return Err(presales::full(sku)),
                     Some(reason) if !reason.is_of_line() => return Err(Refusal::Closed { sku: sku.id }),
+                    Some(reason) if late.passes.has(Passes::LINE) || self.passes_by_goods(sku, reason, late.all) => None,
                     stop => stop.map(|_| in_line(sku)),
                 }
             }
             Hours::Any => self.stop_by_line(sku, Caller::Order, self.clock, |_| false).map(|_| in_line(sku)),
         };
-        validate_limit(sku, buyer, units)?;
+        if !matches!(hours, Hours::Late(late) if late.passes.has(Passes::LIMIT)) {
+            validate_limit(sku, buyer, units)?;
+        }
         presale.map_or(Ok(()), |presale| presales::validate_limit(sku, presale, buyer, units))?;
         by_line.map_or(Ok(()), Err)?;
         validate_units(sku, session, u64::from(units))?;

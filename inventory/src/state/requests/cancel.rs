@@ -7,6 +7,7 @@
 //! The cancel of a replaced order is refused. The response "cancelled already" would let the shop refund a buyer who still has the goods
 //! through the replacement.
 
+use super::refund::Cancelled;
 use super::transition::{Ended, shared, transitioned};
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
@@ -43,6 +44,7 @@ impl Inventory {
         let content = self.checked_content(&found.record, step, options.seats()).filter(|_| !self.is_too_old(cx, &found, options));
         let order = content.map(Ended::from).ok_or(Outcome::Refused(Refusal::UnknownOrder))?;
         self.validate_cancel(order.lines, options.seats()).map_err(Outcome::Refused)?;
+        self.validate_payments(cx, options).map_err(Outcome::Refused)?;
         Ok((found.at, order))
     }
 
@@ -54,7 +56,8 @@ impl Inventory {
         options: &OrderOptions,
     ) -> Outcome {
         self.return_confirmed(cx, at, order, options.seats());
-        self.record_return(cx, options.author(), Phase::Confirmed, at.order(), order.lines);
+        self.record_return(cx, options.author(), Status::Cancelled, at.order(), order.lines);
+        self.record_cancelled(cx, at, Cancelled { lines: order.lines, seats: options.seats(), left: &[], key: None }, options);
         transitioned(at.order(), Status::Cancelled, true)
     }
 

@@ -46,16 +46,19 @@ impl Inventory {
     ) -> Result<bool, Refusal> {
         let found = self.find_for_step(cx, step, options.seats())?;
         let payment = options.payment().map(|id| Hashes::new(*self.secret()).payment(id)).or_else(|| options.payment_hash());
+        if payment.is_some() {
+            self.validate_refunds_were_read(&found, options)?;
+        }
         match found.record.phase {
             Phase::Held => self.confirm_hold(cx, &found)?,
             Phase::Expired if self.kept_payment(found.at, &found.record).is_some() => return Err(EXPIRED),
-            Phase::Expired => self.confirm_late(cx, proposer, step, &found, options.seats()).inspect_err(|refusal| {
+            Phase::Expired => self.confirm_late(cx, proposer, step, &found, options).inspect_err(|refusal| {
                 if let Some(refunded) = payment.filter(|_| *refusal == EXPIRED) {
                     self.keep_payment(found.at, refunded);
                 }
             })?,
             // The node has found that a call-off cancelled the order. It records its first payment, so that the list of refunds names it.
-            Phase::Cancelled if options.iter().any(|option| *option == OrderOption::InCallOff) => {
+            Phase::Cancelled if options.has(&OrderOption::InCallOff) => {
                 if let Some(first) = payment.filter(|_| self.kept_payment(found.at, &found.record).is_none()) {
                     self.amend(cx, found.at, first, Status::Cancelled, options);
                 }

@@ -1,10 +1,17 @@
-//! `Extend`: extends a hold, at most once. The extension is the shortest non-zero `hold_ttl` that the order's SKUs have now, or the default
-//! if all are zero. It is added to the old deadline, so a buyer loses no time by extending early.
+//! `Extend`: makes a hold last longer.
+//!
+//! A plain extension works once. It is the shortest non-zero `hold_ttl` that the order's SKUs have now, or the default if all are zero. It
+//! is added to the old deadline, so a buyer loses no time by extending early.
+//!
+//! An extension [until a time](crate::OrderOption::Until) works any number of times, and never shortens a hold. It must end within the
+//! longest hold, counted from the first order of the chain, plus one plain extension. Time in which the hold's clock stood still does not
+//! count. It uses the plain extension up only if it needs that time.
 
 use super::transition::{Found, transitioned};
-use crate::state::Inventory;
+use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::tables::records::{HeldOrder, Hold, Phase};
+use crate::state::{Inventory, hooks};
 use crate::{OrderOptions, Outcome, Refusal, Transition};
 
 impl Inventory {
@@ -14,22 +21,41 @@ impl Inventory {
             Err(refusal) => return Outcome::Refused(refusal),
         };
         match (found.record.phase, &found.held) {
-            (Phase::Held, Some(held)) if held.extended => transitioned(step.order, self.status_of_hold(held), false),
-            (Phase::Held, Some(held)) => self.extend_hold(cx, step, &found, held),
+            (Phase::Held, Some(held)) => match self.decide_extension(held, options) {
+                Ok(Some(extended)) => self.extend_hold(cx, step, &found, extended),
+                Ok(None) => transitioned(step.order, self.status_of_hold(held), false),
+                Err(refusal) => Outcome::Refused(refusal),
+            },
             (Phase::Expired, _) => Outcome::Refused(Refusal::HoldExpired { refund_required: false }),
             _ => Outcome::Refused(self.wrong_state(&found)),
         }
     }
 
-    fn extend_hold(&mut self, cx: &mut EntryContext, step: &Transition<'_>, found: &Found, held: &HeldOrder) -> Outcome {
+    /// The hold after the extension. None if it stays as it is.
+    fn decide_extension(&self, held: &HeldOrder, options: &OrderOptions) -> Result<Option<HeldOrder>, Refusal> {
         let more = self.shortest_hold(&held.order.lines).unwrap_or(self.params().default_hold_ttl);
-        let extended = HeldOrder { until: held.until + more, extended: true, ..held.clone() };
+        let Some((wanted, began)) = options.until() else {
+            return Ok((!held.extended).then(|| HeldOrder { until: held.until + more, extended: true, ..held.clone() }));
+        };
+        let end = hooks::deadline(self, held).earliest;
+        let Some((longest, sku)) = self.longest_hold(&held.order.lines).filter(|_| wanted > end) else { return Ok(None) };
+        let until = held.until + (wanted - end);
+        // An offer may last longer than the longest hold, and still has its plain extension.
+        let unextended = if held.extended { began + longest } else { held.until.max(began + longest) };
+        if until > unextended + more && !planted::is(Planted::UntilUnbounded) {
+            return Err(Refusal::HoldTooLong { sku, most: end + ((unextended + more) - held.until) - self.clock });
+        }
+        Ok(Some(HeldOrder { until, extended: held.extended || until > unextended, ..held.clone() }))
+    }
+
+    fn extend_hold(&mut self, cx: &mut EntryContext, step: &Transition<'_>, found: &Found, extended: HeldOrder) -> Outcome {
+        let order = extended.order.clone();
         let status = self.status_of_hold(&extended);
         // Change the state. The old deadline stays in `hold_deadlines`. When it is due, `expire_holds` skips it, because the order now has
         // a later one.
         self.hold_deadlines.push(extended.until, found.at);
         self.held.update(found.at, |held| *held = Hold::new(extended));
-        self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());
+        self.record_change(cx, found.at, Some(order), found.seats.clone());
         transitioned(step.order, status, true)
     }
 }

@@ -4,7 +4,7 @@
 //! Every order hashes to one of a fixed number of *slots*. A confirmed order changes only when it returns units, and each return stores the
 //! entry's log index in the order's slot. So the order is unchanged if its slot is not above `read_at`, the index of the read. Ordinary
 //! cancels update the slot too: a node may read an order that is then cancelled normally and forgotten before the node's own cancel is
-//! applied.
+//! applied. From level 15 on, a refund record and an honoured order update the slot as well.
 
 use super::transition::Found;
 use crate::planted::{self, Planted};
@@ -40,6 +40,23 @@ impl Inventory {
             (Err(Refusal::UnknownOrder), Some((read_at, status))) => self.recall(cx, step, options.seats(), read_at, status),
             (found, _) => found,
         }
+    }
+
+    /// Finds the order, of any age, whose history a node [has read](crate::OrderOption::HistoryRead). Refuses if the order may have got
+    /// another status or a refund record since.
+    pub(in crate::state) fn find_as_read(
+        &mut self,
+        cx: &mut EntryContext,
+        step: &Transition<'_>,
+        options: &OrderOptions,
+    ) -> Result<Found, Refusal> {
+        let (read_at, status) = options.history_read().ok_or(Refusal::UnknownOrder)?;
+        let found = match self.find_for_step(cx, step, options.seats()) {
+            Err(Refusal::UnknownOrder) => self.recall(cx, step, options.seats(), read_at, status)?,
+            found => found?,
+        };
+        let has_status = found.record.status().map_or(matches!(status, Status::Held { .. }), |now| now == status);
+        if has_status && self.last_cancel_in_slot(step.order) <= read_at { Ok(found) } else { Err(Refusal::OrderChanged) }
     }
 
     /// Whether a confirmed order is too old for a cancel with these options.

@@ -1,67 +1,129 @@
 //! A *late confirm*: the `Confirm` of an order whose hold has expired.
 //!
 //! It is refused unless the SKU of every line allows it. It is then validated like a new order against the limits, its presale and the
-//! available units, but it ignores `max_orders`, and fewer reasons stop it (`selling/table.rs`). It must get the same seats as before. That
-//! also applies if its SKUs have moved to or from a seat map since.
+//! available units, but it ignores `max_orders`, and fewer reasons stop it (`selling/table.rs`).
+//!
+//! It must get the same seats as before, also if its SKUs have moved to or from a seat map since: the shop may have printed them. Only a
+//! confirm that [asks for it](crate::OrderOption::Reseat) gets the best seats that are left instead, and only if the buyer had named none.
 
 use std::borrow::Cow;
 
-use super::basket::{Basket, Hours};
+use super::basket::{Basket, Hours, Late};
 use super::transition::{Ended, Found, shared};
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::requests::batch::Proposer;
-use crate::state::tables::records::Phase;
+use crate::state::tables::records::{Marks, Phase};
 use crate::state::tables::sku::{Taken, Use};
-use crate::state::{Inventory, Sku, hooks};
-use crate::{LateConfirm, OrderLine, Refusal, Seated, Transition};
+use crate::state::{Inventory, Sku, hashing, hooks};
+use crate::{Content, LateConfirm, OrderLine, OrderOption, OrderOptions, Refusal, SeatPreference, Seated, Seats, Transition};
 
 /// The refusal of a payment that has come too late.
 pub(super) const EXPIRED: Refusal = Refusal::HoldExpired { refund_required: true };
 
+/// A validated late confirm.
+pub(in crate::state) struct LateDecision<'a> {
+    order: Ended<'a>,
+    /// The order's own lines, and those that they imply.
+    all: Cow<'a, [OrderLine]>,
+    seats: Option<Seats>,
+    /// The order's content, if it gets other seats.
+    reseated: Option<&'a Content<'a>>,
+}
+
 impl Inventory {
+    /// If the units are in other nodes' slices, the caller may retry. Every other refusal requires a refund.
     pub(super) fn confirm_late(
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
         step: &Transition<'_>,
         found: &Found,
-        seats: &[Seated],
+        options: &OrderOptions,
     ) -> Result<(), Refusal> {
+        let decision = self.decide_late(cx, proposer, step, found, options);
+        let decision = decision.map_err(|refusal| if matches!(refusal, Refusal::Refilling { .. }) { refusal } else { EXPIRED })?;
+        self.carry_out_late(cx, proposer, found, decision);
+        Ok(())
+    }
+
+    pub(in crate::state) fn decide_late<'a>(
+        &self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        step: &'a Transition<'_>,
+        found: &'a Found,
+        options: &OrderOptions,
+    ) -> Result<LateDecision<'a>, Refusal> {
         // If this entry has just expired the order, `found` still has its buyer and lines. Otherwise the command must carry them.
         let own = found.held.as_ref().map(|held| (Ended::from(&*held.order), found.seats.as_deref().unwrap_or_default()));
-        let order = own.or_else(|| self.checked_content(&found.record, step, seats).map(|content| (Ended::from(content), seats)));
-        let (order, seats) = order.ok_or(EXPIRED)?;
-        match hooks::validate_seats(self, order.lines, seats, Use::Free) {
-            Err(Refusal::Seats { .. }) if planted::is(Planted::LateConfirmTakesSold) => {}
-            checked => checked.map_err(|_| EXPIRED)?,
+        let content = self.checked_content(&found.record, step, options.seats());
+        let (order, seats) = own.or_else(|| Some((Ended::from(content?), options.seats()))).ok_or(EXPIRED)?;
+        let allowed = |sku: &Sku| sku.settings.late_confirm == LateConfirm::Reacquire;
+        if options.honour().is_none() && !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {
+            return Err(EXPIRED);
         }
-        let all = self.validate_late(proposer, found, order)?;
-        // Validation is done: change the state.
+        let reseated = match hooks::validate_seats(self, order.lines, seats, Use::Free) {
+            Err(Refusal::Seats { .. }) if planted::is(Planted::LateConfirmTakesSold) => None,
+            Err(Refusal::Seats { .. }) if content.is_some() && self.may_reseat(found, options) => content,
+            checked => checked.map(|()| None)?,
+        };
+        let (buyer, all) = (self.buyers.get(self.buyer_hash(order.buyer)), self.with_implied(order.lines));
+        let late = Late { presale: self.presales.get(found.at).copied(), all: &all, passes: options.honour().unwrap_or_default() };
+        let all = self.validate_basket(Basket { session: Some(proposer.session), buyer }, Hours::Late(&late), order.lines)?;
+        let (all, seats) = match reseated {
+            Some(_) => hooks::pick_seats(self, cx, order.lines, &self.like(order.lines, seats), Ok(all))?,
+            None => (all, shared(seats)),
+        };
+        Ok(LateDecision { order, all, seats, reseated })
+    }
+
+    pub(in crate::state) fn carry_out_late(
+        &mut self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        found: &Found,
+        decision: LateDecision<'_>,
+    ) {
+        let LateDecision { order, all, seats, reseated } = decision;
         self.take_units(cx, proposer, if planted::is(Planted::LateConfirmSkipsSale) { order.lines } else { &all }, Taken::Confirmed, None);
         if !planted::is(Planted::LateConfirmWithoutSeats) {
-            hooks::move_seats(self, seats, Use::Free, Use::Confirmed);
+            hooks::move_seats(self, seats.as_deref().unwrap_or_default(), Use::Free, Use::Confirmed);
         }
         if !planted::is(Planted::LateConfirmUncounted) {
             self.count(order.buyer, found.at, &all);
         }
+        if let Some(content) = reseated {
+            let fingerprint = hashing::content_fingerprint(self.secret(), content, seats.as_deref().unwrap_or_default());
+            self.orders.update(found.at, |record| record.content = fingerprint);
+        }
         self.set_phase(cx, found.at, Phase::Confirmed, order.lines, order.created);
-        self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()), shared(seats));
-        Ok(())
+        self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()), seats);
+        if reseated.is_some() {
+            cx.annotate(found.at.order(), &OrderOption::Reseated.into());
+        }
     }
 
-    /// Validates a late confirm. Returns the order's own lines and the implied lines of the sales above them. If the units are in other
-    /// nodes' slices, the caller may retry. Every other refusal requires a refund.
-    fn validate_late<'a>(&self, proposer: Proposer, found: &Found, order: Ended<'a>) -> Result<Cow<'a, [OrderLine]>, Refusal> {
-        let allowed = |sku: &Sku| sku.settings.late_confirm == LateConfirm::Reacquire;
-        if !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {
-            return Err(EXPIRED);
-        }
-        let buyer = self.buyers.get(self.buyer_hash(order.buyer));
-        let hours = Hours::Late(self.presales.get(found.at).copied());
-        self.validate_basket(Basket { session: Some(proposer.session), buyer }, hours, order.lines).map_err(|refusal| match refusal {
-            Refusal::Refilling { .. } => refusal,
-            _ => EXPIRED,
-        })
+    /// The state does not know whether an order from before level 15 has named its seats. Staff may move any buyer.
+    fn may_reseat(&self, found: &Found, options: &OrderOptions) -> bool {
+        let is_known = self.refunds_begin.is_some_and(|begin| begin < found.at.order().index);
+        let named_none = is_known && (!self.has_mark(found.at, Marks::NAMED_SEATS) || planted::is(Planted::ReseatNamed));
+        options.has(&OrderOption::Reseat) && (named_none || options.honour().is_some())
+    }
+
+    /// The options of an order for seats like these: for the same journeys, and side by side. Where all its seats of one map are still
+    /// free, it asks for those.
+    fn like(&self, lines: &[OrderLine], seats: &[Seated]) -> OrderOptions {
+        let is_free = |seated: &Seated| {
+            let line: Vec<OrderLine> = lines.iter().copied().filter(|line| line.sku == seated.sku).collect();
+            hooks::validate_seats(self, &line, std::slice::from_ref(seated), Use::Free).is_ok()
+        };
+        let mut options = OrderOptions::NONE;
+        options.set_seat_preferences(seats.iter().map(|seated| {
+            let stays = seats.iter().filter(|other| other.map == seated.map).all(is_free);
+            let seats = seated.seats.iter().copied().filter(|_| stays).collect();
+            SeatPreference { sku: seated.sku, journey: Some(seated.journey), seats, apart: false }
+        }));
+        options
     }
 }

@@ -6,6 +6,7 @@
 //! | `order`, `basket` | a new order; the validation of its lines |
 //! | `confirm`, `late_confirm`, `release`, `extend`, `cancel` | one file for each step of an order |
 //! | `transition`, `audit` | what all steps share; their entries in the audit log |
+//! | `refund` | the record of a refund |
 //! | `forgotten` | cancels at any age |
 //! | `return_units` | a node gives units of its slice back |
 
@@ -24,6 +25,7 @@ mod extend;
 mod forgotten;
 mod late_confirm;
 pub(super) mod order;
+pub(super) mod refund;
 mod release;
 mod return_units;
 pub(super) mod transition;
@@ -51,6 +53,12 @@ impl Inventory {
             Request::Order(order_request) => self.place_order(cx, proposer, order_request, (options, options.fit(bare)), hashes),
             Request::OrderWith(_) | Request::With(_) => unreachable!("options do not nest"),
             _ if !options.fit(bare) => Outcome::Refused(Refusal::UnknownOrder),
+            Request::Confirm(step) if let Some(refund) = options.refund() => {
+                self.record_refused(cx, step, options, refund).unwrap_or_else(Outcome::Refused)
+            }
+            Request::Confirm(step) if options.honour().is_some() => {
+                self.honour(cx, proposer, step, options).unwrap_or_else(Outcome::Refused)
+            }
             Request::Confirm(step) => self.confirm(cx, proposer, step, options),
             Request::Release(step) => self.release(cx, step, options),
             Request::Cancel(step) if let Some(back) = options.take_back() => {
@@ -64,7 +72,7 @@ impl Inventory {
             Request::CancelPart(part) => self.return_part(cx, part, Phase::Confirmed, options),
             Request::Join(join) => self.join(cx, join, options.choices(), options.tag()),
             Request::Leave { place, apply_before } => self.leave(cx, *place, *apply_before, options.author()),
-            Request::ChangePlace(change) => self.change_place(cx, change, options.author()),
+            Request::ChangePlace(change) => self.change_place(cx, change, options),
         }
     }
 }

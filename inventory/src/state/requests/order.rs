@@ -16,7 +16,7 @@ use crate::state::prefetch::prefetch_ahead;
 use crate::state::requests::batch::Proposer;
 use crate::state::sales::presales::running;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Buyer, HeldOrder, Hold, HoldNotes, KeyEntry, OrderRecord, Phase, key_kept_until};
+use crate::state::tables::records::{Buyer, HeldOrder, Hold, HoldNotes, KeyEntry, Marks, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::state::tables::sku::Use;
 use crate::state::{Hashes, Inventory, hashing, hooks};
@@ -82,6 +82,10 @@ impl Inventory {
             cx.annotate_with(order, options.iter().filter(is_noted));
             if let Some(name) = options.presale().filter(|_| decision.hold.is_some() && self.level >= Level::HOLDS_KEEP_PRESALE) {
                 self.presales.push(packed(order), Hashes::new(*self.secret()).presale(name));
+            }
+            let names_seats = options.seat_preferences().iter().any(|preference| !preference.seats.is_empty());
+            if names_seats && decision.hold.is_some() && self.level >= Level::RESEATING {
+                self.set_mark(packed(order), Marks::NAMED_SEATS, true);
             }
         }
         (order, status)

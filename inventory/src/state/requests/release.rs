@@ -18,7 +18,7 @@ impl Inventory {
                 self.record_return(
                     cx,
                     options.author(),
-                    Phase::Held,
+                    Status::Released,
                     step.order,
                     found.held.as_ref().map_or(&[], |held| &held.order.lines),
                 );

@@ -8,7 +8,7 @@ use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::hashing;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Buyer, Hold, OrderRecord, Phase, key_kept_until};
+use crate::state::tables::records::{Buyer, Hold, Marks, OrderRecord, Phase, key_kept_until};
 use crate::state::tables::sku::Taken;
 use crate::state::tables::sku::Use;
 use crate::state::{Inventory, hooks};
@@ -152,6 +152,7 @@ impl Inventory {
         });
         if phase != Phase::Expired {
             self.presales.remove(at);
+            self.set_mark(at, Marks::NAMED_SEATS, false);
         }
         hooks::phase_changed(self, at.order(), lines, phase);
         changed

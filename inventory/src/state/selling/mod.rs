@@ -12,7 +12,7 @@ pub(super) use table::{Caller, Exception, Reason};
 use super::sales::presales;
 use super::{Inventory, Sku, hooks};
 use crate::planted::{self, Planted};
-use crate::{Level, SkuId, Stamp};
+use crate::{Level, OrderLine, SkuId, Stamp};
 use table::{Cell, cell};
 
 /// Whether goods sell to a caller, and if not why.
@@ -52,8 +52,18 @@ impl Inventory {
         let is_planted = planted::is(if caller == Caller::Exchange { Planted::SwapPastLine } else { Planted::SellPastTheLine });
         sku.waiting.filter(|_| !is_planted)?;
         // The cell comes first, because asking the line costs more.
-        let stops = |reason: &Reason| self.stops(*reason, caller, sku, clock, &is_met) && hooks::line_claims(self, sku, *reason, clock);
+        let stops =
+            |reason: &Reason| self.stops(*reason, caller, sku, clock, &is_met) && hooks::line_claims(self, sku, *reason, clock, None);
         Reason::OF_LINE.into_iter().find(stops)
+    }
+
+    /// Whether a late confirm or an entered order passes this reason of a line, because no waiting buyer needs the units that it takes.
+    /// `taken` must include the implied lines.
+    pub(super) fn passes_by_goods(&self, sku: &Sku, reason: Reason, taken: &[OrderLine]) -> bool {
+        self.level >= Level::LINES_JUDGE_BY_GOODS
+            && reason.is_of_line()
+            && reason != Reason::Draw
+            && !hooks::line_claims(self, sku, reason, self.clock, Some(taken))
     }
 
     /// Whether goods sell to a caller who has no exception, considering the sales above them too.

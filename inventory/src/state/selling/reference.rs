@@ -15,6 +15,8 @@ const FOOT: &str = "
   if it has no more units of that SKU, if it takes house seats, or if the whole sale is past its closing time.
 * An [entered order](sale-rules.md#entered-orders) that overrides none of `hours`, `presale` and `line` counts as a new order or an exchange. The door's
   key cannot override `presale` or `line`, nor `hours` before the opening.
+* Waiting buyers stop a late confirm or an entered order only if they wait for its goods, or for capacity or seats that those goods share, and
+  if too few units would be left for all of them. A pending draw always stops both.
 * *By rank*: only buyers with an earlier rank come first. A line makes no offer before its draw, or of goods that it holds back.
 * Goods are *over* once they are called off or past their closing time. A closing time that passes during a pause counts when the pause ends.
 ";

@@ -2,7 +2,7 @@
 //!
 //! A snapshot is the bytes `MAGIC`, the format version, and then these parts: one `Head` with the state's small fields; the shard counts of
 //! the hash maps; SKUs; pages of idempotency keys, buyers and adjustments; pages of orders, holds, payments, erased orders, their buyers,
-//! and presales; chunks of deadlines; waiting lines; seats; halts; remedies; imports; one end with checksums.
+//! presales and marks; chunks of deadlines; waiting lines; seats; halts; outages and postponements; remedies; imports; one end with checksums.
 //!
 //! The order is fixed, so equal logs give equal bytes.
 //! Pages and chunks are written as they are in memory, without sorting or lookups. The order of their records is part of the state, because
@@ -23,15 +23,15 @@ use crate::fast_codec::Rest;
 use crate::state::Sku;
 use crate::state::features::imports::{Imported, ImportsEnd};
 use crate::state::features::lines::stored::LinePart;
-use crate::state::features::pauses::HaltPart;
+use crate::state::features::pauses::{ClockStopPart, HaltPart};
 use crate::state::features::remedies::RemedyPart;
 use crate::state::features::seats::stored::SeatPart;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Adjustment, Buyer, Hold, KeyEntry, OrderRecord, PartEntry};
+use crate::state::tables::records::{Adjustment, Buyer, Hold, KeyEntry, Marks, OrderRecord, PartEntry};
 use crate::state::tables::slots::Slots;
 use crate::{
-    AcceptedGaps, BuyerHash, Fingerprint, HistoryBegin, KeyHash, MemberRecords, Millis, Monitor, MoreParams, MoreSettings, Policy, SkuId,
-    SkuOptions,
+    AcceptedGaps, BuyerHash, Fingerprint, HistoryBegin, KeyHash, LogIndex, MemberRecords, Millis, Monitor, MoreParams, MoreSettings,
+    Policy, SkuId, SkuOptions,
 };
 
 /// First bytes of every snapshot.
@@ -72,6 +72,8 @@ const MONITORS: u8 = 26;
 const HALT: u8 = 27;
 const IMPORTS_END: u8 = 28;
 const REMEDY: u8 = 29;
+const CLOCK_STOPS: u8 = 30;
+const REFUNDS_BEGIN: u8 = 31;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -86,6 +88,7 @@ const ERASED: u8 = 138;
 const ERASED_BUYERS: u8 = 139;
 const PRESALES: u8 = 140;
 const IMPORTS: u8 = 141;
+const MARKS: u8 = 142;
 
 /// A decoded part of a snapshot.
 #[derive(Debug, PartialEq, Eq)]
@@ -127,6 +130,9 @@ pub(in crate::state) enum Part {
     Remedy(RemedyPart),
     Imports(Vec<(KeyHash, Imported)>),
     ImportsEnd(ImportsEnd),
+    ClockStops(ClockStopPart),
+    RefundsBegin(LogIndex),
+    Marks(Packed, Vec<(Packed, Marks)>),
 }
 
 impl Part {
@@ -148,6 +154,8 @@ impl Part {
             MONITORS => Self::Monitors(codec::decode(rest)?),
             REMEDY => Self::Remedy(codec::decode(rest)?),
             HALT => Self::Halt(codec::decode(rest)?),
+            CLOCK_STOPS => Self::ClockStops(codec::decode(rest)?),
+            REFUNDS_BEGIN => Self::RefundsBegin(codec::decode(rest)?),
             IMPORTS_END => Self::ImportsEnd(codec::decode(rest)?),
             RETIRED => Self::Retired(codec::decode(rest)?),
             SHORT => Self::Short(codec::decode(rest)?),
@@ -170,6 +178,7 @@ impl Part {
             ERASED => Self::Erased(Packed::read(rest)?, read_all(rest)?),
             ERASED_BUYERS => Self::ErasedBuyers(Packed::read(rest)?, read_all(rest)?),
             PRESALES => Self::Presales(Packed::read(rest)?, read_all(rest)?),
+            MARKS => Self::Marks(Packed::read(rest)?, read_all(rest)?),
             HELD => Self::Held(Packed(rest.number()?), read_counted(rest, |rest| rest.number().map(Packed))?),
             HOLDS_DUE => Self::HoldsDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),
             KEYS_DUE => Self::KeysDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),

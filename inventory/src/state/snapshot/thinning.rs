@@ -58,6 +58,7 @@ impl Thinning {
             Part::Payments(_, records) => thin_page(records, &state.payments, &mut self.orders, |_| true),
             Part::Erased(_, records) => thin_page(records, state.erased.pages(), &mut self.orders, |()| true),
             Part::ErasedBuyers(_, records) => thin_page(records, &state.erased_buyers, &mut self.orders, |_| true),
+            Part::Marks(_, records) => thin_page(records, &state.marks, &mut self.orders, |_| true),
             Part::Presales(_, records) => thin_page(records, &state.presales, &mut self.orders, |_| true),
             Part::Held(_, records) => {
                 thin_page(records, &state.held, &mut self.held, |hold| count_if_unseated(hold, state, &mut self.held_units));

@@ -9,7 +9,7 @@ use crate::state::limits::SNAPSHOT_CHUNK_BYTES;
 use crate::state::tables::deadlines::Deadlines;
 use crate::state::tables::pages::Packed;
 use crate::state::{Inventory, Session};
-use crate::{HistoryBegin, Level};
+use crate::{HistoryBegin, Level, LogIndex};
 
 /// Identifies a snapshot part that is still to be written, and where in the state its data is.
 enum PendingPart {
@@ -33,6 +33,9 @@ enum PendingPart {
     Erased(Packed),
     ErasedBuyers(Packed),
     Presales(Packed),
+    Marks(Packed),
+    RefundsBegin(LogIndex),
+    ClockStops,
     HoldsDue(u64, usize),
     KeysDue(u64, usize),
     OrdersDue(u64, usize),
@@ -98,6 +101,7 @@ impl Inventory {
         pending.extend(self.more_params.if_changed().map(|_| PendingPart::MoreParams));
         pending.extend(self.history_begin.map(PendingPart::HistoryBegin));
         pending.extend((!self.monitors.is_empty()).then_some(PendingPart::Monitors));
+        pending.extend(self.refunds_begin.map(PendingPart::RefundsBegin));
         pending.extend((0..self.skus.chunks()).map(PendingPart::Skus));
         pending.extend((0..self.keys.pages()).map(PendingPart::Keys));
         pending.extend((0..self.buyers.pages()).map(PendingPart::Buyers));
@@ -108,6 +112,7 @@ impl Inventory {
         pending.extend(self.erased.pages().page_keys().map(PendingPart::Erased));
         pending.extend(self.erased_buyers.page_keys().map(PendingPart::ErasedBuyers));
         pending.extend(self.presales.page_keys().map(PendingPart::Presales));
+        pending.extend(self.marks.page_keys().map(PendingPart::Marks));
         pending.extend(chunks_of(&self.hold_deadlines).map(|(bucket, at)| PendingPart::HoldsDue(bucket, at)));
         pending.extend(chunks_of(&self.key_deadlines).map(|(bucket, at)| PendingPart::KeysDue(bucket, at)));
         pending.extend(chunks_of(&self.order_deadlines).map(|(bucket, at)| PendingPart::OrdersDue(bucket, at)));
@@ -116,7 +121,7 @@ impl Inventory {
         pending.extend(chunks_of(&self.part_deadlines).map(|(bucket, at)| PendingPart::ReturnKeysDue(bucket, at)));
         pending.extend(self.lines.parts().map(PendingPart::Line));
         pending.extend(self.pending_seat_parts().map(PendingPart::Seats));
-        pending.extend([PendingPart::Halts, PendingPart::Remedies]);
+        pending.extend([PendingPart::Halts, PendingPart::ClockStops, PendingPart::Remedies]);
         pending.extend((0..self.imports.pages()).map(PendingPart::Imports));
         pending.extend((!self.imports.is_empty()).then_some(PendingPart::ImportsEnd));
         pending.push(PendingPart::End);
@@ -151,6 +156,9 @@ impl Inventory {
             PendingPart::Erased(first) => parts.erased(first, all(self.erased.pages().page(first))),
             PendingPart::ErasedBuyers(first) => parts.erased_buyers(first, all(self.erased_buyers.page(first))),
             PendingPart::Presales(first) => parts.presales(first, all(self.presales.page(first))),
+            PendingPart::Marks(first) => parts.marks(first, all(self.marks.page(first))),
+            PendingPart::RefundsBegin(begin) => parts.refunds_begin(begin),
+            PendingPart::ClockStops => self.pauses.clock_stop_parts().for_each(|part| parts.clock_stops(&part)),
             PendingPart::HoldsDue(bucket, at) => parts.holds_due(bucket, all(self.hold_deadlines.chunk(bucket, at))),
             PendingPart::KeysDue(bucket, at) => parts.keys_due(bucket, all(self.key_deadlines.chunk(bucket, at))),
             PendingPart::OrdersDue(bucket, at) => parts.orders_due(bucket, all(self.order_deadlines.chunk(bucket, at))),
@@ -186,7 +194,7 @@ impl Inventory {
     /// The checksum of the orders, plus those of the newer tables that are keyed by order. Empty tables add zero, so a state that does not
     /// use them has the same checksum as in older releases.
     pub(in crate::state) fn orders_sum(&self) -> u128 {
-        let later = [self.payments.sum(), self.erased.pages().sum(), self.erased_buyers.sum(), self.presales.sum()];
+        let later = [self.payments.sum(), self.erased.pages().sum(), self.erased_buyers.sum(), self.presales.sum(), self.marks.sum()];
         later.into_iter().fold(self.orders.sum(), u128::wrapping_add)
     }
 

@@ -24,5 +24,6 @@ impl Inventory {
         self.orders.remove(at);
         self.payments.remove(at);
         self.presales.remove(at);
+        self.marks.remove(at);
     }
 }

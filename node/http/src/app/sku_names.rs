@@ -1,8 +1,8 @@
 //! A cache that maps between the names and ids of SKUs.
 //!
 //! It lets an order find its SKU without locking the state, which would delay the next apply. An id always keeps its name, but the name of
-//! a removed or retired SKU can pass to a new SKU. An order that gets the old id from the cache is refused once, and asked to retry. To
-//! keep that rare, look-ups by name are cached only for SKUs that this node has sold, and so not for a SKU that was created by mistake.
+//! a removed or retired SKU can pass to a new SKU. So the id of a name is trusted only until the next SKU is created. An order that races
+//! with that creation is refused once, and asked to retry.
 
 use std::collections::HashMap;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, Weak};
@@ -10,6 +10,7 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, Weak};
 use holdfast_inventory::{Inventory, OrderLine, Plan, Seated, Seating, SkuId, Stops};
 
 use crate::limits::MAX_KNOWN_NAMES;
+use crate::port::Port;
 use crate::request::text::normal;
 
 /// The cached names and ids.
@@ -23,8 +24,8 @@ pub(crate) struct Names<'a>(RwLockReadGuard<'a, Known>);
 
 #[derive(Default)]
 struct Known {
-    /// The id for each SKU name. It has only SKUs that this node has sold.
-    by_name: HashMap<Arc<str>, SkuId>,
+    /// The id for each SKU name, with the number of SKUs at which it was last checked. It has only SKUs that this node has sold.
+    by_name: HashMap<Arc<str>, (SkuId, u32)>,
     by_id: HashMap<SkuId, Entry>,
 }
 
@@ -46,19 +47,29 @@ impl Entry {
 }
 
 impl SkuNames {
-    /// The id of a SKU, from the cache or from `inventory`.
-    pub(crate) fn id<'a>(&self, name: &str, inventory: impl FnOnce() -> RwLockReadGuard<'a, Inventory>) -> Option<SkuId> {
-        if let Some(id) = self.read().0.by_name.get(name) {
-            return Some(*id);
+    /// The id of a SKU, from the cache or from the state.
+    pub(crate) fn id(&self, name: &str, port: &impl Port) -> Option<SkuId> {
+        let cached = self.read().0.by_name.get(name).copied();
+        if let Some((id, _)) = cached.filter(|(_, numbers)| *numbers >= port.sku_numbers()) {
+            return Some(id);
         }
         // The cache's lock is already released here, so it is never held while the state is locked.
-        inventory().sku_id(&normal(name).ok()?)
+        let (id, numbers) = {
+            let inventory = port.inventory();
+            (inventory.sku_id(&normal(name).ok()?)?, inventory.sku_numbers())
+        };
+        if cached.is_some()
+            && let Some(known) = self.known.write().unwrap_or_else(PoisonError::into_inner).by_name.get_mut(name)
+        {
+            *known = (id, numbers);
+        }
+        Some(id)
     }
 
     /// Like [`id`](Self::id), but also finds a retired SKU. The Desk refuses new orders for it, but a retry must still get its existing
     /// order.
-    pub(crate) fn ordered<'a>(&self, name: &str, inventory: impl Fn() -> RwLockReadGuard<'a, Inventory>) -> Option<SkuId> {
-        self.id(name, &inventory).or_else(|| inventory().retired_sku_id(&normal(name).ok()?))
+    pub(crate) fn ordered(&self, name: &str, port: &impl Port) -> Option<SkuId> {
+        self.id(name, port).or_else(|| port.inventory().retired_sku_id(&normal(name).ok()?))
     }
 
     /// The plan and the stops of a SKU or of the sale above it, from the cache or from `inventory`.
@@ -133,7 +144,7 @@ impl SkuNames {
             (Arc::clone(&sku.name), inventory.sku_id(sku.name.as_str()))
         };
         let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
-        if known.by_name.get(name.as_str()) == Some(&id) {
+        if known.by_name.get(name.as_str()).is_some_and(|(cached, _)| *cached == id) {
             known.by_name.remove(name.as_str());
         }
         now.is_some_and(|now| now != id)
@@ -150,7 +161,7 @@ impl SkuNames {
         }
         for (id, entry) in found {
             if entry.is_sold {
-                known.by_name.insert(Arc::clone(&entry.name), id);
+                known.by_name.insert(Arc::clone(&entry.name), (id, 0));
             }
             known.by_id.insert(id, entry);
         }

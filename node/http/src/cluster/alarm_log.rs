@@ -23,7 +23,11 @@ struct Seen(BTreeMap<String, u64>);
 pub async fn run_alarm_log<P: Port>(port: P, metrics: Arc<Metrics>, stop: CancellationToken) {
     // Only callers get the gate's own `App`.
     let (app, mut seen) = (App::new(port, metrics, HttpLimits::default()), Seen::default());
+    let mut logged_outage = None;
     while let Some(lines) = stop.run_until_cancelled(Box::pin(next_troubles(&app))).await {
+        if let Some(outage) = super::outage::read(&app).filter(|outage| logged_outage.replace(outage.ended_at) != Some(outage.ended_at)) {
+            tracing::warn!("outage: {}", outage.sentence);
+        }
         for line in seen.due(lines) {
             tracing::warn!("{line}");
         }

@@ -29,6 +29,7 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health.lost = accepted.iter().map(|(gap, _)| gap).chain(lost).map(|gap| gap_to_api(gap, &accepted)).collect();
     health.lost.sort_unstable_by_key(|gap| (gap.from, gap.through));
     health.history_begin = app.history_begin();
+    health.last_outage = super::outage::read(app);
     health.alarms = crate::line::alarms::of_draws(app);
     health.alarms.extend(crate::skus::halt::alarms(app));
     health.capacities = capacities::read(&app.port);

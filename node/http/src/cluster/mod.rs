@@ -10,6 +10,7 @@ mod health;
 mod level;
 mod members;
 mod monitors;
+mod outage;
 mod overview;
 mod phase;
 mod probes;

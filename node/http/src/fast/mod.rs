@@ -238,7 +238,7 @@ impl<P: Port> FastOrders<P> {
         // Leave a URL with a query string to the ordinary handler. An unknown SKU goes there too, because refusing it needs a read index.
         let Some(name) = paths::decode(head.subject).filter(|_| !head.subject.contains(['?', '#'])) else { return Parsed::NotFast };
         self.let_in(&READ_AVAILABILITY, head.authorization, false, head.bytes, |app| {
-            let sku = app.names.id(&name, || app.port.inventory())?;
+            let sku = app.names.id(&name, &app.port)?;
             // Leave expensive reads to the ordinary handler, which coalesces them.
             availability::is_cheap(&app.port.inventory(), sku).then_some(Call::Availability(sku))
         })

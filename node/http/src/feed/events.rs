@@ -9,14 +9,14 @@ use axum::response::{IntoResponse, Response};
 use futures_util::{FutureExt, Stream, StreamExt, stream};
 use holdfast_api::headers::{HOLDFAST_CLUSTER, LAST_EVENT_ID};
 use holdfast_api::{EventId, FeedQuery, ProblemType};
-use holdfast_inventory::{LogIndex, check_visible};
+use holdfast_inventory::{Level, LogIndex, check_visible};
 use holdfast_storage::LogPosition;
 use http::header::{AUTHORIZATION, CACHE_CONTROL};
 use http::{HeaderMap, HeaderName, HeaderValue};
 use tokio::sync::Semaphore;
 
 use super::all::All;
-use super::history::{self, Ended, Selection};
+use super::history::{self, Ended, Refunds, Selection};
 use super::one_buyer::OneBuyer;
 use super::{FOLLOW_EVENTS, after, position};
 use crate::app::OpenStream;
@@ -33,17 +33,22 @@ const PASSED_ON_AS_IT_IS: HeaderValue = HeaderValue::from_static("no-store, no-t
 
 /// Streams all events: for operators.
 pub(crate) async fn events_all<P: Port>(caller: Caller<P>, query: QueryOf<FeedQuery>, headers: HeaderMap) -> Response {
-    let outcome = open(&caller, &caller.feeds.admin, with_shown_buyer(&caller, query), &headers).await;
+    let outcome = open(&caller, &caller.feeds.admin, with_shown_buyer(&caller, query), Refunds::Also, &headers).await;
     caller.respond(outcome)
 }
 
-/// Streams the events of one buyer's orders.
+/// Streams the events of one buyer's orders, or the refunds of all buyers to a shop.
 pub(crate) async fn events_own<P: Port>(caller: Caller<P>, query: QueryOf<FeedQuery>, headers: HeaderMap) -> Response {
-    let named = |query: FeedQuery| match query.buyer {
-        Some(_) => Ok(query),
-        None => Err(Reply::malformed_at("query/buyer", "The buyer is missing. Add ?buyer=… to the URL.")),
+    let checked = |query: FeedQuery| match (&query.buyer, query.refunds) {
+        (Some(_), _) => Ok(query),
+        (None, Some(true)) if query.sales == Some(true) => Err(Reply::malformed_at("query/sales", "Only the admin listener has `sales`.")),
+        (None, Some(true)) => caller.may_read_refunds().map(|()| query),
+        (None, _) => Err(Reply::malformed_at("query/buyer", "The buyer is missing. Add ?buyer=… to the URL.")),
     };
-    let outcome = open(&caller, &caller.feeds.api, with_shown_buyer(&caller, query).and_then(named), &headers).await;
+    let query = with_shown_buyer(&caller, query).and_then(checked);
+    // A crowd of buyers must not take the shop's place.
+    let places = if query.as_ref().is_ok_and(|query| query.buyer.is_none()) { &caller.feeds.admin } else { &caller.feeds.api };
+    let outcome = open(&caller, places, query, Refunds::Only, &headers).await;
     caller.respond(outcome)
 }
 
@@ -53,11 +58,13 @@ fn with_shown_buyer<P: Port>(caller: &Caller<P>, query: QueryOf<FeedQuery>) -> R
     Ok(query)
 }
 
-/// Opens an event stream. The semaphore `places` limits the open streams, and this stream holds one permit until it ends.
+/// Opens an event stream. The semaphore `places` limits the open streams, and this stream holds one permit until it ends. `refunds` is what
+/// `refunds=true` means at this listener.
 async fn open<P: Port>(
     caller: &Caller<P>,
     places: &Arc<Semaphore>,
     query: Result<FeedQuery, Reply>,
+    refunds: Refunds,
     headers: &HeaderMap,
 ) -> Result<Response, Reply> {
     let query = query?;
@@ -68,10 +75,18 @@ async fn open<P: Port>(
     if sales && query.buyer.is_some() {
         return Err(Reply::malformed_at("query/sales", "A buyer's feed has only orders. Leave out `sales` or `buyer`."));
     }
+    let refunds = if query.refunds == Some(true) { refunds } else { Refunds::No };
+    if refunds != Refunds::No && query.buyer.is_some() {
+        return Err(Reply::malformed_at("query/refunds", "A buyer's feed has only orders. Leave out `refunds` or `buyer`."));
+    }
     if caller.port.stopping().is_cancelled() {
         return Err(problem::of_unavailable(Unavailable::Draining));
     }
     caller.require_bootstrapped()?;
+    if refunds != Refunds::No {
+        // Below this level the reader would wait in vain while refunds fall due.
+        caller.ensure_level(Level::REFUND_RECORDS).await?;
+    }
     let now = *caller.port.applied().borrow();
     let next = start(headers, query.from, now)?;
     let counted = caller.take_share(Share::Stream)?;
@@ -84,7 +99,7 @@ async fn open<P: Port>(
     let open = OpenStream::new(caller.metrics.event_streams.clone(), permit);
     let refused = caller.clone().until_refused(&FOLLOW_EVENTS, headers.get(AUTHORIZATION).cloned()).map(move |()| drop(counted));
     let until = (!follows).then(|| history::end(caller));
-    let selection = Selection { imported: query.imported != Some(false), sales, until };
+    let selection = Selection { imported: query.imported != Some(false), sales, refunds, until };
     let mut response = match query.buyer {
         None => {
             let all = All::new(caller, next, selection, open);

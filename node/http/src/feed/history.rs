@@ -2,14 +2,15 @@
 
 use std::io;
 
-use holdfast_api::HistoryGap;
+use holdfast_api::{FeedChange, HistoryGap};
 use holdfast_inventory::{EventKind, LogIndex, Stamp};
-use holdfast_storage::LogPosition;
+use holdfast_storage::{LogPosition, StoredRefund};
 
 use super::item::{FeedItem, ItemKind, Reported, reported};
 use super::sale_change;
 use crate::app::{App, MissingHistory};
 use crate::limits::EVENT_READ_BYTES;
+use crate::orders::refunds;
 use crate::port::Port;
 
 /// Which events a reader gets.
@@ -17,12 +18,22 @@ use crate::port::Port;
 pub(super) struct Selection {
     pub(super) imported: bool,
     pub(super) sales: bool,
+    pub(super) refunds: Refunds,
     /// The reader has caught up at this position. `None` follows for ever.
     pub(super) until: Option<LogPosition>,
 }
 
+/// Whether a reader gets the events `refund-due`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Refunds {
+    No,
+    Also,
+    /// It gets no other event but gaps.
+    Only,
+}
+
 impl Selection {
-    pub(super) const USUAL: Self = Self { imported: true, sales: false, until: None };
+    pub(super) const USUAL: Self = Self { imported: true, sales: false, refunds: Refunds::No, until: None };
 
     pub(super) fn ends_before(self, next: LogPosition) -> bool {
         self.until.is_some_and(|until| next >= until)
@@ -80,9 +91,17 @@ pub(super) fn read<P: Port>(app: &App<P>, from: LogPosition, selection: Selectio
         return Ok(Chunk::of_gap(lacks.name(&lost)));
     }
     let missing = &lacks.missing;
+    let asked_from = from;
+    let from = if selection.refunds == Refunds::Only {
+        // Skip to the next refund, but over no missing page.
+        let stop = missing.iter().find(|range| range.through >= from.0).map_or(end, |range| range.from.min(end));
+        app.port.orders().first_refund_in(from, stop)?.unwrap_or(stop).max(from)
+    } else {
+        from
+    };
     let mut chunk = Chunk { events: Vec::new(), next: from, stamp: None, rest: Rest::More };
     let read = app.port.orders().events(from, EVENT_READ_BYTES)?;
-    if let Some(dropped) = app.dropped_with(from.0) {
+    if let Some(dropped) = app.dropped_with(asked_from.0) {
         return Ok(Chunk::of_gap(dropped));
     }
     if read.is_empty() {
@@ -98,6 +117,13 @@ pub(super) fn read<P: Port>(app: &App<P>, from: LogPosition, selection: Selectio
             return Ok(Chunk { next: log_position, rest: Rest::End, ..chunk });
         }
         let converted = match event.kind {
+            EventKind::RefundDue(refund) if selection.refunds != Refunds::No => {
+                let shown = refunds::to_api(app, &StoredRefund { log_position, stamp: at, refund });
+                shown.map_or(Reported::ContentMissing, |shown| {
+                    Reported::Event(ItemKind::Stock { change: Box::new(FeedChange::refund_due(shown)), is_retired: false, moved: None })
+                })
+            }
+            _ if selection.refunds == Refunds::Only => Reported::Nothing,
             EventKind::Acted(entry) if selection.sales => sale_change::reported(app, index, &entry, &lacks)?,
             kind => reported(app, log_position, (kind, read.peek().map(|(_, _, next)| &next.kind)), &lacks, &mut annotations)?,
         };

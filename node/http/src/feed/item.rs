@@ -28,7 +28,7 @@ pub(super) struct FeedItem {
 pub(super) enum ItemKind {
     /// An order has changed. The content has the order lines that remain after the change.
     Order(Box<Content>, Status, OrderUpdate),
-    /// A SKU's stock, sale or waiting line has changed. Only operators see this. `moved` is set if the stock has changed.
+    /// A SKU's stock, sale or waiting line has changed, or a refund is due. No buyer sees this. `moved` is set if the stock has changed.
     Stock { change: Box<FeedChange>, is_retired: bool, moved: Option<StockMove> },
     /// A range of history is lost or dropped. With `None`, the item reports the range itself. With `Some((order, status))`, it reports that
     /// `order` got `status` later, but cannot be shown because its content was in that range. Only operators see the second kind.
@@ -140,6 +140,7 @@ pub(super) fn reported<P: Port>(
         | EventKind::Noted { .. }
         | EventKind::Annotated { .. }
         | EventKind::Blocked { .. }
+        | EventKind::RefundDue(_)
         | EventKind::Acted(_) => {
             return Ok(Reported::Nothing);
         }

@@ -33,6 +33,20 @@ impl<P: Port> Caller<P> {
         if self.token_of().is_none() { Ok(()) } else { self.breach(Refusal::ShopsOnly("Any change but that of a line's offer")) }
     }
 
+    /// Checks that the caller may extend a hold until a time. A buyer could otherwise keep units for the longest hold.
+    pub(crate) fn may_set_deadline(&self) -> Result<(), Reply> {
+        if self.token_of().is_none() { Ok(()) } else { self.breach(Refusal::ShopsOnly("An extension until a time")) }
+    }
+
+    /// Checks that the caller may read the refunds of all buyers at the api listener. Browsers may reach that, so it always takes a key.
+    pub(crate) fn may_read_refunds(&self) -> Result<(), Reply> {
+        if matches!(self.identity_or_nobody(), Identity::Key { .. }) {
+            return Ok(());
+        }
+        let detail = "At the api listener, only a shop's key can read refunds. While the cluster asks for no keys, use the admin listener.";
+        Err(Reply::new(holdfast_api::ProblemType::Forbidden, detail))
+    }
+
     /// Checks that the caller may name a presale in an order's body. A buyer may not, or any buyer could enter any presale.
     pub(crate) fn may_name_presale(&self) -> Result<(), Reply> {
         if self.token_of().is_none() || planted::is(Planted::PresaleFromBody) {

@@ -115,6 +115,12 @@ impl<P: Port> Caller<P> {
         self.charge(limited, deadline, order)
     }
 
+    /// Checks the new choices of a place against the standing that their goods ask for, as a join would.
+    pub(crate) fn admit_choices(&self, limited: Option<&Limited>, choices: &[SkuId]) -> Result<(), Reply> {
+        let Some(limited) = limited else { return Ok(()) };
+        self.check_standing(&limited.limits, choices.iter().copied()).map_err(|refusal| self.counted(refusal))
+    }
+
     /// Returns a refusal if the state's clock has passed the deadline. Call this before looking up earlier attempts of the request. In the
     /// reverse sequence, an attempt could succeed between the two calls, and the client would wrongly be told that it was too late.
     pub(crate) fn too_late(&self, deadline: Deadline) -> Option<Answer> {

@@ -115,6 +115,7 @@ pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply>
     shown.shortest_offer_ms = board.shortest_offer.map(|time| time.0);
     shown.removed = Some(board.removed).filter(|removed| *removed > 0);
     (shown.passed, shown.halt) = (Some(board.passed).filter(|passed| *passed > 0), halt::to_api(&inventory, id));
+    shown.choices_changed = Some(board.choices_changed).filter(|changes| *changes > 0);
     shown.unlimited = inventory.offer(id).is_some_and(|offer| is_unlimited(&offer, &inventory));
     shown.changes = board.changes.as_ref().map(|all| all.iter().map(|(change, count)| (change.word().to_owned(), *count)).collect());
     shown.notice = inventory.notice(id).map(|notice| LineNotice::new(&*notice.text, Time(notice.posted_at.0)));

@@ -1,5 +1,4 @@
-//! `DELETE` and `PATCH /v1/places/{place}`, `DELETE /v1/skus/{sku}/line/places`: leaving a waiting line, lowering the quantity of a place,
-//! and removing a buyer's place.
+//! The calls that change a place: leaving a waiting line, lowering its quantity, changing its choices, and removing a buyer's place.
 //!
 //! Each request goes through the Desk and the log like an order, and the line's public record shows who made it. All are idempotent, so
 //! they need no idempotency key.
@@ -7,11 +6,12 @@
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::limits::MAX_PLACE_QUANTITY;
-use holdfast_api::{LowerPlace, RemovePlaceQuery};
-use holdfast_inventory::{self as core, Answer, BuyerRequest, ChangePlace, PlaceChange, Request, Stamp};
+use holdfast_api::{ChangeChoices, LowerPlace, RemovePlaceQuery};
+use holdfast_inventory::{self as core, Answer, BuyerRequest, ChangePlace, OrderOption, PlaceChange, Request, Stamp};
 use http::{HeaderMap, StatusCode};
 
 use super::board::with_line;
+use super::choices;
 use super::join::refused;
 use super::list::named_buyer;
 use super::place::PlaceView;
@@ -44,6 +44,25 @@ pub(crate) async fn lower<P: Port>(caller: Caller<P>, id: PathParam, request: Ht
         }
         let place = PlaceView::named(&caller, id.text()?).await?.place;
         submit(&caller, &place, deadline, change(&place, PlaceChange::Lower(quantity), deadline.apply_before)).await
+    };
+    caller.respond(outcome.await.map_err(problems::without_key))
+}
+
+/// Changes the choices of a place.
+pub(crate) async fn choose<P: Port>(caller: Caller<P>, id: PathParam, request: HttpRequest) -> Response {
+    let outcome = async {
+        let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+        let deadline = caller.deadline(body::apply_before(&headers))?;
+        let names = json::parse::<ChangeChoices>(&bytes)?.choices;
+        choices::check_count(&names)?;
+        if names.is_empty() {
+            return Err(Reply::malformed_at("/choices", "A place needs at least one choice. To give it up, leave the line."));
+        }
+        let place = PlaceView::named(&caller, id.text()?).await?.place;
+        let goods = choices::find(&caller, place.at.sku, &names).await?;
+        caller.admit_choices(caller.limited_by(&headers).as_deref(), &goods)?;
+        let request = change(&place, PlaceChange::Choose, deadline.apply_before).with(OrderOption::Choices(goods).into());
+        submit(&caller, &place, deadline, request).await
     };
     caller.respond(outcome.await.map_err(problems::without_key))
 }

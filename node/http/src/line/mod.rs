@@ -79,6 +79,12 @@ endpoints! {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], body: takes::<LowerPlace>(), answer: json::<LinePlace>(),
         sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState, P::OlderMember],
     }
+    /// Lets a waiting place of a sale's line take other goods too. It keeps its turn.
+    CHANGE_CHOICES = "changeChoices" POST PLACE_CHOICES => change::choose {
+        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], body: takes::<holdfast_api::ChangeChoices>(),
+        answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState, P::UnknownSku, P::BuyerLimit, P::OlderMember],
+        newer_problems: &[K::NotGoods],
+    }
     /// Lists the places of a line by ticket, or finds that of a buyer.
     LIST_PLACES = "listPlaces" GET PLACES => list::all | on api list::own {
         listener: Both, may: Permission::ReadOrders, query: query::<PlacesQuery>(), answer: json::<PlacePage>(), sends: &[STAMP],

@@ -54,7 +54,7 @@ fn drafts<P: Port>(app: &Caller<P>, bytes: &Bytes, deadline: Deadline) -> Result
     let (mut skus, mut kept) = (Vec::new(), 0);
     for (place, piece) in pieces.into_iter().enumerate() {
         skus.clear();
-        let find = |name: &str| app.names.ordered(name, || app.port.inventory()).inspect(|sku| skus.push(*sku));
+        let find = |name: &str| app.names.ordered(name, &app.port).inspect(|sku| skus.push(*sku));
         match batch_pieces::check(form, place, piece, bounds, find) {
             Ok(order) => drafts.push(draft(app, bytes, order, deadline).map_err(|reply| form.placed(place, reply))),
             Err(reply) if kept >= MAX_KEPT_REFUSALS && piece.len() <= MAX_POSTPONED_BYTES => {

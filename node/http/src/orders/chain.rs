@@ -1,7 +1,7 @@
 //! A chain of replacements: the orders that have replaced one another. Only the order log has their links.
 
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
-use holdfast_inventory::{OrderRef, Status};
+use holdfast_inventory::{OrderRef, Stamp, Status};
 
 use super::find::{self, Found};
 use crate::app::App;
@@ -46,6 +46,12 @@ impl Side {
         Self::walk(caller, first, Found::replaces).await
     }
 
+    /// When the first order was accepted, for the side before `order`. If that order is lost it is time 0, so that the longest hold counts as
+    /// used up.
+    pub(super) fn began(&self, order: &Found) -> Stamp {
+        if self.is_whole { self.orders.last().unwrap_or(order).order.created } else { Stamp(0) }
+    }
+
     async fn walk<P: Port>(caller: &Caller<P>, first: Option<OrderRef>, link: fn(&Found) -> Option<OrderRef>) -> Result<Self, Reply> {
         let (mut orders, mut next) = (Vec::new(), first);
         while let Some(order) = next.filter(|_| orders.len() < MAX_CHAIN_ORDERS) {
@@ -85,10 +91,19 @@ impl Chain {
         self.later.is_whole.then(|| self.later.orders.last().unwrap_or(&self.own))
     }
 
+    /// The orders that could be read, oldest first.
+    pub(super) fn orders(&self) -> impl Iterator<Item = &Found> {
+        self.earlier.orders.iter().rev().chain([&self.own]).chain(&self.later.orders)
+    }
+
+    /// Whether any order of the chain has this payment.
+    pub(super) fn has<P: Port>(&self, app: &App<P>, payment: &str) -> bool {
+        self.orders().any(|order| has(app, order, payment) == HasPayment::Yes)
+    }
+
     /// Whether any order of the chain is known to have a payment.
     pub(super) fn has_any_payment<P: Port>(&self, app: &App<P>) -> bool {
-        let mut all = self.earlier.orders.iter().chain(&self.later.orders).chain([&self.own]);
-        all.any(|found| found.options().payment().is_some() || app.port.inventory().has_payment(found.order.at))
+        self.orders().any(|found| found.options().payment().is_some() || app.port.inventory().has_payment(found.order.at))
     }
 
     /// Whether any order of the chain other than `own` has this payment.

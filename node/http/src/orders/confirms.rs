@@ -7,8 +7,9 @@ use axum::extract::Request;
 use axum::response::Response;
 use futures_util::future::{join, join_all};
 use holdfast_api::KeyedConfirm;
-use holdfast_inventory::{Answer, OrderRef, Refusal, Status};
+use holdfast_inventory::{Answer, Level, OrderRef, Refusal, Status};
 
+use super::confirm::{self, conclude, has_other_units};
 use super::find::{self, Found};
 use super::results::Results;
 use super::transition::{self, Step, StepBody, Stepped};
@@ -42,18 +43,21 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let listed = confirms_body::read(&bytes)?;
     let id_codec = caller.id_codec()?;
     let (mut confirms, mut faulty) = (Vec::with_capacity(listed.len()), Vec::new());
-    for (index, KeyedConfirm { id, payment, .. }) in listed.into_iter().enumerate() {
-        match payment::options(payment.as_deref()).and_then(|options| Ok((options, id_codec.parse_order_id(&id)?))) {
-            Ok((options, order)) => confirms.push(Confirm { index, order, body: StepBody { options, ..StepBody::default() } }),
+    for (index, KeyedConfirm { id, payment, if_units, reseat, .. }) in listed.into_iter().enumerate() {
+        match payment::step_body(payment.as_deref(), if_units, reseat).and_then(|body| Ok((body, id_codec.parse_order_id(&id)?))) {
+            Ok((body, order)) => confirms.push(Confirm { index, order, body }),
             Err(reply) => faulty.push((index, Err(reply))),
         }
+    }
+    if confirms.iter().any(|one| confirm::is_newer(&one.body)) && !caller.try_level(Level::REFUND_RECORDS).await {
+        confirms.iter_mut().for_each(|one| one.body = confirm::for_older_level(&one.body));
     }
     let orders: Vec<OrderRef> = confirms.iter().map(|confirm| confirm.order).collect();
     let (mut holds, mut others) = (Vec::with_capacity(confirms.len()), Vec::new());
     for (confirm, hold) in confirms.iter().zip(find::find_holds(caller, &orders).await) {
         match hold {
-            Some(hold) => holds.push((confirm, hold)),
-            None => others.push(confirm),
+            Some(hold) if !has_other_units(&hold, &confirm.body) => holds.push((confirm, hold)),
+            _ => others.push(confirm),
         }
     }
     let (mut outcomes, others) = join(together(caller, holds, deadline), singly(caller, others, deadline)).await;
@@ -91,23 +95,22 @@ async fn together<P: Port>(caller: &Caller<P>, holds: Vec<(&Confirm, Found)>, de
         }
     }
     let (mut answers, mut outcomes) = (caller.port.submit_many(requests).await.into_iter(), Vec::with_capacity(count));
+    let mut unchanged = Vec::new();
     for (confirm, found, body) in asked {
         match answers.next().map_or(Answer::OutcomeUnknown, |answered| answered.answer) {
             Answer::Refused { refusal: Refusal::OrderChanged | Refusal::OrderState { status: Status::Cancelled }, .. } => {
                 left.push(confirm);
             }
-            answer => {
-                let outcome = match transition::settled(caller, found, answer, deadline, Step::Confirm, None, body).await {
-                    Err(refusal) => {
-                        Err(Box::pin(payment::with_refund(caller, confirm.order, confirm.body.options.payment(), refusal)).await)
-                    }
-                    stepped => stepped,
-                };
-                outcomes.push((confirm.index, outcome));
-            }
+            answer => match transition::settled(caller, found, answer, deadline, Step::Confirm, None, body).await {
+                Ok(stepped) if stepped.changed => outcomes.push((confirm.index, Ok(stepped))),
+                outcome => unchanged.push(Box::pin(async move {
+                    (confirm.index, conclude(caller, confirm.order, deadline, &confirm.body, outcome).await)
+                })),
+            },
         }
     }
-    outcomes.extend(singly(caller, left, deadline).await);
+    let (unchanged, left) = join(join_all(unchanged), singly(caller, left, deadline)).await;
+    outcomes.extend(unchanged.into_iter().chain(left));
     outcomes
 }
 

@@ -4,7 +4,6 @@ use holdfast_api::limits::MAX_BATCH_CONFIRMS;
 use holdfast_api::{Confirms, KeyedConfirm};
 
 use super::plain_order::{Rest, once};
-use crate::limits::MAX_BODY_TEXT_BYTES;
 use crate::reply::Reply;
 use crate::request::json;
 
@@ -24,23 +23,10 @@ fn plain(body: &[u8]) -> Option<Vec<KeyedConfirm<'_>>> {
     rest.object(|name, rest| {
         let mut confirms = Vec::new();
         (name == "confirms").then_some(())?;
-        rest.list(('[', ']'), |rest| (confirms.len() < MAX_BATCH_CONFIRMS).then(|| plain_confirm(rest))?.map(|one| confirms.push(one)))?;
+        rest.list(('[', ']'), |rest| (confirms.len() < MAX_BATCH_CONFIRMS).then(|| rest.confirm(true))?.map(|one| confirms.push(one)))?;
         once(&mut all, confirms)
     })?;
     all.filter(|_| rest.0.is_empty())
-}
-
-fn plain_confirm<'a>(rest: &mut Rest<'a>) -> Option<KeyedConfirm<'a>> {
-    let (mut id, mut payment) = (None, None);
-    rest.object(|name, rest| {
-        let text = rest.text().filter(|text| text.len() <= MAX_BODY_TEXT_BYTES)?;
-        match name {
-            "id" => once(&mut id, text),
-            "payment" => once(&mut payment, text),
-            _ => None,
-        }
-    })?;
-    Some(KeyedConfirm::new(id?, payment))
 }
 
 /// Asserts that serde gives the same result as the fast parser. Returns whether the fast parser accepted the body.
@@ -57,7 +43,7 @@ mod tests {
 
     #[test]
     fn usual_confirms_are_read_quickly_and_after_any_change_of_a_byte_as_the_general_parser_does() {
-        let usual = br#"{"confirms": [{"id":"0a","payment":"pi_0c1e-41"}, {"id":"0b"}]}"#;
+        let usual = br#"{"confirms": [{"id":"0a","payment":"pi_0c1e-41","if_units":12,"reseat":true}, {"id":"0b"}]}"#;
         assert!(assert_agrees(usual));
         for (before, after) in (0..usual.len()).map(|at| usual.split_at(at)) {
             assert_agrees(&[before, &after[1..]].concat());

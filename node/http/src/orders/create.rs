@@ -88,7 +88,7 @@ async fn run<P: Port>(caller: &Caller<P>, listener: Listener, request: Request) 
 /// Parses and checks a request's body. Has no side effects.
 pub(crate) fn prepare<P: Port>(app: &Caller<P>, listener: Listener, body: &[u8], key: &str, deadline: Deadline) -> Result<Prepared, Reply> {
     let order = plain_order::read_single(body).map_or_else(|| json::parse::<ReceivedOrder<'_>>(body), Ok)?;
-    let find = |name: &str| app.names.ordered(name, || app.port.inventory());
+    let find = |name: &str| app.names.ordered(name, &app.port);
     let lines = order_body::check(&order_body::Unchecked { at: "", buyer: &order.buyer, lines: &order.lines }, app.order_bounds(), find)?;
     let mut terms = Terms::of("", &order)?;
     replace::read(app, &order, &mut terms.options)?;

@@ -1,8 +1,8 @@
 //! The field `entered`, which marks a box office sale or an import. Such an order may bypass rules of its sale.
 
+use holdfast_api::Rule;
 use holdfast_api::limits::MAX_TEXT_CHARS;
-use holdfast_api::{self as api, Rule};
-use holdfast_inventory::{Entered, Inventory, KeyHash, OrderOptions, Passes, Stamp};
+use holdfast_inventory::{Entered, Inventory, KeyHash, OrderOption, OrderOptions, Passes, Stamp};
 
 use super::payment;
 use super::received::ReceivedOrder;
@@ -39,13 +39,14 @@ pub(super) fn read<P: Port>(
         .map(|it| import_hash(caller, &checked(&it.source, "/entered/imported/source")?, &checked(&it.id, "/entered/imported/id")?));
     let pointed = |reply: Reply| reply.with(|problem| problem.pointer = Some("/entered/payment".to_owned()));
     options.extend(payment::options(asked.payment.as_deref()).map_err(pointed)?.iter().cloned());
-    options.set(Entered { passes: passes(asked), placed_at, import: import.transpose()?, adds_units: asked.add_units }.into());
+    options.set(Entered { passes: passes(&asked.pass), placed_at, import: import.transpose()?, adds_units: asked.add_units }.into());
+    options.extend(asked.settle_place.then_some(OrderOption::SettlesPlace));
     Ok(())
 }
 
-fn passes(asked: &api::Entered) -> Passes {
+pub(super) fn passes(asked: &[Rule]) -> Passes {
     let rules = [(Rule::Hours, Passes::HOURS), (Rule::Limit, Passes::LIMIT), (Rule::Presale, Passes::PRESALE), (Rule::Line, Passes::LINE)];
-    rules.into_iter().filter(|(rule, _)| asked.pass.contains(rule)).fold(Passes::default(), |all, (_, one)| all | one)
+    rules.into_iter().filter(|(rule, _)| asked.contains(rule)).fold(Passes::default(), |all, (_, one)| all | one)
 }
 
 /// Validates the source or id of an imported order, and normalizes it for hashing. `pointer` locates it in the request.

@@ -14,7 +14,8 @@
 //! | `seat_preferences`, `assigned_seats` | the seats that an order asks for, and those that it gets |
 //! | `purchase` | recognizes a retry whose body is written differently |
 //! | `transition`, `step`, `confirms` | the handlers for one confirm, release, cancel or extension, and for many confirms |
-//! | `payment`, `part`, `any_age` | payments and refunds; partial returns; cancels of old orders |
+//! | `confirm`, `payment`, `refunds` | what a confirm adds to a step; its payment; the records of refunds |
+//! | `part`, `any_age`, `extension`, `honour` | partial returns; cancels of old orders; an extension until a time; staff confirm an expired order |
 //! | `find`, `chain` | look up an order, and its chain of replacements |
 //! | `read`, `history`, `imports` | the handlers that read an order, its events, and the ids of imported orders |
 //! | `list`, `search`, `facts`, `listed_metadata` | lists of orders and of refunds |
@@ -31,16 +32,19 @@ mod batch_pieces;
 mod buyer_request;
 mod called_off;
 mod chain;
+mod confirm;
 mod confirms;
 mod confirms_body;
 pub(crate) mod create;
 mod entered;
 mod erase;
+mod extension;
 mod facts;
 mod find;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
 mod history;
+mod honour;
 mod imports;
 pub(crate) mod list;
 mod listed_metadata;
@@ -55,6 +59,7 @@ mod presale;
 mod purchase;
 mod read;
 mod received;
+pub(crate) mod refunds;
 mod replace;
 pub(crate) mod reply;
 mod results;
@@ -69,8 +74,9 @@ pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_l
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
-    BatchResults, CancelOrder, ConfirmOrder, Confirms, EraseBuyer, Erasure, ImportLookup, KnownImports, NewOrder, NewOrders, OrderHistory,
-    OrderInfo, OrderPage, OrderSearch, ProblemKind as K, ProblemType as P, RefundPage, RefundQuery, ReleaseOrder, TakeBack, TakenBack,
+    BatchResults, CancelOrder, ConfirmOrder, Confirms, EraseBuyer, Erasure, ExtendOrder, HonourOrder, ImportLookup, KnownImports, NewOrder,
+    NewOrders, OrderHistory, OrderInfo, OrderPage, OrderSearch, ProblemKind as K, ProblemType as P, RefundPage, RefundQuery, RefundRecords,
+    RefundSearch, ReleaseOrder, TakeBack, TakenBack,
 };
 
 use crate::gate::endpoints;
@@ -117,7 +123,7 @@ endpoints! {
     /// Confirms a held order: its units are sold. It keeps the first payment that is named, and refuses any other.
     CONFIRM_ORDER = "confirmOrder" POST CONFIRM => transition::confirm {
         listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: Body::Optional(Schema::of::<ConfirmOrder>()),
-        answer: json::<OrderInfo>(), sends: &[STAMP], problems: CONFIRM_PROBLEMS, newer_problems: &[K::OrderDropped],
+        answer: json::<OrderInfo>(), sends: &[STAMP], problems: CONFIRM_PROBLEMS, newer_problems: &[K::OrderDropped, K::OrderStale],
         counter: Some(|metrics| &metrics.transitions),
     }
     /// Confirms many held orders. Each gets the answer of a single confirm.
@@ -140,10 +146,27 @@ endpoints! {
         newer_problems: &[K::OrderErased, K::UnknownSeat, K::NoPlan, K::OrderReplaced, K::NoWriteOff, K::OrderDropped],
         counter: Some(|metrics| &metrics.transitions),
     }
-    /// Extends the hold of an order, once.
+    /// Extends the hold of an order: once, or with a shop's key until a time.
     EXTEND_ORDER = "extendOrder" POST EXTEND => transition::extend {
-        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<OrderInfo>(), sends: &[STAMP],
-        problems: STEP_PROBLEMS, newer_problems: &[K::OrderDropped], counter: Some(|metrics| &metrics.transitions),
+        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], body: Body::Optional(Schema::of::<ExtendOrder>()),
+        answer: json::<OrderInfo>(), sends: &[STAMP], problems: CONFIRM_PROBLEMS, newer_problems: &[K::OrderDropped],
+        counter: Some(|metrics| &metrics.transitions),
+    }
+    /// For staff: confirms an expired order of any age for a payment. The shop's notice of that payment then asks for no refund.
+    HONOUR_ORDER = "honourOrder" POST HONOUR => honour::at_admin | on api honour::at_api {
+        listener: Both, may: Permission::Place, headers: &[Header::ApplyBefore], body: takes::<HonourOrder>(), answer: json::<OrderInfo>(),
+        sends: &[STAMP],
+        problems: &[
+            P::UnknownOrder, P::OrderState, P::UnknownSku, P::Closed, P::InLine, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Capacity,
+            P::Refilling, P::Stale, P::OlderMember,
+        ],
+        newer_problems: &[K::PresaleFull, K::SeatTaken, K::NotTogether, K::OrderErased, K::OrderDropped],
+    }
+    /// Lists the refunds that are due, newest first (linearizable). Refund each once, by its id.
+    LIST_REFUND_RECORDS = "listRefundRecords" GET REFUND_RECORDS => refunds::list::at_admin | on api refunds::list::at_api {
+        listener: Both, may: Permission::ReadRefunds, query: query::<RefundSearch>(), answer: json::<RefundRecords>(),
+        problems: &[P::UnknownSku, P::UnknownOrder, P::NoLeader, P::Stale, P::Overloaded, P::Draining, P::OlderMember],
+        newer_problems: &[K::OrderDropped],
     }
     /// Finds which of up to 1,000 ids were imported already, or are ids of this cluster's orders (linearizable).
     LOOK_UP_IMPORTS = "lookUpImports" POST IMPORT_LOOKUP => imports::look_up {
@@ -175,9 +198,4 @@ const PART_PROBLEMS: &[P] = &[
 const CONFIRM_PROBLEMS: &[P] = &[
     P::UnknownOrder, P::OrderState, P::HoldExpired, P::UnknownSku, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Refilling, P::Stale,
     P::OlderMember,
-];
-
-#[rustfmt::skip]
-const STEP_PROBLEMS: &[P] = &[
-    P::UnknownOrder, P::OrderState, P::HoldExpired, P::UnknownSku, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Refilling, P::Stale,
 ];

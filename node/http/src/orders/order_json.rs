@@ -2,7 +2,7 @@
 //! goes through serde. A test compares the output with the API's struct.
 
 use bytes::BufMut;
-use holdfast_api::{Channel, LineInfo, OrderInfo, Time, UnknownOrder};
+use holdfast_api::{Channel, LineInfo, OrderInfo, RefundRecord, Time, UnknownOrder};
 use holdfast_inventory::history::{Ending, Origin};
 use holdfast_inventory::{LogIndex, NodeId, OrderLine, OrderOption, OrderOptions, OrderRef, Seated, Seating, SkuId, Stamp, Status};
 
@@ -32,6 +32,8 @@ pub(crate) struct OrderView<'a> {
     pub(crate) retired: &'a [SkuId],
     /// Encodes the ids in `replaces` and `replaced_by`. It is `None` only before the cluster is bootstrapped, when no order exists.
     pub(crate) id_codec: Option<&'a IdCodec>,
+    /// The refund that a step has made due.
+    pub(crate) refund: Option<&'a RefundRecord>,
 }
 
 impl OrderView<'_> {
@@ -81,6 +83,11 @@ impl OrderView<'_> {
         }
         if !self.retired.is_empty() {
             out.put_u8(b']');
+        }
+        if let Some(refund) = self.refund {
+            out.put_slice(b",\"refund\":");
+            // Serializing the API's structs into memory does not fail.
+            out.put_slice(&serde_json::to_vec(refund).unwrap_or_default());
         }
         out.put_u8(b'}');
     }
@@ -198,6 +205,14 @@ fn put_options(out: &mut impl BufMut, view: &OrderView<'_>) {
             | OrderOption::WriteOff
             | OrderOption::NewestOrder(_)
             | OrderOption::InCallOff
+            | OrderOption::Until { .. }
+            | OrderOption::Reseat
+            | OrderOption::Reseated
+            | OrderOption::HistoryRead { .. }
+            | OrderOption::Honour(_)
+            | OrderOption::Payments(_)
+            | OrderOption::Refund(_)
+            | OrderOption::SettlesPlace
             | OrderOption::CartBegan(_)
             | OrderOption::Audited(_) => {}
         }
@@ -263,7 +278,7 @@ mod tests {
             options.extend(payment.map(|id| OrderOption::Payment(id.into())));
             let retired: Vec<SkuId> = lines.iter().map(|line| line.sku).filter(|sku| sku.0 < 2).collect();
             let view = OrderView {
-                options: &options, retired: &retired, seats: &[], id_codec: None,
+                options: &options, retired: &retired, seats: &[], id_codec: None, refund: None,
                 id, status, buyer: &buyer, lines: &lines, created: Stamp(created), node: NodeId(node), index: LogIndex(index),
             };
             let mut out = Vec::new();

@@ -5,7 +5,7 @@
 
 use axum::body::Body;
 use holdfast_api::{CancelOrder, NewLine, ProblemType, ReleaseOrder, ReturnLine};
-use holdfast_inventory::{Order, OrderLine, OrderLines, OrderOption, Part, Request, SeatPreference, Seated, Transition};
+use holdfast_inventory::{Hashes, KeyHash, Order, OrderLine, OrderLines, OrderOption, Part, Request, SeatPreference, Seated, Transition};
 use http::HeaderMap;
 
 use super::buyer_request::ANONYMOUS;
@@ -42,7 +42,7 @@ pub(super) async fn read<P: Port>(app: &App<P>, step: Step, headers: &HeaderMap,
     let parsed: CancelOrder<'_> = if step == Step::Cancel { json::parse(&bytes)? } else { json::parse::<ReleaseOrder<'_>>(&bytes)?.into() };
     let part = parsed.lines.map(|lines| Returned::new(app, headers, lines)).transpose()?;
     let options = (parsed.restock == Some(false)).then_some(OrderOption::WriteOff).into_iter().collect();
-    Ok(StepBody { part, any_age: parsed.any_age, options, hides_payment: false })
+    Ok(StepBody { part, any_age: parsed.any_age, options, ..StepBody::default() })
 }
 
 impl Returned {
@@ -89,6 +89,11 @@ impl Returned {
         })
     }
 
+    /// The hash of this return's idempotency key.
+    pub(super) fn key_hash(&self, hashes: &Hashes, buyer: &str) -> KeyHash {
+        hashes.part_key(ANONYMOUS, buyer, &self.key)
+    }
+
     /// Builds the Desk's request for this partial release or cancel.
     pub(super) fn request(&self, step: Step, transition: Transition<'static>, lines: OrderLines) -> Request<'static> {
         let part = Part { step: transition, caller: ANONYMOUS.into(), key: self.key.clone().into(), lines };
@@ -106,7 +111,8 @@ impl PartLines {
             return Err(seat_problems::plan_removed(&name, seating.plan.id(), at));
         }
         let seats = self.named.add(at, &line.seats, &name, &seating)?;
-        if let Some(place) = seats.iter().position(|seat| !given.seats.contains(seat)) {
+        let was_reseated = found.options().has(&OrderOption::Reseated);
+        if let Some(place) = seats.iter().position(|seat| !given.seats.contains(seat) && !was_reseated) {
             return Err(seat_problems::not_own(&name, &line.seats[place], &format!("{at}/{place}")).at(found.index, found.stamp));
         }
         match self.preferences.iter_mut().find(|preference| preference.sku == given.sku) {

@@ -1,6 +1,6 @@
 //! The payment that a confirm names, and which refusals of a confirm call for a refund.
 //!
-//! A shop refunds only if the problem has `refund_required`. So every refusal that proves that the payment bought nothing must set it. A
+//! A shop that reads no [records](super::refunds) refunds only if the problem has `refund_required`. So every refusal that proves that the payment bought nothing must set it. A
 //! refusal for an invalid request or API key must not set it, because an earlier request may have confirmed the order.
 //!
 //! A payment stays with its order when that is replaced. A repeated confirm with that payment may name any order of the chain, and changes
@@ -15,6 +15,7 @@ use http::HeaderMap;
 
 use super::chain::{Chain, HasPayment};
 use super::find::{self, Found};
+use super::transition::StepBody;
 use super::{any_age, plain_order};
 use crate::app::App;
 use crate::gate::Caller;
@@ -24,7 +25,7 @@ use crate::reply::{Reply, problem};
 use crate::request::{asked, body, json};
 
 /// Reads the body of a confirm.
-pub(super) async fn read<P: Port>(app: &App<P>, headers: &HeaderMap, content: Body) -> Result<OrderOptions, Reply> {
+pub(super) async fn read<P: Port>(app: &App<P>, headers: &HeaderMap, content: Body) -> Result<StepBody, Reply> {
     let bytes = body::read(content, app.limits.max_body_bytes).await?;
     if !asked::says_nothing(&bytes) {
         body::require_json(headers)?;
@@ -32,14 +33,21 @@ pub(super) async fn read<P: Port>(app: &App<P>, headers: &HeaderMap, content: Bo
     parse(&bytes)
 }
 
-pub(super) fn parse(bytes: &[u8]) -> Result<OrderOptions, Reply> {
+pub(super) fn parse(bytes: &[u8]) -> Result<StepBody, Reply> {
     if asked::says_nothing(bytes) {
-        return Ok(OrderOptions::NONE);
+        return Ok(StepBody::default());
     }
-    match plain_order::read_payment(bytes) {
-        Some(id) => options(Some(id)),
-        None => options(json::parse::<ConfirmOrder>(bytes)?.payment.as_deref()),
+    if let Some(plain) = plain_order::read_confirm(bytes) {
+        return step_body(plain.payment.as_deref(), plain.if_units, plain.reseat);
     }
+    let ConfirmOrder { payment, if_units, reseat, .. } = json::parse(bytes)?;
+    step_body(payment.as_deref(), if_units, reseat)
+}
+
+pub(super) fn step_body(payment: Option<&str>, if_units: Option<u32>, reseat: bool) -> Result<StepBody, Reply> {
+    let mut options = options(payment)?;
+    options.extend(reseat.then_some(OrderOption::Reseat));
+    Ok(StepBody { options, if_units, ..StepBody::default() })
 }
 
 /// Validates the payment id of a confirm, if it has one, and converts it to order options.
@@ -95,6 +103,14 @@ pub(super) async fn in_chain<P: Port>(caller: &Caller<P>, order: OrderRef, payme
 
 /// Whether to refund a payment, and the explanation.
 type Verdict = (bool, &'static str);
+
+const CHAIN_UNKNOWN: &str = "An order of this chain is erased or unreadable, and may have the payment. Check your own records.";
+const PAYMENT_ERASED: &str = "The order was cancelled, and its payment was erased with its buyer. Check whether this one was refunded.";
+
+/// Whether a refusal asks for no refund only because Holdfast cannot know whose payment it is.
+pub(super) fn is_undecided(refusal: &Reply) -> bool {
+    [CHAIN_UNKNOWN, PAYMENT_ERASED].contains(&&*refusal.problem.detail)
+}
 
 /// Sets `refund_required` in the refusal of a confirm.
 pub(super) async fn with_refund<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>, refusal: Reply) -> Reply {
@@ -168,9 +184,7 @@ fn of_chain<P: Port>(app: &App<P>, chain: &Chain, payment: &str) -> Option<Verdi
     let is_too_late = is_replaced_paid(own) && chain.newest().is_some_and(has_ended);
     match chain.others_have(app, payment) {
         HasPayment::Yes => Some((false, "Another order of this chain of replacements has the payment. Do not refund it for this notice.")),
-        HasPayment::Perhaps => {
-            Some((false, "An order of this chain is erased or unreadable, and may have the payment. Check your own records."))
-        }
+        HasPayment::Perhaps => Some((false, CHAIN_UNKNOWN)),
         HasPayment::No => (has_none && is_too_late).then_some((
             true,
             "The order was replaced, and the last order of its chain was cancelled before this payment came. Refund it.",
@@ -217,9 +231,7 @@ fn of_cancelled(paid: Paid, names_payment: bool) -> Verdict {
         Paid { has_same_id: Some(true), .. } => {
             (false, "This payment confirmed the order, which was cancelled since. Its refund belongs to that cancel.")
         }
-        Paid { is_erased: true, is_replaced, .. } if names_payment || is_replaced => {
-            (false, "The order was cancelled, and its payment was erased with its buyer. Check whether this one was refunded.")
-        }
+        Paid { is_erased: true, is_replaced, .. } if names_payment || is_replaced => (false, PAYMENT_ERASED),
         _ => (true, "The order was cancelled. Refund the buyer if you took a payment and have not refunded it."),
     }
 }

@@ -154,6 +154,7 @@ impl Content {
             index: created.index,
             options: &self.terms().options,
             retired: &[],
+            refund: None,
             id_codec: app.id_codec().ok(),
         }
     }

@@ -5,8 +5,8 @@
 
 use std::borrow::Cow;
 
-use holdfast_api::NewLine;
 use holdfast_api::limits::MAX_METADATA_BYTES;
+use holdfast_api::{KeyedConfirm, NewLine};
 
 use super::metadata::MetadataText;
 use super::received::ReceivedOrder;
@@ -24,10 +24,9 @@ pub(super) fn read_single(body: &[u8]) -> Option<ReceivedOrder<'_>> {
 }
 
 /// Returns the payment id in the body of a confirm. `None` means that serde must parse the body.
-pub(super) fn read_payment(body: &[u8]) -> Option<&str> {
-    let (mut rest, mut payment) = (Rest(std::str::from_utf8(body).ok()?), None);
-    rest.object(|name, rest| if name == "payment" { once(&mut payment, rest.text()?) } else { None })?;
-    payment.filter(|_| rest.0.is_empty() && body.len() <= MAX_BODY_TEXT_BYTES)
+pub(super) fn read_confirm(body: &[u8]) -> Option<KeyedConfirm<'_>> {
+    let mut rest = Rest(std::str::from_utf8(body).ok()?);
+    rest.confirm(false).filter(|_| rest.0.is_empty() && body.len() <= MAX_BODY_TEXT_BYTES)
 }
 
 #[inline]
@@ -77,6 +76,21 @@ impl<'a> Rest<'a> {
                 return self.sign(close);
             }
         }
+    }
+
+    /// A confirm, which has an `id` if and only if it is `in_batch`.
+    pub(super) fn confirm(&mut self, in_batch: bool) -> Option<KeyedConfirm<'a>> {
+        let (mut id, mut payment, mut if_units, mut reseat) = ((!in_batch).then_some(""), None, None, None);
+        self.object(|name, rest| match name {
+            "id" => once(&mut id, rest.text().filter(|text| text.len() <= MAX_BODY_TEXT_BYTES)?),
+            "payment" => once(&mut payment, rest.text().filter(|text| text.len() <= MAX_BODY_TEXT_BYTES)?),
+            "if_units" => once(&mut if_units, rest.number()?),
+            "reseat" => once(&mut reseat, rest.flag()?),
+            _ => None,
+        })?;
+        let mut confirm = KeyedConfirm::new(id?, payment);
+        (confirm.if_units, confirm.reseat) = (if_units, reseat == Some(true));
+        Some(confirm)
     }
 
     fn lines(&mut self) -> Option<Vec<NewLine<'a>>> {

@@ -9,15 +9,14 @@
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{
-    Answer, BY_THE_LINE, BuyerRequest, Former, Level, OrderLine, OrderOption, OrderOptions, OrderRef, Refusal, Request, Stamp, Status,
-    mask_order,
+    Answer, BY_THE_LINE, BuyerRequest, Former, Level, OrderLine, OrderOption, OrderOptions, OrderRef, Refusal, Request, Status, mask_order,
 };
 
 use super::chain::Side;
 use super::find::{self, Found};
 use super::received::ReceivedOrder;
 use super::terms::Terms;
-use super::{any_age, create};
+use super::{any_age, create, honour};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
@@ -86,6 +85,9 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
             Answer::Refused { refusal: Refusal::UnknownOrder | Refusal::Replaced | Refusal::OrderState { .. }, .. } => {
                 return Err(explain(caller, old, at_any_age, answered.answer).await);
             }
+            Answer::Refused { refusal: Refusal::HoldExpired { .. }, .. } if terms.confirm => {
+                return Err(honour::pointed_to(create::refused(caller, &answered.answer)));
+            }
             Answer::Refused { refusal: Refusal::HoldTooLong { most, .. }, .. } if most.0 > 0 && terms.hold_ttl().is_some() => {
                 let detail = format!("The longest hold counts from the first order that was replaced, so {most} are left. Ask for less.");
                 return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
@@ -130,16 +132,13 @@ async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[OrderL
     let at = |refusal: Reply| refusal.at(found.index, found.stamp);
     check_units(&found, terms.if_units.map(Into::into)).and_then(|()| check_names(caller, &found, lines)).map_err(at)?;
     if caller.port.inventory().level() >= Level::CARTS_HOLD_LONGER {
-        let Side { orders: earlier, is_whole } = Side::before(caller, &found).await?;
-        if earlier.len() + 1 >= MAX_CHAIN_ORDERS {
+        let earlier = Side::before(caller, &found).await?;
+        if earlier.orders.len() + 1 >= MAX_CHAIN_ORDERS {
             let advice = if found.order.node == BY_THE_LINE { "Keep this order as it is" } else { "End this order, and place a new one" };
             let detail = format!("A chain of replacements has at most {MAX_CHAIN_ORDERS} orders. {advice}.");
             return Err(at(Reply::new(ProblemKind::ChainTooLong, detail).with(|problem| problem.limit = Some(MAX_CHAIN_ORDERS as u64))));
         }
-        // The maximum hold time counts from the creation of the chain's first order. If that order is lost, use time 0, so that the maximum
-        // counts as used up. The new hold then gets only the time that the old hold has left.
-        let began = if is_whole { earlier.last().unwrap_or(&found).order.created } else { Stamp(0) };
-        options.extend(terms.hold_ttl().map(|_| OrderOption::CartBegan(began)));
+        options.extend(terms.hold_ttl().map(|_| OrderOption::CartBegan(earlier.began(&found))));
     }
     Ok(options)
 }
@@ -154,7 +153,7 @@ async fn read_old<P: Port>(caller: &Caller<P>, order: OrderRef, at_any_age: bool
     read.map_err(pointed)
 }
 
-fn units(found: &Found) -> u64 {
+pub(super) fn units(found: &Found) -> u64 {
     found.order.lines.iter().map(|line| u64::from(line.units)).sum()
 }
 
@@ -199,7 +198,7 @@ async fn explain<P: Port>(caller: &Caller<P>, old: OrderRef, at_any_age: bool, a
         (Refusal::UnknownOrder, Status::Confirmed) if !at_any_age => {
             any_age::needed(refusal, caller.port.inventory().params().cancel_window)
         }
-        (Refusal::UnknownOrder, Status::Expired) => instead(Refusal::HoldExpired { refund_required: false }),
+        (Refusal::UnknownOrder, Status::Expired) => honour::pointed_to(instead(Refusal::HoldExpired { refund_required: false })),
         (Refusal::UnknownOrder, status @ (Status::Released | Status::Cancelled)) => instead(Refusal::OrderState { status }),
         _ => refusal,
     }

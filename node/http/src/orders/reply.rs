@@ -87,6 +87,7 @@ pub(crate) fn view<'a, P: Port>(
         options: &NO_OPTIONS,
         retired: &[],
         id_codec: app.id_codec().ok(),
+        refund: None,
     }
 }
 
@@ -98,7 +99,7 @@ pub(crate) fn view_whole<'a, P: Port>(app: &'a App<P>, id: &'a str, found: &'a F
 /// An order after a step, as an answer shows it.
 pub(crate) fn view_stepped<'a, P: Port>(app: &'a App<P>, id: &'a str, stepped: &'a Stepped) -> OrderView<'a> {
     let Stepped { order, seats, retired, options, status, index, .. } = stepped;
-    OrderView { options, retired, ..view(app, id, order, seats, *status, *index) }
+    OrderView { options, retired, refund: stepped.refund.as_deref(), ..view(app, id, order, seats, *status, *index) }
 }
 
 /// The SKUs of these lines that were retired or removed.

@@ -79,7 +79,8 @@ pub(super) fn put_problem<P: Port>(app: &App<P>, reply: Reply, out: &mut BytesMu
     let mut reply = app.finish(reply);
     reply.problem.stamp_ms = reply.stamp.map(|stamp| stamp.0);
     out.put_slice(b"{\"problem\":");
-    // Serializing text and numbers into memory cannot fail.
-    out.put_slice(&serde_json::to_vec(&reply.problem).unwrap_or_default());
+    let mut body = Vec::new();
+    reply.write_body(&mut body);
+    out.put_slice(&body);
     out.put_u8(b'}');
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
+use holdfast_api::RefundRecord;
 use holdfast_inventory::{
     Answer, BuyerRequest, Content, Level, LogIndex, Order, OrderOption, OrderOptions, OrderRef, Refusal, Seated, SkuId, Stamp, Status,
     Transition, mask_order,
@@ -19,7 +20,7 @@ use super::find::{self, Found};
 use super::part::{self, PartLines, Returned, rest};
 use super::payment::Notice;
 pub(crate) use super::step::Step;
-use super::{any_age, called_off, create, payment, replace, reply, seat_preferences};
+use super::{any_age, confirm, create, extension, payment, refunds, replace, reply, seat_preferences};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
@@ -47,12 +48,13 @@ pub(crate) async fn cancel<P: Port>(caller: Caller<P>, id: PathParam, request: H
     respond(&caller, &id, &head.headers, content, Step::Cancel).await
 }
 
-/// Extends the hold of an order, once.
-pub(crate) async fn extend<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
-    respond(&caller, &id, &headers, Body::empty(), Step::Extend).await
+/// Extends the hold of an order.
+pub(crate) async fn extend<P: Port>(caller: Caller<P>, id: PathParam, request: HttpRequest) -> Response {
+    let (head, content) = request.into_parts();
+    respond(&caller, &id, &head.headers, content, Step::Extend).await
 }
 
-/// The parsed body of a confirm, release or cancel.
+/// The parsed body of a step.
 #[derive(Default)]
 pub(crate) struct StepBody {
     pub(super) part: Option<Returned>,
@@ -61,15 +63,20 @@ pub(crate) struct StepBody {
     /// Whether to omit the order's payment id from the response. It is set if a confirm names the payment of another order in the chain,
     /// because clients reject a response whose payment id differs from the id that they sent.
     pub(super) hides_payment: bool,
+    /// The units that the payment of a confirm was made for.
+    pub(super) if_units: Option<u32>,
+    /// The time until which an extension is to last.
+    pub(super) until: Option<Stamp>,
 }
 
 /// A body without a payment. It is used instead of a confirm's own body if another order of the chain already has that payment.
-static REPEATED: StepBody = StepBody { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true };
+static REPEATED: StepBody =
+    StepBody { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true, if_units: None, until: None };
 
 impl StepBody {
     /// Parses the body of a confirm. An empty body gives `StepBody::default()`, which is also valid for a release, cancel or extension.
     pub(crate) fn of_confirm(body: &[u8]) -> Result<Self, Reply> {
-        Ok(Self { options: payment::parse(body)?, ..Self::default() })
+        payment::parse(body)
     }
 }
 
@@ -87,6 +94,8 @@ pub(crate) struct Stepped {
     pub(super) options: OrderOptions,
     pub(crate) index: LogIndex,
     pub(crate) stamp: Stamp,
+    /// The refund that the step has made due.
+    pub(super) refund: Option<Box<RefundRecord>>,
 }
 
 /// Counts the outcome in the metrics.
@@ -113,8 +122,9 @@ async fn read_and_take<P: Port>(
     step: Step,
 ) -> Result<Stepped, Reply> {
     let body = match step {
-        Step::Confirm => StepBody { options: payment::read(caller, headers, content).await?, ..StepBody::default() },
-        _ => part::read(caller, step, headers, content).await?,
+        Step::Confirm => payment::read(caller, headers, content).await?,
+        Step::Extend => extension::read(caller, content).await?,
+        Step::Release | Step::Cancel => part::read(caller, step, headers, content).await?,
     };
     let deadline = caller.deadline(body::apply_before(headers))?;
     let order = reply::named(caller, id.text()?)?;
@@ -129,35 +139,22 @@ pub(crate) async fn take<P: Port>(
     step: Step,
     body: &StepBody,
 ) -> Result<Stepped, Reply> {
-    match submit(caller, order, deadline, step, body).await {
-        Err(refusal) if step == Step::Confirm => Err(Box::pin(refused_confirm(caller, order, deadline, body, refusal)).await),
-        outcome => outcome,
+    match step {
+        Step::Confirm => confirm::take(caller, order, deadline, body).await,
+        Step::Release => submit(caller, order, deadline, step, body).await,
+        Step::Extend => submit(caller, order, deadline, step, body).await.map_err(|refusal| extension::explain(refusal, body)),
+        Step::Cancel => Box::pin(refunds::of_cancel(caller, submit(caller, order, deadline, step, body).await?, body)).await,
     }
 }
 
-/// Completes the refusal of a confirm. If its payment belongs in the list of a call-off, the order records it first.
-async fn refused_confirm<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, body: &StepBody, mut refusal: Reply) -> Reply {
-    let id = body.options.payment();
-    let mut is_listed = called_off::is_listed(caller, order, id, &refusal).await;
-    if id.is_some() && matches!(is_listed, Ok(true)) {
-        let mut recording = StepBody { options: body.options.clone(), ..StepBody::default() };
-        recording.options.set(OrderOption::InCallOff);
-        refusal = submit(caller, order, deadline, Step::Confirm, &recording).await.err().unwrap_or(refusal);
-        // It stays unnamed only if the state has forgotten the order.
-        is_listed = called_off::is_listed(caller, order, id, &refusal).await;
-    }
-    match is_listed {
-        Ok(true) => refusal.with(|problem| {
-            problem.refund_required = Some(false);
-            problem.detail =
-                "The list of a call-off has the refund of this order. If your records show a second payment, refund that too.".into();
-        }),
-        Ok(false) => payment::with_refund(caller, order, id, refusal).await,
-        Err(error) => error,
-    }
-}
-
-async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, body: &StepBody) -> Result<Stepped, Reply> {
+/// Proposes a step, again if the order changes between its read and its apply.
+pub(super) async fn submit<P: Port>(
+    caller: &Caller<P>,
+    order: OrderRef,
+    deadline: Deadline,
+    step: Step,
+    body: &StepBody,
+) -> Result<Stepped, Reply> {
     for _ in 0..if body.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
         let had_chains = caller.port.inventory().level() >= Level::REPLACED_TAKES_PAYMENT;
         let (submitted, found, returned, body) = prepare(caller, (order, None), deadline, step, body).await?;
@@ -187,7 +184,7 @@ pub(super) async fn prepare<'s, P: Port>(
     body: &'s StepBody,
 ) -> Result<(BuyerRequest, Found, Option<PartLines>, &'s StepBody), Reply> {
     let part = body.part.as_ref();
-    let (found, body, mut options) = read(caller, order, hold, body).await?;
+    let (found, body, mut options) = read(caller, (order, hold), step, body).await?;
     if found.order.is_erased() {
         options = masked(caller, order, &options)?;
     }
@@ -210,12 +207,13 @@ pub(super) async fn prepare<'s, P: Port>(
 /// or [`REPEATED`] if another order of the chain already has the payment id in `body`.
 async fn read<'s, P: Port>(
     caller: &Caller<P>,
-    order: OrderRef,
-    hold: Option<Found>,
+    (order, hold): (OrderRef, Option<Found>),
+    step: Step,
     body: &'s StepBody,
 ) -> Result<(Found, &'s StepBody, OrderOptions), Reply> {
     let mut options = body.options.clone();
     options.extend(caller.audit_option(&body.options));
+    let is_known_hold = hold.is_some();
     let found = if let Some(hold) = hold {
         find::if_visible(caller, hold)?
     } else if body.any_age {
@@ -227,6 +225,16 @@ async fn read<'s, P: Port>(
     } else {
         find::find_noted(caller, order).await?
     };
+    let found = match step {
+        Step::Confirm if confirm::has_other_units(&found, body) => Box::pin(confirm::check_units(caller, order, body)).await?,
+        _ => found,
+    };
+    match step {
+        Step::Confirm if !is_known_hold => options.extend(confirm::check_refunds(caller, order, body).await?),
+        Step::Cancel => options.extend(Box::pin(refunds::payments_for_cancel(caller, &found)).await?),
+        Step::Extend if let Some(until) = body.until => options.set(Box::pin(extension::option(caller, &found, until)).await?),
+        Step::Confirm | Step::Release | Step::Extend => {}
+    }
     if let Some(id) = body.options.payment().filter(|id| payment::needs_chain(caller, &found, id)) {
         match Box::pin(payment::in_chain(caller, order, id)).await? {
             Notice::Own => {}
@@ -272,6 +280,12 @@ pub(super) async fn settled<P: Port>(
             if !done.changed || step == Step::Cancel {
                 options.extend(Box::pin(late_payment(caller, &found, body)).await?);
             }
+            let was_live = matches!(found.status, Status::Held { until, .. } if stamp < until);
+            if done.changed && !was_live && !found.seats.is_empty() && body.options.has(&OrderOption::Reseat) {
+                // The step has been applied, so a failed read must not claim that the request had no effect.
+                let whole = Box::pin(find::find_whole(caller, at)).await;
+                found.seats = whole.map_err(|_| problem::of_unavailable(Unavailable::Unknown))?.seats;
+            }
             let (order, seats) = match returned.filter(|_| done.status.is_live()) {
                 Some(back) => (Arc::new(rest(&found.order, &back.lines)), back.kept_seats(&found.seats)),
                 None => (found.order, found.seats),
@@ -287,6 +301,7 @@ pub(super) async fn settled<P: Port>(
                 options,
                 index,
                 stamp,
+                refund: None,
             });
         }
         Answer::Replayed { order } => {
@@ -295,7 +310,7 @@ pub(super) async fn settled<P: Port>(
             let whole = Box::pin(find::find_whole(caller, order)).await?;
             options = shown_options(&whole, body);
             let Found { order, seats, retired, status, index, stamp, .. } = whole;
-            return Ok(Stepped { order, seats, retired, status, changed: false, replayed: true, options, index, stamp });
+            return Ok(Stepped { order, seats, retired, status, changed: false, replayed: true, options, index, stamp, refund: None });
         }
         Answer::Refused { refusal: Refusal::Capacity { of_buyer }, .. } if returned.is_some() => {
             let by_token = matches!(caller.identity_or_nobody(), Identity::Buyer { .. });
@@ -315,7 +330,18 @@ pub(super) async fn settled<P: Port>(
                     // A forgotten order cannot record a new payment, so show one only if the order already has it.
                     let options = options.only(|option| kept.is_some() || !matches!(option, OrderOption::Payment(_)));
                     let Found { order, seats, retired, .. } = found;
-                    return Ok(Stepped { order, seats, retired, status, changed: false, replayed: false, options, index, stamp });
+                    return Ok(Stepped {
+                        order,
+                        seats,
+                        retired,
+                        status,
+                        changed: false,
+                        replayed: false,
+                        options,
+                        index,
+                        stamp,
+                        refund: None,
+                    });
                 }
                 Err(Refusal::UnknownOrder) if returned.is_some() && found.order.is_erased() => Refusal::Erased,
                 Err(Refusal::UnknownOrder) if status == Status::Confirmed => {

@@ -57,6 +57,14 @@ pub(crate) fn over() -> Reply {
     Reply::new(ProblemType::PlaceState, "The place does not wait any more. Join the line again.")
 }
 
+pub(crate) fn choice_stays(name: &str) -> Reply {
+    let detail = format!(
+        "The place waits for {name}, which is not finally sold out. Keep its choices in their order, and add new ones behind them."
+    );
+    Reply::new(ProblemType::PlaceState, detail)
+        .with(|problem| (problem.sku, problem.pointer) = (Some(name.to_owned()), Some("/choices".into())))
+}
+
 pub(crate) fn removed(for_good: bool) -> Reply {
     let detail = if for_good {
         "This buyer was removed from the line, and cannot join it again."

@@ -63,6 +63,7 @@ pub(crate) fn of_refusal(
         Refusal::PlaceServed { .. } => line::served(),
         Refusal::TicketsUsed { sku, most } => line::tickets_used(&name(sku), most),
         Refusal::PlaceOver { .. } => line::over(),
+        Refusal::ChoiceStays { sku, .. } => line::choice_stays(&name(sku)),
         Refusal::Removed { for_good, .. } => line::removed(for_good),
         Refusal::NotGoods { sku } => sale::not_goods(&name(sku)),
         Refusal::NotAChoice { sku, sale } => sale::not_a_choice(&name(sku), &name(sale)),

@@ -2,10 +2,11 @@
 
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use holdfast_api::{Problem, ProblemKind, ProblemType, headers};
+use holdfast_api::{Problem, ProblemKind, ProblemType, RefundRecord, headers};
 use holdfast_inventory::{LogIndex, Stamp};
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use http::{HeaderName, HeaderValue, StatusCode};
+use serde::Serialize;
 
 use super::reroute::NotSelling;
 use super::{NO_STORE, direct};
@@ -41,6 +42,15 @@ pub(crate) struct Reply {
     pub(crate) allowance: Option<Allowance>,
     /// Whether the request failed only because this node is drained, stopping or starting.
     pub(crate) is_not_selling: bool,
+    /// For a refused confirm: the refund that is due. It is a field of the body, for which [`Problem`] has no room.
+    pub(crate) refund: Option<Box<RefundRecord>>,
+}
+
+#[derive(Serialize)]
+struct WithRefund<'a> {
+    #[serde(flatten)]
+    problem: &'a Problem,
+    refund: &'a RefundRecord,
 }
 
 impl Reply {
@@ -48,7 +58,7 @@ impl Reply {
     pub(crate) fn new(kind: impl Into<ProblemKind>, detail: impl Into<std::borrow::Cow<'static, str>>) -> Self {
         let kind = kind.into();
         let is_not_selling = kind.released() == Some(ProblemType::Draining);
-        Self { kind, problem: Box::new(Problem::of_kind(kind, detail)), stamp: None, allowance: None, is_not_selling }
+        Self { kind, problem: Box::new(Problem::of_kind(kind, detail)), stamp: None, allowance: None, is_not_selling, refund: None }
     }
 
     /// The problem for a request that arrives while the node is still starting.
@@ -134,7 +144,11 @@ impl Reply {
     /// Appends the body as JSON.
     pub(crate) fn write_body(&self, out: &mut Vec<u8>) {
         // Serializing text and numbers into memory cannot fail.
-        if serde_json::to_writer(&mut *out, &self.problem).is_err() {
+        let written = match &self.refund {
+            Some(refund) => serde_json::to_writer(&mut *out, &WithRefund { problem: &self.problem, refund }),
+            None => serde_json::to_writer(&mut *out, &self.problem),
+        };
+        if written.is_err() {
             out.clear();
         }
     }

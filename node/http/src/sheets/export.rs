@@ -3,8 +3,8 @@
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
 use holdfast_api::{
-    ExportPage, OrderExportQuery, OrderPage, OrderSearch, PlaceExportQuery, PlacesQuery, RefundExportQuery, ReportExportQuery, Separator,
-    SkuQuery, StockExportQuery,
+    ExportPage, OrderExportQuery, OrderPage, OrderSearch, PlaceExportQuery, PlacesQuery, RefundExportQuery, RefundRecordExportQuery,
+    RefundSearch, ReportExportQuery, Separator, SkuQuery, StockExportQuery,
 };
 use holdfast_node_export::orders::{Export, Zone};
 use holdfast_node_export::{Cell, csv, places, refunds, report, stock};
@@ -30,6 +30,11 @@ pub(crate) async fn stock<P: Port>(caller: Caller<P>, query: QueryOf<StockExport
 /// Exports the places of a line.
 pub(crate) async fn places<P: Port>(caller: Caller<P>, query: QueryOf<PlaceExportQuery>) -> Response {
     caller.respond(async { of_places(&caller, query.get()?).await }.await)
+}
+
+/// Exports the records of refunds.
+pub(crate) async fn refund_records<P: Port>(caller: Caller<P>, query: QueryOf<RefundRecordExportQuery>) -> Response {
+    caller.respond(async { of_refund_records(&caller, query.get()?).await }.await)
 }
 
 /// Exports the refunds of a sale.
@@ -77,6 +82,18 @@ async fn of_orders<P: Port>(caller: &Caller<P>, query: OrderExportQuery) -> Resu
         let mut page = page(is_first.then_some(&export.headings()), export.records(&listed).flat_map(|(_, rows)| rows), separator);
         page.next = listed.next.clone().filter(|_| !export.ends_with(&listed));
         (page.gaps, page.history_begin) = (listed.gaps, listed.history_begin.filter(|begin| since.is_none_or(|since| since < begin.at)));
+        Ok(page)
+    })
+    .await
+}
+
+async fn of_refund_records<P: Port>(caller: &Caller<P>, query: RefundRecordExportQuery) -> Result<Response, Reply> {
+    let (is_first, separator, mut search) = (query.cursor.is_none(), query.separator, RefundSearch::default());
+    (search.since, search.until, search.sku, search.cursor) = (query.since, query.until, query.sku, query.cursor);
+    let listed = orders::refunds::list::page(caller, search).await?;
+    written(move || {
+        let mut page = page(is_first.then_some(&refunds::RECORD_HEADINGS), listed.refunds.iter().map(refunds::record_row), separator);
+        (page.next, page.gaps, page.history_begin) = (listed.next, listed.gaps, listed.history_begin);
         Ok(page)
     })
     .await

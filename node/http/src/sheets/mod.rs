@@ -4,8 +4,8 @@ mod export;
 mod preview;
 
 use holdfast_api::{
-    ExportPage, ItemsPreview, OrderExportQuery, PlaceExportQuery, PlanPreview, ProblemType as P, RefundExportQuery, ReportExportQuery,
-    StockExportQuery, Upload,
+    ExportPage, ItemsPreview, OrderExportQuery, PlaceExportQuery, PlanPreview, ProblemType as P, RefundExportQuery,
+    RefundRecordExportQuery, ReportExportQuery, StockExportQuery, Upload,
 };
 
 use crate::gate::endpoints;
@@ -30,6 +30,11 @@ endpoints! {
     EXPORT_REPORT = "exportReport" GET REPORT_EXPORT => export::report {
         may: ReadSales, query: query::<ReportExportQuery>(), answer: json::<ExportPage>(),
         problems: &[P::UnknownSku, P::Stale, P::Overloaded, P::Draining],
+    }
+    /// Exports the records of refunds as CSV, a page at a time.
+    EXPORT_REFUND_RECORDS = "exportRefundRecords" GET REFUND_RECORDS_EXPORT => export::refund_records {
+        may: ReadSales, query: query::<RefundRecordExportQuery>(), answer: json::<ExportPage>(),
+        problems: &[P::UnknownSku, P::NoLeader, P::Stale, P::Overloaded, P::Draining, P::OlderMember],
     }
     /// Exports the refunds of a SKU or a sale as CSV, a page at a time.
     EXPORT_REFUNDS = "exportRefunds" GET REFUNDS_EXPORT => export::refunds {

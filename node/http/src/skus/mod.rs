@@ -85,7 +85,8 @@ endpoints! {
     /// Opens the sale of a SKU again immediately. It also ends a pause or a call-off, unless the SKU was closed during that.
     OPEN_SKU = "openSku" POST OPEN => sale::open {
         may: Permission::Manage, headers: &[Header::IfMatchOptional, Header::KeyOfOpening], answer: json::<SkuInfo>(),
-        sends: &[STAMP, ETAG], problems: NAMES_SKU,
+        body: Body::Optional(Schema::of::<holdfast_api::OpenSku>()), sends: &[STAMP, ETAG],
+        problems: &[P::UnknownSku, P::Stale, P::OlderMember],
     }
     /// Pauses a sale: it takes no order and makes no offer. Its holds can be paid, and do not expire.
     PAUSE_SKU = "pauseSku" POST PAUSE => halt::pause {

@@ -1,6 +1,8 @@
 //! `POST /v1/skus/{sku}/close` and `/open`: stop and resume a sale immediately.
 
+use axum::extract::Request;
 use axum::response::Response;
+use holdfast_api::OpenSku;
 use holdfast_api::headers::IDEMPOTENCY_KEY;
 use holdfast_inventory::{Command, Level, OperatorCommand, SkuId};
 use http::{HeaderMap, StatusCode};
@@ -9,28 +11,50 @@ use super::{command, if_match, reply};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::{Reply, problem};
-use crate::request::body;
 use crate::request::params::PathParam;
+use crate::request::{asked, body, json};
 
 /// Stops the sale.
 pub(crate) async fn close<P: Port>(caller: Caller<P>, name: PathParam, headers: HeaderMap) -> Response {
-    let outcome = set(&caller, &name, &headers, false).await;
+    let outcome = set(&caller, &name, &headers, None).await;
     caller.respond(outcome)
 }
 
 /// Resumes the sale.
-pub(crate) async fn open<P: Port>(caller: Caller<P>, name: PathParam, headers: HeaderMap) -> Response {
-    let outcome = set(&caller, &name, &headers, true).await;
-    caller.respond(outcome)
+pub(crate) async fn open<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+    let outcome = async {
+        let (head, content) = request.into_parts();
+        let bytes = body::read(content, caller.limits.max_body_bytes).await?;
+        if !asked::says_nothing(&bytes) {
+            body::require_json(&head.headers)?;
+        }
+        let asked = if asked::says_nothing(&bytes) { OpenSku::default() } else { json::parse(&bytes)? };
+        set(&caller, &name, &head.headers, Some(asked)).await
+    };
+    caller.respond(outcome.await)
 }
 
-async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, open: bool) -> Result<Response, Reply> {
+async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, open: Option<OpenSku>) -> Result<Response, Reply> {
     let name = name.text()?;
     if_match::require(app, name, headers, None).await?;
     let sku = command::named(app, name).await?;
-    let command = if open { opening(app, sku, headers).await? } else { Command::SetSale { sku, open } };
+    let command = match open {
+        Some(asked) if asked.only_close => end_of_close(app, sku, headers).await?,
+        Some(_) => opening(app, sku, headers).await?,
+        None => Command::SetSale { sku, open: false },
+    };
     let done = command::run(app, name, command).await?;
     reply::current(app, done.sku, StatusCode::OK)
+}
+
+/// A cluster that cannot reach the level yet still opens a SKU that has no halt.
+async fn end_of_close<P: Port>(caller: &Caller<P>, sku: SkuId, headers: &HeaderMap) -> Result<Command<'static>, Reply> {
+    if !caller.try_level(Level::END_CLOSE).await
+        && let plain @ Command::SetSale { .. } = opening(caller, sku, headers).await?
+    {
+        return Ok(plain);
+    }
+    Ok(Command::Operate(Box::new(OperatorCommand::EndClose { sku })))
 }
 
 /// The opening of a halted SKU is audited in every access mode, like the halt: the feed reports both from the audit log.

@@ -15,7 +15,15 @@ pub(super) fn rewrite(schemas: &mut Schemas) {
         merge_variants(result);
     }
     name_returned_lines(schemas);
+    add_refund_to_problem(schemas);
     schemas.values_mut().for_each(open_objects);
+}
+
+/// Adds the member `refund` to a problem. The Rust type cannot have it, because programs build it with a struct literal.
+fn add_refund_to_problem(schemas: &mut Schemas) {
+    if let Some(RefOr::T(Schema::Object(problem))) = schemas.get_mut("Problem") {
+        problem.properties.insert("refund".to_owned(), Ref::from_schema_name("RefundRecord").into());
+    }
 }
 
 /// Rewrites a union of single-field objects as one object that has exactly one of those fields. The generated Java client cannot decode the

@@ -15,6 +15,8 @@ pub(crate) enum Permission {
     Browse,
     /// Shops, viewers and merchants may call. Buyers may call for their own orders.
     ReadOrders,
+    /// Shops, viewers and merchants may call.
+    ReadRefunds,
     /// Like `ReadOrders`, and door staff may call too. `gate/door.rs` restricts their searches.
     FindOrders,
     /// Shops may call. Buyers may call for their own orders.
@@ -46,11 +48,18 @@ impl Permission {
                 Identity::Key { role: Role::Shop, .. } => {
                     matches!(
                         self,
-                        Self::ReadOrders | Self::FindOrders | Self::Order | Self::Place | Self::Release | Self::Sell | Self::Cancel
+                        Self::ReadOrders
+                            | Self::ReadRefunds
+                            | Self::FindOrders
+                            | Self::Order
+                            | Self::Place
+                            | Self::Release
+                            | Self::Sell
+                            | Self::Cancel
                     )
                 }
                 Identity::Key { role: Role::Viewer, .. } => {
-                    matches!(self, Self::Read | Self::ReadSales | Self::Browse | Self::ReadOrders | Self::FindOrders)
+                    matches!(self, Self::Read | Self::ReadSales | Self::Browse | Self::ReadOrders | Self::ReadRefunds | Self::FindOrders)
                 }
                 Identity::Key { role: Role::Merchant, .. } => {
                     matches!(
@@ -58,6 +67,7 @@ impl Permission {
                         Self::ReadSales
                             | Self::Browse
                             | Self::ReadOrders
+                            | Self::ReadRefunds
                             | Self::FindOrders
                             | Self::Place
                             | Self::Release
@@ -85,6 +95,7 @@ impl Permission {
             Self::ReadSales => "viewers, merchants and operators",
             Self::Browse => "viewers, merchants, door staff and operators",
             Self::ReadOrders => "shops, viewers, merchants and operators, and buyers for their own orders",
+            Self::ReadRefunds => "shops, viewers, merchants and operators",
             Self::FindOrders => "shops, viewers, merchants, door staff and operators, and buyers for their own orders",
             Self::Order => "shops and operators, and buyers for their own orders",
             Self::Place => "shops and operators, buyers for their own orders, and merchants and door staff with confirm",

@@ -119,9 +119,15 @@ impl Runtime {
         });
     }
 
+    /// Publishes how many SKUs were ever created. Like the policy, it is published before its entry counts as applied.
+    fn publish_sku_numbers(&self) {
+        self.sku_numbers.fetch_max(self.state().map_or(0, |state| state.sku_numbers()), Ordering::AcqRel);
+    }
+
     /// Makes the Desk and the runtime read the replicated state afresh: at the start, and after a snapshot has replaced the state.
     pub(crate) fn desk_reloaded(&self) {
         self.publish_access();
+        self.publish_sku_numbers();
         self.bound_batches();
         self.with_desk(|desk, records, now| desk.snapshot_installed(now, records));
         if let Some(state) = self.state() {
@@ -216,6 +222,9 @@ impl Observer for Runtime {
         }
         if batch.iter().any(|applied| matches!(applied.outcome, CommandOutcome::Policy(Ok(_)))) {
             self.publish_access();
+        }
+        if batch.iter().any(|applied| matches!(applied.outcome, CommandOutcome::Sku(Ok(_)))) {
+            self.publish_sku_numbers();
         }
         if self.leads.load(Ordering::Acquire)
             && batch.iter().any(may_end_refusals)

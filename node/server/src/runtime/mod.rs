@@ -57,7 +57,7 @@ mod views;
 mod waiter;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
 use std::sync::{Arc, Mutex, OnceLock, RwLockReadGuard, Weak};
 
 use bytes::Bytes;
@@ -150,6 +150,8 @@ pub struct Runtime {
     /// The version of the access policy that this node has applied. Every request reads the atomic; tasks wait for a change on the channel.
     access: AtomicU64,
     access_changes: watch::Sender<u64>,
+    /// How many SKUs this node has seen created. Every order reads it.
+    sku_numbers: AtomicU32,
     meter: Meter,
     admission: Admission,
     delay: Delay,
@@ -225,6 +227,7 @@ impl Runtime {
             applied: watch::Sender::new(LogIndex(0)),
             last_read_index: watch::Sender::new(None),
             access: AtomicU64::new(0),
+            sku_numbers: AtomicU32::new(0),
             access_changes: watch::Sender::new(0),
             meter: Meter::default(),
             admission: Admission::new(config.admission),

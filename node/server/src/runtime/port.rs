@@ -145,6 +145,10 @@ impl Port for Serving {
         self.runtime.has_recent_read_index()
     }
 
+    fn sku_numbers(&self) -> u32 {
+        self.runtime.sku_numbers.load(Ordering::Acquire)
+    }
+
     fn policy_version(&self) -> u64 {
         self.runtime.access.load(Ordering::Acquire)
     }

@@ -9,7 +9,7 @@
 //! | `L` index position index position | a list of such marks within one region, named by its first and its last page |
 //! | `B` buyer index position | empty: a chain of this buyer's orders begins at this log position, and the state has forgotten it |
 //! | `P` index position index position | empty: the event at the second log position returned a part of the order at the first |
-//! | `N` index position index position | empty: the event at the second log position added options to the order at the first |
+//! | `N` index position index position | empty: the event at the second log position added options to the order at the first, or is a refund of it |
 //! | `R` hash index position | empty: the order at this log position has a reference with this hash |
 //! | `O` index position | empty: the event at this log position is an audit entry |
 //! | `M` `T` | last entry whose pages are all written |
@@ -17,13 +17,14 @@
 //! | `M` `S` | the number of SKUs at the end of each missing range |
 //! | `M` `C` | the entry up to which no text of an erased order is in the database |
 //!
-//! From level 11 on, new items whose keys begin with one of `E K N O P T U` are stored in packs, and no `S` item is written. These keys are
+//! From level 11 on, new items whose keys begin with one of `E K N O P Q T U` are stored in packs, and no `S` item is written. These keys are
 //! added:
 //!
 //! | key | value |
 //! |---|---|
 //! | `p` key | a pack, whose last item has this key |
 //! | `T` index position index position status | empty: the event at the second log position gave this status to the order at the first |
+//! | `Q` index position | empty, from level 15 on: the event at this log position is the record of a refund |
 //! | `U` run key | empty: a key of `B` or `R`, in a run |
 //! | `F` run piece | a piece of the filter of a run |
 //! | `M` `I` | the pages whose keys are all stored, and the number of runs |
@@ -78,7 +79,7 @@ pub(crate) fn meta_item(key: &[u8], body: &impl Serialize) -> Put {
 
 /// Whether keys that begin with this key's letter are stored in packs.
 pub(crate) fn is_packed(key: &[u8]) -> bool {
-    matches!(key, [b'E' | b'K' | b'N' | b'O' | b'P' | b'T', ..])
+    matches!(key, [b'E' | b'K' | b'N' | b'O' | b'P' | b'Q' | b'T', ..])
 }
 
 /// Whether the key holds the hash of a buyer or a reference. Such keys are stored in separate sorted sequences of packs (see `runs.rs`).
@@ -99,7 +100,7 @@ pub(crate) fn may_be_in(span: &Span, from: &[u8], to: &[u8], has_topic: impl Fn(
         from[prefix..] < bytes_of(span.end)[..] && (to.get(..prefix) != from.get(..prefix) || to[prefix..] > bytes_of(span.start)[..])
     };
     match (from, entry_of_order(from)) {
-        ([b'E' | b'O', ..], _) => meets_span_behind(1),
+        ([b'E' | b'O' | b'Q', ..], _) => meets_span_behind(1),
         ([b'K', _, _, _, _, ..], _) => meets_span_behind(5) && has_topic(),
         (_, Some(entry)) if entry >= span.start.0.0 => entry <= span.end.0.0,
         (_, entry) => (entry.is_some() || is_hashed(from)) && has_topic(),
@@ -211,6 +212,8 @@ pub(crate) const ALL_REFERENCES: (&[u8], &[u8]) = (b"R", b"S");
 
 /// The key range of the index of audit entries.
 pub(crate) const ALL_AUDIT_ENTRIES: (&[u8], &[u8]) = (b"O", b"P");
+/// The key range of the index of refunds.
+pub(crate) const ALL_REFUNDS: (&[u8], &[u8]) = (b"Q", b"R");
 
 /// Decodes the key of an `S` item, which holds statuses of a group of neighbouring orders. Returns the first order of that group.
 pub(crate) fn group_in(key: &[u8]) -> std::io::Result<OrderRef> {
@@ -273,6 +276,11 @@ pub(crate) fn of_reference(text: &str) -> Key {
 /// The index key of the audit entry at the log position `at`.
 pub(crate) fn audit_key(at: LogPosition) -> Key {
     with_log_position(ALL_AUDIT_ENTRIES.0, at)
+}
+
+/// The index key of the refund at the log position `at`.
+pub(crate) fn refund_key(at: LogPosition) -> Key {
+    with_log_position(ALL_REFUNDS.0, at)
 }
 
 pub(crate) fn sku_key(sku: SkuId, log_position: LogPosition) -> Vec<u8> {

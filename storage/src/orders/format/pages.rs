@@ -9,7 +9,8 @@ use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId, Stamp, Sta
 
 use super::key_set::{Key, KeyList};
 use super::keys::{
-    Later, Put, StatusV1, audit_key, later_key, log_position_of, of_buyer, of_reference, page_key, sku_key, status_key, with_log_position,
+    Later, Put, StatusV1, audit_key, later_key, log_position_of, of_buyer, of_reference, page_key, refund_key, sku_key, status_key,
+    with_log_position,
 };
 use super::log_position::{LogPosition, after};
 use super::seats::are_only_seats;
@@ -180,6 +181,10 @@ pub(crate) fn derive(first: LogPosition, stamp: Stamp, events: &[Event], puts: &
                 puts.keys.push(later_key(Later::Reduction, *order, (first.0, event.position)));
             }
             EventKind::Acted(_) => puts.keys.push(audit_key((first.0, event.position))),
+            EventKind::RefundDue(refund) => {
+                let at = (first.0, event.position);
+                puts.keys.extend([later_key(Later::Options, refund.order, at), refund_key(at)]);
+            }
             EventKind::Adjusted { .. }
             | EventKind::Restocked { .. }
             | EventKind::SoldOut { .. }

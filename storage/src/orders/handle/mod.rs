@@ -13,5 +13,6 @@ pub(crate) mod changes;
 pub(crate) mod dropped;
 pub(crate) mod erased;
 pub(crate) mod order_log;
+mod refunds;
 pub(crate) mod repair;
 pub(crate) mod scrub;

@@ -14,6 +14,7 @@ use std::io;
 use holdfast_inventory::{AuditEntry, EventKind, OrderLines, OrderOptions, OrderRef, Seats, Stamp, Status};
 
 use super::later::LaterReader;
+use super::refunds::StoredRefund;
 use super::status_reader::each_of;
 use crate::limits::{ORDER_HISTORY_PAGES, ORDER_HISTORY_SCAN};
 use crate::orders::format::keys::{Later, page_key};
@@ -28,6 +29,8 @@ use crate::orders::shared::core::OrderCore;
 pub struct StoredOrderHistory {
     /// The order's events, oldest first.
     pub events: Vec<OrderEvent>,
+    /// The records of its refunds, oldest first.
+    pub refunds: Vec<StoredRefund>,
     /// False if a change of status must have happened, and was not found.
     pub is_complete: bool,
 }
@@ -74,6 +77,7 @@ impl OrderCore {
             log_positions.extend(LaterReader::new(kind).log_positions(self, order, END)?);
         }
         let (mut events, mut lines, mut seats) = (Vec::new(), content.lines, Seats::default());
+        let mut refunds = Vec::new();
         for log_position in log_positions {
             let Some((stamp, kind)) = self.event(log_position, &mut recent)? else { continue };
             let next = self.event(after(log_position), &mut recent)?.map(|(_, next)| next);
@@ -90,6 +94,10 @@ impl OrderCore {
                     (OrderChange::Reduced, returned, annotation)
                 }
                 EventKind::Amended { options, .. } => (OrderChange::Amended, lines.clone(), options),
+                EventKind::RefundDue(refund) => {
+                    refunds.push(StoredRefund { log_position, stamp, refund });
+                    continue;
+                }
                 _ => continue,
             };
             let audit_entry = if let Some(EventKind::Acted(audit_entry)) = next { Some(*audit_entry) } else { None };
@@ -99,7 +107,7 @@ impl OrderCore {
             let seats = if change == OrderChange::Reduced { options.seats_back().into() } else { Seats::clone(&seats) };
             events.push(OrderEvent { log_position, stamp, change, lines, seats, options: without_seats(&options), audit_entry });
         }
-        Ok(Some(StoredOrderHistory { events, is_complete }))
+        Ok(Some(StoredOrderHistory { events, refunds, is_complete }))
     }
 
     /// `recent` has the pages that were decoded last, newest first. A history needs each page about four times, and a list of refunds or an

@@ -3,7 +3,7 @@
 
 use std::io;
 
-use holdfast_inventory::{Event, EventKind, Order, OrderLines, OrderOptions, OrderRef, Seats, Stamp, Status, StatusAt};
+use holdfast_inventory::{Event, EventKind, Order, OrderLines, OrderOption, OrderOptions, OrderRef, Seats, Stamp, Status, StatusAt};
 
 use super::later::LaterReader;
 use super::status_reader::StatusReader;
@@ -78,7 +78,13 @@ impl OrderReader {
             (order.lines, changed) = (left, changed.max(since));
         }
         for log_position in self.options.log_positions(core, order.at, until)? {
-            let ((_, later), since) = core.event_at(log_position, |kind| kind.options().filter(|(of, _)| *of == order.at))?;
+            let ((_, later), since) = core.event_at(log_position, |kind| match kind {
+                EventKind::RefundDue(refund) => Some((refund.order, OrderOptions::NONE)).filter(|(of, _)| *of == order.at),
+                kind => kind.options().filter(|(of, _)| *of == order.at),
+            })?;
+            if later.has(&OrderOption::Reseated) && last < Some(log_position) {
+                options.set_seats(later.seats());
+            }
             options.extend(without_seats(&later).iter().cloned());
             changed = changed.max(since);
         }

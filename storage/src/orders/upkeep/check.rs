@@ -8,8 +8,8 @@ use holdfast_inventory::{EventKind, LogIndex};
 use crate::disk::frame::damaged;
 use crate::limits::MARK_REGION;
 use crate::orders::format::keys::{
-    ALL_AUDIT_ENTRIES, ALL_CHANGES, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_SINGLE_MARKS, ALL_STATUSES,
-    later_in, list_begins, log_position_of, mark_lists_from, page_begins, page_key, sku_key, sku_of, status_in,
+    ALL_AUDIT_ENTRIES, ALL_CHANGES, ALL_MARK_LISTS, ALL_OPTIONS, ALL_PAGES, ALL_REDUCTIONS, ALL_REFERENCES, ALL_REFUNDS, ALL_SINGLE_MARKS,
+    ALL_STATUSES, later_in, list_begins, log_position_of, mark_lists_from, page_begins, page_key, sku_key, sku_of, status_in,
 };
 use crate::orders::format::log_position::{LogPosition, Missing, Span, after};
 use crate::orders::format::marks;
@@ -25,7 +25,7 @@ use crate::orders::layers::journal::Journal;
 use crate::orders::shared::core::OrderCore;
 
 /// The key ranges of the indexes of partial returns, options, references and audit entries.
-const INDEXED: [(&[u8], &[u8]); 4] = [ALL_REDUCTIONS, ALL_OPTIONS, ALL_REFERENCES, ALL_AUDIT_ENTRIES];
+const INDEXED: [(&[u8], &[u8]); 5] = [ALL_REDUCTIONS, ALL_OPTIONS, ALL_REFERENCES, ALL_AUDIT_ENTRIES, ALL_REFUNDS];
 
 /// The check of one database.
 struct Check<'a> {
@@ -290,7 +290,7 @@ mod tests {
         let events: Vec<Event> = (0..).zip(events).map(|(position, kind)| Event { position, kind }).collect();
         let items = |index: u64| puts_of(LogIndex(index), Stamp(7), &events).items();
         checked(3, |put| put.extend(items(0))).unwrap();
-        for tag in [b'P', b'N', b'R', b'O'] {
+        for tag in [b'P', b'N', b'R', b'O', b'Q'] {
             assert!(checked(3, |put| put.extend(items(0).into_iter().filter(|(key, _)| key[0] != tag))).is_err());
             assert!(checked(3, |put| put.extend(items(0).into_iter().filter(|(key, _)| key[0] == tag))).is_err());
         }

@@ -29,6 +29,8 @@ pub(in crate::state) struct Credit {
     /// The units that an imported order adds to the stock, with those for the sales above its SKUs.
     pub(super) brought: Vec<OrderLine>,
     passes: Passes,
+    /// The order's own and implied lines, if staff enter it.
+    entered: Option<Vec<OrderLine>>,
     /// Whether the order replaces the offer of a waiting line.
     is_offer: bool,
 }
@@ -75,6 +77,7 @@ impl Inventory {
             exchanged,
             brought: self.brought_units(new, options),
             passes: options.passes(),
+            entered: options.entered().map(|_| all.into_owned()),
             is_offer: false,
         }
     }
@@ -102,6 +105,7 @@ impl Inventory {
             Exception::OverridesPresale => overrides_presale,
             Exception::OverridesLine => passes.has(Passes::LINE),
         });
+        let stop = stop.filter(|reason| credit.entered.as_ref().is_none_or(|all| !self.passes_by_goods(sku, *reason, all)));
         let by_line = refuse_by_hours(sku, stop, clock, named.is_some())?;
         let presale = named.filter(|_| !passes.has(Passes::HOURS) && !overrides_presale);
         let own = if credit.is_same_buyer { old } else { 0 };

@@ -22,6 +22,7 @@ use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::features::seats::steps::{Divided, divide};
 use crate::state::limits::{MAX_PARTS, MAX_PARTS_BY_TOKENS, MAX_PARTS_OF_BUYER};
+use crate::state::requests::refund::Cancelled;
 use crate::state::requests::transition::{Ended, Found, transitioned};
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{HeldOrder, Hold, PartEntry, Phase};
@@ -66,6 +67,7 @@ impl Inventory {
             self.part_deadlines.push(cx.clock + self.params().idempotency_ttl, key);
         }
         let off = std::mem::take(&mut decision.off);
+        let (at, key, left, back) = (decision.found.at, decision.key, decision.left.clone(), decision.seats.back.clone());
         let status = match phase {
             _ if !decision.left.is_empty() => self.reduce(cx, part, decision, options.seats()),
             Phase::Held => {
@@ -77,7 +79,8 @@ impl Inventory {
                 Status::Cancelled
             }
         };
-        self.record_return(cx, options.author(), phase, part.step.order, &part.lines);
+        self.record_return(cx, options.author(), status, part.step.order, &part.lines);
+        self.record_cancelled(cx, at, Cancelled { lines: &part.lines, seats: &back, left: &left, key: Some(key) }, options);
         self.write_off(cx, part.step.order, off, options);
         transitioned(part.step.order, status, true)
     }
@@ -147,6 +150,7 @@ impl Inventory {
         let left = rest(&lines, &part.lines)?;
         if phase == Phase::Confirmed {
             self.validate_confirmed(&part.lines)?;
+            self.validate_payments(cx, options)?;
         }
         Ok((found, left))
     }

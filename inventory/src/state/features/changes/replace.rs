@@ -112,7 +112,7 @@ impl Inventory {
             }
             self.write_off(cx, found.at.order(), write_off, options);
         } else if options.entered().is_some() {
-            self.settle_places(cx, order, &request.buyer, &request.lines, import.is_some());
+            self.settle_places(cx, order, &request.buyer, &request.lines, options);
         }
         Outcome::Accepted { order, status }
     }
@@ -247,7 +247,7 @@ impl Inventory {
         self.orders.update(found.at, |record| record.replaced = !planted::is(Planted::RefundReplaced));
         cx.annotate(order, &OrderOption::ReplacedBy(order).into());
         let link = cx.events.len().saturating_sub(1);
-        self.record_audit_entry(cx, options.author(), "order replace", order, &former.lines);
+        self.record_replacement(cx, options.author(), order, &former.lines);
         link
     }
 }

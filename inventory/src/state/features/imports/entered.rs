@@ -46,14 +46,32 @@ impl Inventory {
         if let Some(id) = entered.import {
             self.note_import(id, packed(order), lines);
         }
-        for line in lines.iter().filter(|_| entered.passes.has(Passes::LINE)) {
+        self.note_override(
+            cx,
+            order,
+            (lines, old),
+            (entered.passes, options),
+            if entered.import.is_some() { "order import" } else { what },
+        );
+    }
+
+    /// Counts the units with which staff have passed a line, and writes their audit entry.
+    pub(super) fn note_override(
+        &mut self,
+        cx: &mut EntryContext,
+        order: OrderRef,
+        (lines, old): (&[OrderLine], &[OrderLine]),
+        (passes, options): (Passes, &OrderOptions),
+        what: &str,
+    ) {
+        for line in lines.iter().filter(|_| passes.has(Passes::LINE)) {
             let (top, units) = (self.top(line.sku), line.units.saturating_sub(units_of(old, line.sku)));
             if self.skus.get(top).is_some_and(|top| top.waiting > Some(0) || self.is_kept_for_draw(top.id)) {
                 self.note_passed(cx, top, units);
             }
         }
-        let note = if entered.passes == Passes::default() { String::new() } else { format!("pass={}, ", entered.passes) };
+        let note = if passes == Passes::default() { String::new() } else { format!("pass={passes}, ") };
         let who = options.audited().cloned().unwrap_or_else(Who::anyone);
-        self.write_audit_entry(cx, &who, if entered.import.is_some() { "order import" } else { what }, order, (lines, &note));
+        self.write_audit_entry(cx, &who, what, order, (lines, &note));
     }
 }

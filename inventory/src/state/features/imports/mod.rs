@@ -10,6 +10,7 @@
 //! | `stored` | snapshots and digest |
 
 mod entered;
+mod honour;
 mod stored;
 mod take_back;
 

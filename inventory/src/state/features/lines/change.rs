@@ -5,7 +5,8 @@ use crate::planted::{self, Planted};
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{
-    AuditAction, AuditEntry, AuditResult, Author, ChangePlace, EventKind, Fate, Outcome, PlaceChange, PlaceRef, PlaceStatus, Refusal, Stamp,
+    AuditAction, AuditEntry, AuditResult, Author, ChangePlace, EventKind, Fate, OrderOptions, Outcome, PlaceChange, PlaceRef, PlaceStatus,
+    Refusal, Stamp,
 };
 
 impl Inventory {
@@ -18,12 +19,16 @@ impl Inventory {
         self.carry_out_change(cx, place, judged, Some(Fate::Left), by)
     }
 
-    pub(in crate::state) fn change_place(&mut self, cx: &mut EntryContext, request: &ChangePlace, by: &Author) -> Outcome {
+    pub(in crate::state) fn change_place(&mut self, cx: &mut EntryContext, request: &ChangePlace, options: &OrderOptions) -> Outcome {
+        let by = options.author();
+        if request.change == PlaceChange::Choose {
+            return self.choose(cx, request, options.choices(), by).unwrap_or_else(Outcome::Refused);
+        }
         let fate = (request.change == PlaceChange::Remove).then_some(Fate::Removed);
         self.carry_out_change(cx, request.place, self.validate_change(cx.clock, request), fate, by)
     }
 
-    fn unserved(&self, clock: Stamp, place: PlaceRef, apply_before: Stamp) -> Result<Claim, Refusal> {
+    pub(super) fn unserved(&self, clock: Stamp, place: PlaceRef, apply_before: Stamp) -> Result<Claim, Refusal> {
         if clock >= apply_before {
             return Err(Refusal::TooLate);
         }
@@ -36,6 +41,7 @@ impl Inventory {
         let claim = self.unserved(clock, request.place, request.apply_before)?;
         let next = match request.change {
             PlaceChange::Remove if matches!(claim.status, PlaceStatus::OverLimit | PlaceStatus::Barred) => claim,
+            PlaceChange::Choose => claim,
             PlaceChange::Remove => Claim { status: PlaceStatus::Gone, ..claim },
             PlaceChange::Lower(_) if !claim.status.is_waiting() => return Err(Refusal::PlaceOver { place: request.place }),
             PlaceChange::Lower(quantity) => {
@@ -69,16 +75,20 @@ impl Inventory {
             }
         });
         self.change_mark(place, |mark| if fate.is_some() { mark.with(fate, Some(by.into())) } else { mark.changed(Some(by.into())) });
+        let what = match fate {
+            Some(Fate::Left) => "line leave",
+            Some(_) => "line remove",
+            None => "line lower",
+        };
+        self.audit_place(cx, by, what, place, claim);
+        Outcome::Placed { place, changed: true }
+    }
+
+    pub(super) fn audit_place(&self, cx: &mut EntryContext, by: &Author, what: &str, place: PlaceRef, claim: Claim) {
         if let Author::Operator(who) = by {
-            let what = match fate {
-                Some(Fate::Left) => "line leave",
-                Some(_) => "line remove",
-                None => "line lower",
-            };
             let action =
                 AuditAction::new(what, &self.name_of(place.sku), &format!("ticket={}, quantity={}", place.ticket.0, claim.quantity));
             cx.record(EventKind::Acted(Box::new(AuditEntry { who: who.clone(), action, result: AuditResult::Done })));
         }
-        Outcome::Placed { place, changed: true }
     }
 }

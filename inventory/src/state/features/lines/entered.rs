@@ -1,17 +1,22 @@
-//! An order that staff enter settles its buyer's waiting place, from level 14 on. The line would otherwise serve her a second time, as
-//! after a restore whose lost orders are imported.
+//! An order that staff enter takes its units from its buyer's waiting place, from level 14 on. The line would otherwise serve her a second
+//! time, as after a restore whose lost orders are imported.
 //!
-//! The order must have goods that the place has chosen, so a parking voucher costs nobody her turn. It is linked to the place like an
-//! exchange. The board counts it among the units that have passed the line, and not among the places that the line has served.
+//! The order must have goods that the place has chosen, so a parking voucher costs nobody her turn. A smaller order lowers the place. Any
+//! other order *settles* it, and is linked to it like an exchange. The board counts it among the units that have passed the line, and not
+//! among the places that the line has served.
 //!
-//! A smaller order of the box office only lowers the place. A smaller import settles it: its winner may have lowered it after the backup.
+//! An order can [ask](OrderOption::SettlesPlace) to settle the place whole, whatever its goods and units: after a backup, a winner may have
+//! lowered her place or changed her offer. Below level 15, every import of chosen goods does that.
+//!
+//! The place gets the units back when an import is taken back, or from level 15 on when an order of the box office is cancelled.
 
+use super::exchanges::Taken;
 use super::line::WaitingLine;
 use super::places::Claim;
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::{Hashes, Inventory};
-use crate::{Level, Mark, OrderLine, OrderRef, PlaceStatus, Ticket};
+use crate::{DrawChange, Level, Mark, OrderLine, OrderOption, OrderOptions, OrderRef, PlaceRef, PlaceStatus, Ticket};
 
 impl Inventory {
     pub(in crate::state::features) fn settle_places(
@@ -20,20 +25,26 @@ impl Inventory {
         order: OrderRef,
         buyer: &str,
         lines: &[OrderLine],
-        is_import: bool,
+        options: &OrderOptions,
     ) {
         if self.level < Level::ENTERED_SETTLES_PLACE || planted::is(Planted::EnteredKeepsPlace) {
             return;
         }
+        let (is_import, is_noted, any_goods) =
+            (options.is_import(), self.level >= Level::ENTERED_LOWERS_PLACE, options.has(&OrderOption::SettlesPlace));
+        let is_whole = any_goods || is_import && !is_noted;
         for &OrderLine { sku: goods, units } in lines {
             let Some(place) = self.place_of(self.top(goods), buyer) else { continue };
             let Some((_, claim)) = self.claim(place).filter(|(_, claim)| claim.status.is_waiting()) else { continue };
             self.change_line(cx, place.sku, |line| {
                 let chosen = claim.picks.numbers().find(|number| line.choice(*number).is_none_or(|choice| choice.sku == goods));
-                let Some(number) = chosen else { return };
-                if let Ok(quantity @ 1..) = u8::try_from(u32::from(claim.quantity).saturating_sub(units))
-                    && !is_import
-                {
+                let Some(number) = chosen.or_else(|| claim.picks.numbers().next().filter(|_| any_goods)) else { return };
+                let left = u8::try_from(u32::from(claim.quantity).saturating_sub(units)).ok().filter(|left| *left > 0 && !is_whole);
+                if is_noted {
+                    let units = left.map_or(0, |left| claim.quantity - left);
+                    line.exchanges.note_taken(order, Taken { ticket: place.ticket, units, is_import });
+                }
+                if let Some(quantity) = left {
                     return line.let_wait(place.ticket, Claim { quantity, ..claim });
                 }
                 line.places.set(place.ticket, Claim { status: PlaceStatus::Served, picks: claim.picks.served(number), ..claim });
@@ -43,30 +54,66 @@ impl Inventory {
         }
     }
 
-    /// Lets the places that an imported order has settled wait again with their ranks, when that order is taken back.
+    /// Gives the places what an order of the box office has taken from them, when it is cancelled. A cancelled import gives nothing back:
+    /// it stands for a purchase that its buyer has made elsewhere, maybe in this very line before a restore.
+    pub(in crate::state) fn give_places_back(&mut self, cx: &mut EntryContext, order: OrderRef, lines: &[OrderLine]) {
+        if self.lines.by_sku.is_empty() {
+            return;
+        }
+        for goods in lines.chunks(1) {
+            let taken = self.lines.get(self.top(goods[0].sku)).and_then(|line| line.exchanges.taken_by(order));
+            if taken.is_some_and(|taken| !taken.is_import) {
+                self.unsettle_places(cx, order, goods);
+            }
+        }
+    }
+
+    /// Lets the places that an imported order has settled wait again with their ranks, when that order is taken back. Raises those
+    /// that it has lowered.
     pub(in crate::state::features) fn unsettle_places(&mut self, cx: &mut EntryContext, order: OrderRef, lines: &[OrderLine]) {
         for goods in lines.chunks(1) {
-            let Some(place) = self.place_of_offer(order, goods) else { continue };
-            // A buyer who has joined again keeps only her new place.
-            let Some((_, claim)) = self.claim(place).filter(|(buyer, _)| self.place_of(place.sku, buyer) == Some(place)) else { continue };
-            // An import may also have replaced an offer of the line, whose idempotency key cannot be used twice.
-            let had_offer = self.order_of_key(Hashes::new(*self.secret()).place_key(place)).is_some();
-            if had_offer
-                || claim.is_barred_winner
-                || self.erased.contains(order)
-                || self.lines.change(place.sku, |line| line.exchanges.unlink(place.ticket, order)) != Some(true)
-            {
-                continue;
+            let sale = self.top(goods[0].sku);
+            let taken = self.lines.get(sale).and_then(|line| line.exchanges.taken_by(order));
+            if let Some(taken) = taken {
+                self.change_line(cx, sale, |line| line.exchanges.forget_taken(order));
+                self.unsettle_place(cx, order, goods);
+                self.raise_place(cx, PlaceRef { sku: sale, ticket: taken.ticket }, taken.units);
+                self.count_if_awaited(sale, DrawChange::Removals, 1);
+            } else {
+                self.unsettle_place(cx, order, goods);
             }
-            self.change_mark(place, |mark| Mark { fate: None, by: None, ..mark });
-            self.change_line(cx, place.sku, |line| line.let_wait(place.ticket, Claim { picks: claim.picks.unserved(), ..claim }));
         }
+    }
+
+    fn raise_place(&mut self, cx: &mut EntryContext, place: PlaceRef, units: u8) {
+        let Some((_, claim)) = self.claim(place).filter(|(_, claim)| units > 0 && claim.status.is_waiting()) else { return };
+        self.change_line(cx, place.sku, |line| {
+            let most = u8::try_from(line.head.terms.max_quantity).unwrap_or(claim.quantity).max(claim.quantity);
+            line.let_wait(place.ticket, Claim { quantity: claim.quantity.saturating_add(units).min(most), ..claim });
+        });
+    }
+
+    fn unsettle_place(&mut self, cx: &mut EntryContext, order: OrderRef, goods: &[OrderLine]) {
+        let Some(place) = self.place_of_offer(order, goods) else { return };
+        // A buyer who has joined again keeps only her new place.
+        let Some((_, claim)) = self.claim(place).filter(|(buyer, _)| self.place_of(place.sku, buyer) == Some(place)) else { return };
+        // An import may also have replaced an offer of the line, whose idempotency key cannot be used twice.
+        let had_offer = self.order_of_key(Hashes::new(*self.secret()).place_key(place)).is_some();
+        if had_offer
+            || claim.is_barred_winner
+            || self.erased.contains(order)
+            || self.lines.change(place.sku, |line| line.exchanges.unlink(place.ticket, order)) != Some(true)
+        {
+            return;
+        }
+        self.change_mark(place, |mark| Mark { fate: None, by: None, ..mark });
+        self.change_line(cx, place.sku, |line| line.let_wait(place.ticket, Claim { picks: claim.picks.unserved(), ..claim }));
     }
 }
 
 impl WaitingLine {
     /// Lets a place wait with its rank, also if the front has passed that.
-    fn let_wait(&mut self, ticket: Ticket, claim: Claim) {
+    pub(super) fn let_wait(&mut self, ticket: Ticket, claim: Claim) {
         let passed = self.turns.as_ref().map(|turns| turns.rank(ticket)).filter(|rank| *rank < self.head.front);
         let status = if passed.is_some() { PlaceStatus::Aside } else { PlaceStatus::Waiting };
         self.places.set(ticket, Claim { status, ..claim });

@@ -52,6 +52,16 @@ impl Exchange {
 pub(in crate::state) enum ExchangesPart {
     Latest(Vec<(Ticket, Exchange)>),
     Freed(SkuId, Vec<Ticket>),
+    Taken(Vec<(OrderRef, Taken)>),
+}
+
+/// What an entered order has taken from a waiting place. The serialized layout is frozen and hashed: never add a field.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::state) struct Taken {
+    pub(super) ticket: Ticket,
+    /// The units by which it has lowered the place. It may have settled the rest.
+    pub(super) units: u8,
+    pub(super) is_import: bool,
 }
 
 /// The exchanges in one waiting line: which winners have replaced their order, for example for another size, and the units that this freed.
@@ -60,19 +70,21 @@ pub(super) struct Exchanges {
     latest: BTreeMap<Ticket, Exchange>,
     /// For each SKU, one entry per unit that an exchange has freed and that is not sold again yet: the ticket that freed it.
     freed: BTreeMap<SkuId, Vec<Ticket>>,
-    /// Sum of the hashes of all entries in `latest` and `freed`.
+    /// By entered order. Each entry has cost a place at least one unit, which bounds their number. Empty below level 15.
+    taken: BTreeMap<OrderRef, Taken>,
+    /// Sum of the hashes of all entries in these three.
     sum: u128,
     secret: Secret,
 }
 
 impl Exchanges {
     pub(super) fn new(secret: Secret) -> Self {
-        Self { latest: BTreeMap::new(), freed: BTreeMap::new(), sum: 0, secret }
+        Self { latest: BTreeMap::new(), freed: BTreeMap::new(), taken: BTreeMap::new(), sum: 0, secret }
     }
 
     /// Adds the exchanges to the hash. A line without exchanges leaves the hash unchanged.
     pub(super) fn hash_into(&self, hash: &mut Keyed) {
-        if !self.latest.is_empty() {
+        if !self.latest.is_empty() || !self.taken.is_empty() {
             hash.u128(self.sum);
         }
     }
@@ -85,7 +97,9 @@ impl Exchanges {
         let latest: Vec<_> = self.latest.iter().map(|(ticket, exchange)| (*ticket, *exchange)).collect();
         let freed =
             self.freed.iter().flat_map(|(sku, all)| all.chunks(PAGE_PLACES).map(|chunk| ExchangesPart::Freed(*sku, chunk.to_vec())));
-        latest.chunks(PAGE_PLACES).map(|chunk| ExchangesPart::Latest(chunk.to_vec())).chain(freed).collect()
+        let taken: Vec<_> = self.taken.iter().map(|(order, taken)| (*order, *taken)).collect();
+        let taken = taken.chunks(PAGE_PLACES).map(|chunk| ExchangesPart::Taken(chunk.to_vec()));
+        latest.chunks(PAGE_PLACES).map(|chunk| ExchangesPart::Latest(chunk.to_vec())).chain(freed).chain(taken).collect()
     }
 
     /// Loads exchanges from a part of a snapshot. `places` is the number of places in the waiting line. Returns false if the part is
@@ -99,6 +113,29 @@ impl Exchanges {
                 self.free(sku, ticket);
                 self.latest.contains_key(&ticket)
             }),
+            ExchangesPart::Taken(all) => all.into_iter().all(|(order, taken)| {
+                let is_new = self.taken_by(order).is_none();
+                self.note_taken(order, taken);
+                is_new && taken.ticket.0 < places
+            }),
+        }
+    }
+
+    pub(super) fn taken_by(&self, order: OrderRef) -> Option<Taken> {
+        self.taken.get(&order).copied()
+    }
+
+    /// Adds to what the order's other lines have taken.
+    pub(super) fn note_taken(&mut self, order: OrderRef, taken: Taken) {
+        let taken = Taken { units: taken.units.saturating_add(self.taken_by(order).map_or(0, |before| before.units)), ..taken };
+        self.forget_taken(order);
+        self.sum = self.sum.wrapping_add(hash(&self.secret, &(2_u8, order, taken)));
+        self.taken.insert(order, taken);
+    }
+
+    pub(super) fn forget_taken(&mut self, order: OrderRef) {
+        if let Some(taken) = self.taken.remove(&order) {
+            self.sum = self.sum.wrapping_sub(hash(&self.secret, &(2_u8, order, taken)));
         }
     }
 

@@ -2,10 +2,11 @@
 //! whenever they or the terms change.
 
 use super::line::Head;
+use crate::order::units_of;
 use crate::planted::{self, Planted};
 use crate::state::selling::{Caller, Reason, Selling};
 use crate::state::{Inventory, Sku};
-use crate::{Level, LineTerms, Settings, SkuId, SkuRefusal, Stamp};
+use crate::{Level, LineTerms, OrderLine, Settings, SkuId, SkuRefusal, Stamp};
 
 impl Inventory {
     /// Whether the SKU's units are reserved for an upcoming draw. That applies even if nobody has joined yet.
@@ -26,6 +27,29 @@ impl Inventory {
             Reason::LeftWaiting => anybody_waits,
             Reason::Ended | Reason::CalledOff | Reason::Paused | Reason::Shortfall | Reason::Closed | Reason::NotOpen => false,
         }
+    }
+
+    /// Whether a buyer in the line of `sku` could miss the units `taken`, which include the implied lines. She could if she waits for
+    /// the same goods or for a capacity above them, and too few are left for all who wait. Seats are never plenty, because each has its own
+    /// place. Goods that will not sell again count only with `also_over`.
+    pub(in crate::state) fn is_awaited(&self, sku: SkuId, taken: &[OrderLine], also_over: bool) -> bool {
+        self.is_awaited_with(sku, taken, also_over, |sku| sku.pool.saturating_sub(units_of(taken, sku.id).into()))
+    }
+
+    /// `left` gives the free units of a SKU without `taken`.
+    pub(super) fn is_awaited_with(&self, sku: SkuId, taken: &[OrderLine], also_over: bool, left: impl Fn(&Sku) -> u64) -> bool {
+        let Some(line) = self.lines.get(sku) else { return false };
+        let waited_for = |(_, goods): &(u8, SkuId)| also_over || !self.selling(*goods, Caller::Line, self.clock).is_over();
+        // A capacity is of no use to a buyer whose own goods are sold out. Whatever brings those back frees their capacity too.
+        let demand_on = |shared: SkuId, (number, goods): (u8, SkuId)| {
+            let below = self.upwards(goods).take_while(|sku| sku.id != shared).map(|sku| sku.pool);
+            self.upwards(goods).any(|sku| sku.id == shared).then(|| below.fold(line.places.units_for(number), u64::min))
+        };
+        let is_shared = |shared: &&Sku| !(shared.is_sale() && planted::is(Planted::LateTakesSharedCapacity));
+        taken.iter().filter_map(|line| self.skus.get(line.sku)).filter(is_shared).any(|shared| {
+            let demand: u64 = line.numbered(sku).filter(waited_for).filter_map(|choice| demand_on(shared.id, choice)).sum();
+            demand > 0 && (shared.has_plan() || left(shared) < demand)
+        })
     }
 
     /// Whether all places in a sale's waiting line wait only for goods that will not sell again, such as this morning's time slot.

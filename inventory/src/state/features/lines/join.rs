@@ -95,7 +95,7 @@ impl Inventory {
         }
     }
 
-    fn validate_choices(&self, sku: &Sku, choices: &[SkuId]) -> Result<(), Refusal> {
+    pub(super) fn validate_choices(&self, sku: &Sku, choices: &[SkuId]) -> Result<(), Refusal> {
         if sku.is_sale() && choices.is_empty() {
             return Err(Refusal::NoChoice { sku: sku.id });
         }

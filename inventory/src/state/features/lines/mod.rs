@@ -13,7 +13,7 @@
 //! | file | holds |
 //! |---|---|
 //! | `operate`, `guards` | operator commands; the constraints between a line and its SKU's settings |
-//! | `join`, `change` | joining; leaving, removing a place and lowering its quantity |
+//! | `join`, `change`, `choose` | joining; leaving, removing a place and lowering its quantity; changing its choices |
 //! | `bar` | removing many buyers for good, and taking that back |
 //! | `arrivals`, `notice` | the time and the tag of each join; the merchant's notice |
 //! | `erase` | erasing buyers' names and tags from places |
@@ -33,6 +33,7 @@ mod bar;
 mod by_ticket;
 mod change;
 mod choices;
+mod choose;
 mod entered;
 mod erase;
 mod exchanges;

@@ -37,6 +37,7 @@ impl Inventory {
             removed,
             changes: line.record.watch.as_ref().map(|watch| watch.counts.clone()),
             passed: line.record.passed,
+            choices_changed: line.record.choices_changed,
             front,
             commitment,
             roll,

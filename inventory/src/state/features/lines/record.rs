@@ -28,6 +28,8 @@ pub(super) struct Record {
     pub(super) removed: u32,
     /// Units of orders that staff have entered past the line.
     pub(super) passed: u64,
+    /// How often buyers and shops have changed the choices of a place.
+    pub(super) choices_changed: u64,
     /// None until a draw is frozen, and below level 14.
     pub(super) watch: Option<Watch>,
     /// Sum of the hashes of all entries in `marks` and `offers`, for the digest.
@@ -37,7 +39,17 @@ pub(super) struct Record {
 
 impl Record {
     pub(super) fn new(secret: Secret) -> Self {
-        Self { marks: ByTicket::default(), offers: Vec::new(), shortest_offer: None, removed: 0, passed: 0, watch: None, sum: 0, secret }
+        Self {
+            marks: ByTicket::default(),
+            offers: Vec::new(),
+            shortest_offer: None,
+            removed: 0,
+            passed: 0,
+            choices_changed: 0,
+            watch: None,
+            sum: 0,
+            secret,
+        }
     }
 
     /// Adds the record to the hash. An empty record leaves the hash unchanged.
@@ -50,6 +62,9 @@ impl Record {
         }
         if self.passed > 0 {
             hash.u64(self.passed);
+        }
+        if self.choices_changed > 0 {
+            hash.u64(0).u64(self.choices_changed);
         }
     }
 

@@ -97,10 +97,13 @@ impl Inventory {
         if is_refused {
             self.change_mark(place, |mark| mark.with(Some(Fate::Refused), None));
         }
+        let is_requeued = self.level >= Level::CHOICES_CHANGE;
         self.change_line(cx, sku, |line| {
             let picks = choice.filter(|_| status == PlaceStatus::Served).map_or(claim.picks, |choice| claim.picks.served(choice));
             line.places.set(ticket, Claim { status, picks, ..claim });
             match status {
+                // A place that has dropped a choice is still in the queue of that choice, and is in its own queues already.
+                PlaceStatus::Aside if claim.status == PlaceStatus::Aside && is_requeued => {}
                 PlaceStatus::Aside => claim.picks.numbers().for_each(|choice| line.aside.push((choice, claim.quantity), rank)),
                 PlaceStatus::Served => {
                     line.head.count_served(clock);

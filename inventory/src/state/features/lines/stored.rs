@@ -48,6 +48,7 @@ pub(in crate::state) enum LinePart {
     /// The times and tags of a page of joins. The `Ticket` is the first ticket of the page.
     Arrivals(SkuId, Ticket, Arc<ArrivalPage>),
     Notice(SkuId, Notice),
+    ChoicesChanged(SkuId, u64),
 }
 
 impl LineTable {
@@ -71,6 +72,8 @@ impl LineTable {
             let record = record.chain(line.exchanges.parts().into_iter().map(move |part| LinePart::Exchanges(sku, part)));
             let record = record.chain(line.record.watch.clone().map(|watch| LinePart::Changes(sku, Box::new(watch))));
             let record = record.chain((line.record.passed > 0).then_some(LinePart::Passed(sku, line.record.passed)));
+            let record =
+                record.chain((line.record.choices_changed > 0).then_some(LinePart::ChoicesChanged(sku, line.record.choices_changed)));
             let arrivals = line.places.arrivals.pages().map(move |(first, page)| LinePart::Arrivals(sku, first, Arc::clone(page)));
             let record = record.chain(arrivals).chain(line.notice.clone().map(|notice| LinePart::Notice(sku, notice)));
             [LinePart::Head(sku, Box::new(line.head.clone()))].into_iter().chain(choices).chain(places).chain(aside).chain(record)
@@ -160,6 +163,10 @@ impl Inventory {
             }
             LinePart::Changes(sku, watch) => {
                 level >= Level::DRAWS_ARE_WATCHED && self.lines.change(sku, |line| line.record.watch.replace(*watch)) == Some(None)
+            }
+            LinePart::ChoicesChanged(sku, count) => {
+                level >= Level::CHOICES_CHANGE
+                    && self.lines.change(sku, |line| std::mem::replace(&mut line.record.choices_changed, count)) == Some(0)
             }
             LinePart::Passed(sku, units) => {
                 level >= Level::ENTERED_ORDERS

@@ -73,7 +73,9 @@ impl Inventory {
             return;
         }
         for &OrderLine { sku, units } in lines {
-            if self.skus.get(sku).is_some_and(|sku| sku.waiting > Some(0)) {
+            let is_by_goods = self.level >= Level::LINES_JUDGE_BY_GOODS && new.is_none_or(|(_, options)| options.entered().is_some());
+            let matters = || !is_by_goods || self.is_kept_for_draw(sku) || self.is_awaited_with(sku, lines, true, |sku| sku.pool);
+            if self.skus.get(sku).is_some_and(|sku| sku.waiting > Some(0)) && matters() {
                 let won = new.and_then(|(buyer, options)| self.units_won(sku, buyer, options));
                 self.count_if_awaited(sku, DrawChange::Units, units.saturating_sub(won.unwrap_or(0)));
             }

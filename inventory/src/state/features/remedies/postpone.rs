@@ -23,6 +23,9 @@ impl Inventory {
         let version = self.sku_of_version(id, if_version)?.version;
         let all = self.postponement(id, opens_at, cx.clock)?;
         let replayed = all.is_empty();
+        if !replayed {
+            self.keep_offers(cx, id, opens_at)?;
+        }
         // Validation is done: change the state.
         for (id, settings) in all {
             self.touch(cx, id, |sku| sku.version = Version(sku.version.0 + 1));

@@ -52,6 +52,14 @@ impl PartsOnto<'_> {
         self.by_serde(HALT, part);
     }
 
+    pub(in crate::state) fn clock_stops(&mut self, part: &ClockStopPart) {
+        self.by_serde(CLOCK_STOPS, part);
+    }
+
+    pub(in crate::state) fn refunds_begin(&mut self, begin: LogIndex) {
+        self.by_serde(REFUNDS_BEGIN, &begin);
+    }
+
     pub(in crate::state) fn remedy(&mut self, part: &RemedyPart) {
         self.by_serde(REMEDY, part);
     }
@@ -107,6 +115,10 @@ impl PartsOnto<'_> {
 
     pub(in crate::state) fn erased_buyers(&mut self, first: Packed, records: &[(Packed, BuyerHash)]) {
         self.page(ERASED_BUYERS, first.0, records);
+    }
+
+    pub(in crate::state) fn marks(&mut self, first: Packed, records: &[(Packed, Marks)]) {
+        self.page(MARKS, first.0, records);
     }
 
     pub(in crate::state) fn presales(&mut self, first: Packed, records: &[(Packed, Fingerprint)]) {

@@ -11,6 +11,7 @@ mod adjustment;
 mod buyer;
 mod held;
 mod key;
+mod marks;
 mod order;
 mod part;
 
@@ -19,5 +20,6 @@ pub(in crate::state) use buyer::{Bought, Buyer};
 pub(in crate::state) use held::{HeldOrder, Hold};
 pub use held::{HoldNotes, MissingNotes};
 pub(in crate::state) use key::KeyEntry;
+pub(in crate::state) use marks::Marks;
 pub(in crate::state) use order::{OrderRecord, Phase, key_kept_until};
 pub(in crate::state) use part::PartEntry;

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use axum::response::Response;
 use holdfast_api::{Halt, HaltKind, OrderSearch, ProblemType, Refund, RefundPage, RefundQuery, Time};
 use holdfast_inventory::history::Ending;
-use holdfast_inventory::{Inventory, MAX_PATH, OrderLine, Seated, SkuId, Status};
+use holdfast_inventory::{Inventory, MAX_PATH, OrderLine, RefundId, Seated, SkuId, Status};
 use holdfast_node_export::refunds::is_of_earlier_call_off;
 use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
@@ -22,6 +22,7 @@ use crate::gate::Caller;
 use crate::limits::{MAX_REFUND_LINKS, MAX_REFUND_ORDERS};
 use crate::orders::chain::Side;
 use crate::orders::order_json::{NO_OPTIONS, lines_to_api};
+use crate::orders::refunds::Books;
 use crate::orders::{called_off, find, reply};
 use crate::port::Port;
 use crate::reply::{Reply, json_answer, problem};
@@ -74,7 +75,14 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
     for (row, cancels) in find::blocking(read).await?.into_iter().filter(|(_, cancels)| !cancels.is_empty()) {
         let earlier = Side::back_from(caller, row.options.replaces()).await?;
         let order = of_order(caller, &row, &earlier)?;
-        page.refunds.extend(cancels.into_iter().map(|cancel| complete(cancel, &order, page.call_off.as_ref())));
+        // A payment that came after a cancel has a record of its own, maybe under another order of the chain.
+        let has_unpaid = cancels.iter().any(|(_, id)| id.is_some_and(|id| id == id.unpaid()));
+        let books = if has_unpaid { Some(Books::read(caller, row.order.at).await?) } else { None };
+        for (cancel, id) in cancels {
+            let mut refund = complete(cancel, &order, page.call_off.as_ref());
+            refund.id = id.map(|id| books.as_ref().map_or(id, |books| books.paying(id)).to_string());
+            page.refunds.push(refund);
+        }
         links += earlier.orders.len();
         if links >= MAX_REFUND_LINKS {
             next = Some(row.order.at);
@@ -110,11 +118,11 @@ fn progress(inventory: &Inventory, sku: SkuId) -> RefundPage {
 /// Builds one refund for each full or partial cancel of the order in `row` that returned units of `sale`, newest first. `skus` are those
 /// in it now. `is_known` is false if lost history may hide a cancel. The order is then listed as cancelled, without a time,
 /// unless it was released or replaced.
-fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: &[SkuId]) -> io::Result<Vec<Refund>> {
+fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: &[SkuId]) -> io::Result<Vec<(Refund, Option<RefundId>)>> {
     if row.sufficient.is_some() {
         return Ok(Vec::new());
     }
-    let events = app.port.orders().order_history(row.order.at)?.map(|history| history.events).unwrap_or_default();
+    let (events, records) = app.port.orders().order_history(row.order.at)?.map(|it| (it.events, it.refunds)).unwrap_or_default();
     let mut found = Vec::new();
     let mut add = |lines: &[OrderLine], seats: &[Seated], event: Option<&OrderEvent>| {
         let (inventory, index) = (app.port.inventory(), event.map(|event| event.log_position.0));
@@ -126,10 +134,12 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: 
         if is_listed {
             let mut refund = of_cancel(app, lines, seats, event);
             refund.in_call_off = in_call_off;
+            let record = event.and_then(|event| records.iter().find(|stored| stored.log_position > event.log_position));
+            let id = record.filter(|stored| Some(stored.log_position.0) == index).map(|stored| stored.refund.id);
             if is_of_part {
                 refund.note = "Due by another call-off, whose list has it too: refund it once.".into();
             }
-            found.push(refund);
+            found.push((refund, id));
         }
     };
     let (mut is_held, mut end) = (false, None);

@@ -105,6 +105,10 @@ impl Port for Arc<Fake> {
         self.is_fresh()
     }
 
+    fn sku_numbers(&self) -> u32 {
+        self.inventory().sku_numbers()
+    }
+
     fn policy_version(&self) -> u64 {
         *self.policy.borrow()
     }

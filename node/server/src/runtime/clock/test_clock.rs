@@ -4,14 +4,14 @@
 //! time as eight bytes, and the node writes them back when it has applied everything that was due by then.
 //!
 //! The leader stops at each deadline on the way, so the outcome is that of real waiting: an offer that expires goes to the next buyer, whose
-//! offer may expire too.
+//! offer may expire too. The jump is announced in the log first, or it would count as an outage, which no hold expires in.
 
 use std::io;
 use std::os::fd::AsFd;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::{Command, Stamp};
+use holdfast_inventory::{Command, Level, Stamp};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixStream;
 use tokio::time::sleep;
@@ -36,6 +36,11 @@ impl Runtime {
     }
 
     async fn advance_to(&self, target: Stamp) {
+        // Each node waits for its own entry, because any wall clock may move cluster time.
+        let has_outages = || self.state().is_some_and(|state| state.level() >= Level::OUTAGES);
+        while has_outages() && self.command(&Command::SkipTime { until: target }).await.is_err() {
+            sleep(limits::LEADER_PAUSE).await;
+        }
         self.clock.advance_wall_to(target);
         while let Some(stop) = self.next_stop(target) {
             self.report_wanted.notify_one();

@@ -1,0 +1,144 @@
+//! Reads and sets single options in the list of an order.
+
+use super::{Author, OrderOption, OrderOptions, Passes};
+use crate::{ChainPayments, Fingerprint, LogIndex, Millis, RefundDue, Request, SeatPreference, Seated, SkuId, Stamp, Status};
+
+impl OrderOptions {
+    /// Builds a list from the three options that [`Level::L1_SHOPS`] serialized as fields.
+    pub fn of_order(hold_ttl: Option<Millis>, reference: Option<&str>, metadata: Option<&str>) -> Self {
+        let mut options = Self::NONE;
+        options.extend(hold_ttl.map(OrderOption::HoldTtl));
+        options.extend(reference.map(|text| OrderOption::Reference(text.into())));
+        options.extend(metadata.map(|text| OrderOption::Metadata(text.into())));
+        options
+    }
+
+    /// See [`OrderOption::HoldTtl`].
+    pub fn hold_ttl(&self) -> Option<Millis> {
+        self.iter().find_map(|option| if let OrderOption::HoldTtl(ttl) = option { Some(*ttl) } else { None })
+    }
+
+    /// See [`OrderOption::Reference`].
+    pub fn reference(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::Reference(text) = option { Some(&**text) } else { None })
+    }
+
+    /// See [`OrderOption::Metadata`].
+    pub fn metadata(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::Metadata(text) = option { Some(&**text) } else { None })
+    }
+
+    /// See [`OrderOption::Payment`].
+    pub fn payment(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::Payment(text) = option { Some(&**text) } else { None })
+    }
+
+    /// See [`OrderOption::PaymentHash`].
+    pub fn payment_hash(&self) -> Option<Fingerprint> {
+        self.iter().find_map(|option| if let OrderOption::PaymentHash(hash) = option { Some(*hash) } else { None })
+    }
+
+    /// See [`OrderOption::By`].
+    pub fn author(&self) -> &Author {
+        self.iter().find_map(|option| if let OrderOption::By(author) = option { Some(author) } else { None }).unwrap_or(&Author::Shop)
+    }
+
+    /// See [`OrderOption::Presale`].
+    pub fn presale(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::Presale(name) = option { Some(&**name) } else { None })
+    }
+
+    /// See [`OrderOption::Choices`]. Empty without that option.
+    pub fn choices(&self) -> &[SkuId] {
+        self.iter().find_map(|option| if let OrderOption::Choices(goods) = option { Some(&**goods) } else { None }).unwrap_or_default()
+    }
+
+    /// See [`OrderOption::Tag`].
+    pub fn tag(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::Tag(text) = option { Some(&**text) } else { None })
+    }
+
+    /// See [`OrderOption::Forgotten`].
+    pub fn forgotten(&self) -> Option<(LogIndex, Status)> {
+        self.iter().find_map(|option| if let OrderOption::Forgotten { read_at, status } = *option { Some((read_at, status)) } else { None })
+    }
+
+    /// See [`OrderOption::HistoryRead`].
+    pub fn history_read(&self) -> Option<(LogIndex, Status)> {
+        self.iter()
+            .find_map(|option| if let OrderOption::HistoryRead { read_at, status } = *option { Some((read_at, status)) } else { None })
+    }
+
+    /// See [`OrderOption::Until`]: the time, and when the chain began.
+    pub fn until(&self) -> Option<(Stamp, Stamp)> {
+        self.iter().find_map(|option| if let OrderOption::Until { until, began } = *option { Some((until, began)) } else { None })
+    }
+
+    /// See [`OrderOption::Honour`].
+    pub fn honour(&self) -> Option<Passes> {
+        self.iter().find_map(|option| if let OrderOption::Honour(passes) = option { Some(*passes) } else { None })
+    }
+
+    /// See [`OrderOption::Payments`].
+    pub fn payments(&self) -> Option<&ChainPayments> {
+        self.iter().find_map(|option| if let OrderOption::Payments(payments) = option { Some(&**payments) } else { None })
+    }
+
+    /// See [`OrderOption::Refund`].
+    pub fn refund(&self) -> Option<&RefundDue> {
+        self.iter().find_map(|option| if let OrderOption::Refund(refund) = option { Some(&**refund) } else { None })
+    }
+
+    /// Whether the list has this option, with this value.
+    pub fn has(&self, option: &OrderOption) -> bool {
+        self.iter().any(|other| other == option)
+    }
+
+    /// See [`OrderOption::SeatPreferences`]. Empty without that option.
+    #[inline]
+    pub fn seat_preferences(&self) -> &[SeatPreference] {
+        self.iter().find_map(|option| if let OrderOption::SeatPreferences(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    }
+
+    /// See [`OrderOption::Seats`]. Empty without that option.
+    #[inline]
+    pub fn seats(&self) -> &[Seated] {
+        self.iter().find_map(|option| if let OrderOption::Seats(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    }
+
+    /// See [`OrderOption::SeatsBack`]. Empty without that option.
+    pub fn seats_back(&self) -> &[Seated] {
+        self.iter().find_map(|option| if let OrderOption::SeatsBack(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    }
+
+    /// Sets [`OrderOption::SeatPreferences`], unless `preferences` is empty. They are sorted by SKU, so the caller's order does not matter.
+    pub fn set_seat_preferences(&mut self, preferences: impl IntoIterator<Item = SeatPreference>) {
+        let mut preferences: Vec<SeatPreference> = preferences.into_iter().collect();
+        preferences.sort_by_key(|preference| preference.sku);
+        if !preferences.is_empty() {
+            self.set(OrderOption::SeatPreferences(preferences));
+        }
+    }
+
+    /// Sets [`OrderOption::Seats`], unless there are no seats.
+    pub fn set_seats(&mut self, seats: &[Seated]) {
+        if !seats.is_empty() {
+            self.set(OrderOption::Seats(seats.into()));
+        }
+    }
+
+    /// The options of a request that history copies and stores with the order.
+    pub(crate) fn kept_of_request(&self) -> impl Iterator<Item = &OrderOption> + Clone {
+        self.iter().filter(|option| option.is_noted())
+    }
+
+    /// Whether `request` may have these options.
+    pub(crate) fn fit(&self, request: &Request<'_>) -> bool {
+        let is_of_staff = |option: &OrderOption| match option {
+            OrderOption::Payment(_) => self.entered().is_some(),
+            OrderOption::Audited(_) => self.honour().is_some(),
+            _ => false,
+        };
+        self.is_well_formed() && self.iter().all(|option| option.fits(request) || is_of_staff(option))
+    }
+}

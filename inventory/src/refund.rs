@@ -1,0 +1,134 @@
+//! The record of a refund, from [`Level::REFUND_RECORDS`](crate::Level::REFUND_RECORDS) on. `state/requests/refund.rs` writes it.
+//!
+//! The serialized layouts are frozen: append variants, but never add a field.
+
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{KeyHash, MAX_PAYMENT_BYTES, OrderLines, OrderRef, Seats};
+
+/// Most orders of a chain that a refund names, and most earlier records that it settles.
+pub const MAX_REFUND_ITEMS: usize = 256;
+
+/// The shop's idempotency key at its payment provider. It depends on no log index, so a cause that is repeated after a restore keeps it.
+///
+/// The lowest bit is set if the record was made without a payment. The payable record that follows so has an id of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct RefundId(pub u128);
+
+/// Money that a shop owes a buyer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefundDue {
+    /// See [`RefundId`].
+    pub id: RefundId,
+    /// The order that was cancelled, or that the payment was made for.
+    pub order: OrderRef,
+    /// Why the refund is due.
+    pub reason: RefundReason,
+    /// The payments to refund from, newest first.
+    pub payments: Vec<Paid>,
+    /// Whether the whole payment is due. `lines` then only say which goods it was for.
+    pub is_whole: bool,
+    /// The units to refund.
+    #[serde(deserialize_with = "crate::cautious::list")]
+    pub lines: OrderLines,
+    /// The seats of those units.
+    pub seats: Seats,
+    /// The records without a payment that this one makes payable.
+    pub earlier: Vec<RefundId>,
+    /// Why a person must look at it.
+    pub doubt: Option<Doubt>,
+    /// The idempotency key of the partial return that caused it, so that a retry finds the record.
+    pub key: Option<KeyHash>,
+}
+
+/// A payment, with the order that it was made for.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Paid {
+    /// If this order is erased, so is the payment.
+    pub order: OrderRef,
+    /// The payment's id.
+    pub payment: Arc<str>,
+}
+
+/// Why a refund is due.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RefundReason {
+    /// The payment came after its order had ended.
+    Late,
+    /// Another payment had bought the order.
+    Second,
+    /// The payment was made for other units than the order has.
+    Mismatch,
+    /// The order was cancelled.
+    Cancel,
+    /// A part of the order was cancelled.
+    Return,
+    /// The goods were called off.
+    CallOff,
+}
+
+/// What Holdfast cannot know about a refund.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Doubt {
+    /// An order of the chain was erased, and its payment with it.
+    Erased,
+    /// History that may have a payment of the chain is lost or dropped.
+    Lost,
+    /// The payment may have been refused before history had records of refunds.
+    Unrecorded,
+}
+
+/// The payments of an order and of those that it has replaced, as a node has read them for a cancel.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChainPayments {
+    /// Newest first.
+    pub paid: Vec<Paid>,
+    /// The orders that had no payment. The cancel is refused as outdated if one has got a payment since.
+    pub unpaid: Vec<OrderRef>,
+    /// Set if further payments may exist.
+    pub doubt: Option<Doubt>,
+}
+
+impl RefundId {
+    /// The id of the record that has a payment.
+    #[must_use]
+    pub fn payable(self) -> Self {
+        Self(self.0 & !1)
+    }
+
+    /// The id of the record that has none.
+    #[must_use]
+    pub fn unpaid(self) -> Self {
+        Self(self.0 | 1)
+    }
+}
+
+impl RefundDue {
+    /// Whether the record waits for a payment to make it payable.
+    pub fn awaits_payment(&self) -> bool {
+        self.id == self.id.unpaid() && self.doubt.is_none()
+    }
+
+    pub(crate) fn is_in_bounds(&self) -> bool {
+        are_in_bounds(&self.payments) && self.earlier.len().max(self.lines.len()).max(self.seats.len()) <= MAX_REFUND_ITEMS
+    }
+}
+
+impl ChainPayments {
+    pub(crate) fn is_in_bounds(&self) -> bool {
+        are_in_bounds(&self.paid) && self.unpaid.len() <= MAX_REFUND_ITEMS
+    }
+}
+
+fn are_in_bounds(all: &[Paid]) -> bool {
+    all.len() <= MAX_REFUND_ITEMS && all.iter().all(|paid| (1..=MAX_PAYMENT_BYTES).contains(&paid.payment.len()))
+}
+
+impl fmt::Display for RefundId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "rf-{:032x}", self.0)
+    }
+}

@@ -1,0 +1,54 @@
+//! A `Confirm` by which staff honour an expired order, from level 15 on. It is a late confirm that needs no `reacquire`, works at any age,
+//! and may override the rules that an entered order may. The order keeps its id and gets the payment, so the shop's next notice of that
+//! payment is an ordinary repeat.
+//!
+//! A refusal is not final, because no shop refunds for it. But a payment that a confirm has refused stays refused. The state knows the
+//! first such payment of a remembered order, and the node has looked for the others in history.
+
+use crate::planted::{self, Planted};
+use crate::state::entry::EntryContext;
+use crate::state::requests::batch::Proposer;
+use crate::state::requests::transition::transitioned;
+use crate::state::tables::records::{OrderRecord, Phase};
+use crate::state::{Hashes, Inventory};
+use crate::{OrderOptions, Outcome, Refusal, Status, Transition};
+
+impl Inventory {
+    pub(in crate::state) fn honour(
+        &mut self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        step: &Transition<'_>,
+        options: &OrderOptions,
+    ) -> Result<Outcome, Refusal> {
+        let found = self.find_as_read(cx, step, options)?;
+        let is_forgotten = self.orders.get(found.at).is_none();
+        let (passes, payment) = options.honour().zip(options.payment()).ok_or(Refusal::Erased)?;
+        let payment = Hashes::new(*self.secret()).payment(payment);
+        match found.record.phase {
+            Phase::Expired if self.erased.contains(step.order) => return Err(Refusal::Erased),
+            Phase::Expired if self.kept_payment(found.at, &found.record) == Some(payment) && !planted::is(Planted::HonourRefused) => {
+                return Err(Refusal::HoldExpired { refund_required: true });
+            }
+            Phase::Expired if is_forgotten => self.validate_capacity(None)?,
+            Phase::Expired => {}
+            _ => return Err(self.wrong_state(&found)),
+        }
+        let decision = self.decide_late(cx, proposer, step, &found, options)?;
+
+        // Validation is done: change the state.
+        if is_forgotten {
+            // The state remembers it again for one cancel window, like any paid order whose idempotency key is forgotten.
+            self.orders.insert(found.at, OrderRecord { keyed: false, ..found.record });
+            self.keyless += 1;
+            self.order_deadlines.push(cx.clock + self.params().cancel_window, found.at);
+        }
+        self.carry_out_late(cx, proposer, &found, decision);
+        self.keep_payment(found.at, payment);
+        self.note_cancel(cx, found.at);
+        cx.annotate(step.order, options);
+        let lines = step.content.as_ref().map_or(&[][..], |content| &content.lines);
+        self.note_override(cx, step.order, (lines, &[]), (passes, options), "order honour");
+        Ok(transitioned(step.order, Status::Confirmed, true))
+    }
+}

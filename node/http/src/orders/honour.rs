@@ -1,0 +1,122 @@
+//! `POST /v1/orders/{id}/honour`: staff confirm an expired order for a payment that its shop has never passed on.
+//!
+//! Only history has all payments that were refused. So this node reads it, and apply checks that no refund was recorded since.
+
+use axum::extract::Request as HttpRequest;
+use axum::response::Response;
+use holdfast_api::{HonourOrder, ProblemKind, ProblemType, Rule};
+use holdfast_inventory::{
+    Answer, BuyerRequest, Entered, Level, OrderOption, OrderOptions, OrderRef, Passes, Refusal, Request, SeatRefusal, Status, Transition,
+};
+
+use super::find::{self, Found};
+use super::refunds::Books;
+use super::transition::content;
+use super::{create, entered, payment, reply};
+use crate::gate::Caller;
+use crate::limits::MAX_ANY_AGE_TRIES;
+use crate::planted::{self, Planted};
+use crate::port::{Port, Unavailable};
+use crate::reply::{Reply, problem, status_word};
+use crate::request::deadline::Deadline;
+use crate::request::params::PathParam;
+use crate::request::{body, json};
+use crate::spec::Listener;
+
+/// Honours an expired order, at the admin listener.
+pub(crate) async fn at_admin<P: Port>(caller: Caller<P>, id: PathParam, request: HttpRequest) -> Response {
+    let outcome = run(&caller, Listener::Admin, &id, request).await;
+    caller.respond(outcome)
+}
+
+/// Honours an expired order, at the api listener.
+pub(crate) async fn at_api<P: Port>(caller: Caller<P>, id: PathParam, request: HttpRequest) -> Response {
+    let outcome = run(&caller, Listener::Both, &id, request).await;
+    caller.respond(outcome)
+}
+
+/// Adds to the refusal to replace an expired order what staff can do instead.
+pub(super) fn pointed_to(refusal: Reply) -> Reply {
+    let detail = "The order to replace has expired. Place a new one. If it was paid, staff can honour it instead: `holdfast order honour`.";
+    refusal.with(|problem| problem.detail = detail.into())
+}
+
+async fn run<P: Port>(caller: &Caller<P>, listener: Listener, id: &PathParam, request: HttpRequest) -> Result<Response, Reply> {
+    caller.may_enter(listener)?;
+    let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+    let deadline = caller.deadline(body::apply_before(&headers))?;
+    let asked: HonourOrder = json::parse(&bytes)?;
+    if asked.pass.len() > Rule::ALL.len() {
+        return Err(Reply::malformed_at("/pass", "Name each rule at most once."));
+    }
+    let (order, passes) = (reply::named(caller, id.text()?)?, entered::passes(&asked.pass));
+    let mut options = payment::step_body(Some(&asked.payment), None, asked.reseat)?.options;
+    options.extend([OrderOption::Honour(passes)].into_iter().chain(caller.author().map(OrderOption::Audited)));
+    caller.ensure_level(Level::HONOURING).await?;
+    caller.port.linearize().await.map_err(problem::of_unavailable)?;
+    for _ in 0..MAX_ANY_AGE_TRIES {
+        let books = Books::read(caller, order).await?;
+        let found = &books.chain.own;
+        if found.status == Status::Confirmed && found.options().payment() == Some(&asked.payment) {
+            return reply::found(caller, found);
+        }
+        check(caller, &books, &asked.payment, passes)?;
+        if submit(caller, &books, deadline, options.clone()).await? {
+            return honoured(caller, order).await;
+        }
+    }
+    Err(find::behind())
+}
+
+fn check<P: Port>(caller: &Caller<P>, books: &Books, payment: &str, passes: Passes) -> Result<(), Reply> {
+    let found = &books.chain.own;
+    caller.may_sell(&OrderOption::from(Entered { passes, ..Entered::default() }).into(), &found.order.lines)?;
+    if found.status != Status::Expired {
+        return Err(not_honoured(found, format!("Only an expired order can be honoured, and this one is {}.", found.status.word())));
+    }
+    if books.may_have_refused(caller, payment)? && !planted::is(Planted::HonourIgnoresHistory) {
+        return Err(refused_before(found));
+    }
+    Ok(())
+}
+
+/// Returns false if the order has changed since the read.
+async fn submit<P: Port>(caller: &Caller<P>, books: &Books, deadline: Deadline, mut options: OrderOptions) -> Result<bool, Reply> {
+    let found = &books.chain.own;
+    let instead = |refusal| create::refused(caller, &Answer::Refused { refusal, index: found.index, stamp: found.stamp });
+    if found.order.is_erased() {
+        return Err(
+            instead(Refusal::Erased).with(|problem| problem.detail = "The buyer of this order was erased. Enter a new order.".into())
+        );
+    }
+    options.set(books.as_option());
+    options.set_seats(&found.seats);
+    let step = Transition { order: found.order.at, content: Some(content(&found.order)), apply_before: deadline.apply_before };
+    match caller.port.submit(BuyerRequest::new(Request::Confirm(step).with(options), &caller.id_codec()?.hashes)).await.answer {
+        Answer::Transitioned { .. } => Ok(true),
+        Answer::Refused { refusal: Refusal::OrderChanged, .. } => Ok(false),
+        Answer::Refused { refusal: Refusal::HoldExpired { .. }, .. } => Err(refused_before(found)),
+        Answer::Refused { refusal: Refusal::Seats { why: SeatRefusal::NotOwn(_), .. }, index, stamp } => {
+            let detail = "A seat of this order is taken by now. Ask for other seats with reseat.";
+            Err(Reply::new(ProblemKind::SeatTaken, detail).at(index, stamp).with(|problem| problem.pointer = Some("/reseat".into())))
+        }
+        answer => Err(deadline.explain(create::refused(caller, &answer))),
+    }
+}
+
+async fn honoured<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Response, Reply> {
+    // It has been applied, so a failed read must not claim that the request had no effect.
+    let found = find::find_whole(caller, order).await.map_err(|_| problem::of_unavailable(Unavailable::Unknown))?;
+    reply::found(caller, &found)
+}
+
+fn refused_before(found: &Found) -> Reply {
+    let detail = "Holdfast has refused this payment before, so the shop refunds it. The buyer must pay again for a new order.";
+    not_honoured(found, detail.to_owned()).with(|problem| problem.pointer = Some("/payment".to_owned()))
+}
+
+fn not_honoured(found: &Found, detail: String) -> Reply {
+    Reply::new(ProblemType::OrderState, detail)
+        .at(found.index, found.stamp)
+        .with(|problem| problem.order_status = Some(status_word(found.status)))
+}
