@@ -40,7 +40,7 @@ pub struct ConfirmOrder {
 #[non_exhaustive]
 pub struct ExtendOrder {
     /// For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
-    /// chain, plus one extension. Default: one extension, once. A node before 0.8.0 ignores it, so check `expires_at`.
+    /// chain, plus one extension. Default: one extension, once. A node before 0.8.0 refuses it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Time>,
 }
@@ -60,6 +60,10 @@ pub struct HonourOrder {
     /// If the order's seats are taken, give it the best other seats side by side.
     #[serde(default, skip_serializing_if = "is_false")]
     pub reseat: bool,
+    /// You have checked at the provider that this payment was not refunded. Needed if Holdfast cannot know that: the order has expired
+    /// before level 15, or a part of its history is lost.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub not_refunded: bool,
 }
 
 impl ExtendOrder {
@@ -72,7 +76,7 @@ impl ExtendOrder {
 impl HonourOrder {
     /// Honours an order for this payment.
     pub fn paid_by(payment: &str) -> Self {
-        Self { payment: payment.to_owned(), pass: Vec::new(), reseat: false }
+        Self { payment: payment.to_owned(), pass: Vec::new(), reseat: false, not_refunded: false }
     }
 }
 

@@ -238,7 +238,7 @@ pub enum Planted {
 #[cfg(feature = "planted-bugs")]
 impl Planted {
     /// The bugs that the protocol simulation must detect: all of this crate, except for `RecallDropped` and those after it.
-    pub const ALL: [Planted; 92] = [
+    pub const ALL: [Planted; 93] = [
         Planted::AcknowledgeBeforeCommit,
         Planted::SkipSessionCheck,
         Planted::ExpireByWallClock,
@@ -331,5 +331,6 @@ impl Planted {
         Planted::WriteOffTwice,
         Planted::ApartFirstFree,
         Planted::ForgetPlanId,
+        Planted::ReturnWithoutRefund,
     ];
 }

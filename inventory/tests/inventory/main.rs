@@ -22,6 +22,7 @@ mod mishaps;
 mod operators;
 mod pains;
 mod parts;
+mod paying;
 mod payments;
 mod precedence;
 mod reconcile_policy;

@@ -8,7 +8,9 @@ use std::iter::successors;
 use std::sync::Arc;
 
 use holdfast_inventory::history::Ending;
-use holdfast_inventory::{Applied, EntryAt, EventKind, Inventory, Order, OrderLines, OrderOptions, OrderRef, Seated, Stamp, Status};
+use holdfast_inventory::{
+    Applied, EntryAt, EventKind, Inventory, Order, OrderLines, OrderOptions, OrderRef, RefundDue, RefundId, Seated, Stamp, Status,
+};
 
 use super::later_stock::LaterStock;
 
@@ -18,6 +20,8 @@ pub(super) struct LaterOrders {
     /// Those accepted after the point, but for holds that were released without a successor.
     lost: BTreeMap<OrderRef, Lost>,
     kept: BTreeMap<OrderRef, Kept>,
+    /// The records of payments that have bought nothing.
+    pub(super) refused: Vec<(EntryAt, Arc<RefundDue>)>,
     /// What these orders have done to the stock.
     pub(super) stock: LaterStock,
 }
@@ -41,6 +45,8 @@ pub(super) struct LostOrder<'a> {
 pub(super) struct LostCancel {
     /// Its entry.
     pub(super) at: EntryAt,
+    /// The record that pays it. None below level 15.
+    pub(super) id: Option<RefundId>,
     /// The cancelled units.
     pub(super) lines: OrderLines,
     /// Their seats.
@@ -138,6 +144,7 @@ impl LaterOrders {
         self.stock.take(applied);
         let cancel = |lines: &OrderLines, seats: &[Seated], is_partial| LostCancel {
             at: EntryAt { index: *index, stamp: *stamp },
+            id: None,
             lines: lines.clone(),
             seats: seats.to_vec(),
             is_partial,
@@ -175,6 +182,29 @@ impl LaterOrders {
                 // These stay in the table: for a late confirm, as links of their chain, or for the refunds of earlier cancels.
                 Ending::Expired | Ending::ReplacedUnpaid(_) | Ending::Replaced(_) | Ending::TakenBack => {}
             }
+        }
+        for event in events {
+            if let EventKind::RefundDue(refund) = &event.kind {
+                self.take_refund(EntryAt { index: *index, stamp: *stamp }, refund);
+            }
+        }
+    }
+
+    fn take_refund(&mut self, at: EntryAt, refund: &Arc<RefundDue>) {
+        if refund.earlier.is_empty() && !refund.is_whole {
+            let mut cancels = self.lost.get_mut(&refund.order).into_iter().flat_map(|lost| &mut lost.cancels);
+            if let Some(cancel) = cancels.find(|cancel| cancel.at == at && cancel.id.is_none()) {
+                cancel.id = Some(refund.id);
+            }
+        } else if !refund.earlier.is_empty() {
+            let cancels = self.lost.values_mut().flat_map(|lost| &mut lost.cancels);
+            for cancel in cancels.filter(|cancel| cancel.id.is_some_and(|id| refund.earlier.contains(&id))) {
+                cancel.id = Some(refund.id);
+            }
+        }
+        // A cancel of a kept order is repeated in the restored cluster, and gets its id again there.
+        if refund.is_whole {
+            self.refused.push((at, Arc::clone(refund)));
         }
     }
 

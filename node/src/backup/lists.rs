@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use holdfast_api::{Channel, LineInfo, OrderFacts, OrderInfo, OrderPage, OrderStatus, Refund, Time, parse_metadata};
 use holdfast_inventory::history::Origin;
-use holdfast_inventory::{Inventory, OrderLine, OrderRef, Seated, SkuId, Stamp, seal};
+use holdfast_inventory::{EntryAt, Inventory, OrderLine, OrderRef, RefundDue, Seated, SkuId, Stamp, seal};
 use holdfast_node_cli::output::{counted, word};
 use holdfast_node_cli::whole_file::WholeFile;
 use holdfast_node_export::orders::Export;
@@ -46,6 +46,7 @@ impl Lists {
         let changes = write_csv(&changes_file, &CHANGE_HEADINGS, change_rows(&state, &later), |text, row| csv::row(text, &row, b','))?;
         let refunds_file = out.join(REFUNDS_FILE);
         let due = later.cancels().map(|(lost, cancel)| refund(&state, &later, &lost, cancel));
+        let due = due.chain(later.refused.iter().map(|(at, record)| refused(&state, *at, record)));
         let refunds = write_csv(&refunds_file, &refunds::HEADINGS, due, |text, refund| {
             refunds::rows(&refund).for_each(|row| csv::row(text, &row, b','));
         })?;
@@ -121,6 +122,7 @@ fn refund(state: &Inventory, later: &LaterOrders, lost: &LostOrder<'_>, cancel: 
         (refund.buyer, refund.reference) = (lost.order.buyer.to_string(), lost.options.reference().map(str::to_owned));
     }
     refund.payments = payments(state, lost).map(|(_, id)| id.to_owned()).collect();
+    refund.id = cancel.id.map(|id| id.to_string());
     refund.lines = named(state, &cancel.lines, &cancel.seats);
     (refund.cancelled_at, refund.index) = (Some(Time(cancel.at.stamp.0)), Some(cancel.at.index.0));
     // The restored cluster has the order with which this chain began, and so its goods or its refund.
@@ -131,6 +133,16 @@ fn refund(state: &Inventory, later: &LaterOrders, lost: &LostOrder<'_>, cancel: 
     } else if cancel.is_partial {
         refund.note = "A part of the order: refund only these units.".into();
     }
+    refund
+}
+
+fn refused(state: &Inventory, at: EntryAt, record: &RefundDue) -> Refund {
+    let mut refund = Refund::default();
+    (refund.id, refund.order, refund.index) = (Some(record.id.to_string()), id(state, record.order), Some(at.index.0));
+    let named_payments = record.payments.iter().filter(|paid| !state.erased().contains(paid.order));
+    refund.payments = named_payments.map(|paid| paid.payment.to_string()).collect();
+    refund.lines = named(state, &record.lines, &[]);
+    refund.note = "This payment has bought nothing: refund all of it.".into();
     refund
 }
 

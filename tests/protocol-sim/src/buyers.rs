@@ -214,7 +214,8 @@ impl World {
         self.history.attempts[attempt].options = self.options_of(attempt, at);
         self.history.attempts[attempt].options.extend(read.iter().filter(|_| !is_retry).cloned());
         let of_chain = self.read_of_chain(&self.history.attempts[attempt].wish, at).filter(|_| !is_retry);
-        self.history.attempts[attempt].options.extend(of_chain);
+        let of_refunds = super::refunds::read(&self.history.attempts[attempt].wish, &self.nodes[at].inventory);
+        self.history.attempts[attempt].options.extend(of_chain.into_iter().chain(of_refunds));
         let ask = self.history.ask(attempt);
         self.trace.note(self.now, || format!("attempt {attempt} at node {}: {:?}", at + 1, self.history.attempts[attempt].wish));
         self.on_node(at, |desk, records, now| desk.admit(now, time, ask, attempt, records));

@@ -108,6 +108,9 @@ impl World {
         });
         let checked = self.authors.note(command.as_ref().map(|(_, command)| command), &applied, &self.head, &mut self.tally);
         self.check(checked);
+        let known = (&self.head, &self.payments.kept);
+        let checked = self.ledger.refunds.note(command.as_ref().map(|(_, command)| command), &applied, known, &mut self.tally);
+        self.check(checked);
         let checked = self.payments.note(command.as_ref().map(|(_, command)| command), &applied, &self.head, &mut self.tally);
         self.check(checked);
         let command = command.map(|(stamp, command)| (stamp, unsigned(command)));

@@ -12,6 +12,7 @@ use super::changes::{Changes, Credit};
 use super::history::{History, Wish};
 use super::offers::Offers;
 use super::parts::Returned;
+use super::refunds::Refunds;
 use super::sales::{shape, sums};
 use super::seats::Maps;
 use super::sold::{Sold, values_at};
@@ -66,6 +67,7 @@ pub(super) struct Ledger {
     /// What apply said to each attempt, and where.
     pub(super) judged: BTreeMap<usize, Vec<(LogIndex, Outcome)>>,
     pub(super) offers: Offers,
+    pub(super) refunds: Refunds,
     /// The partial returns under each key.
     pub(super) returned: BTreeMap<KeyHash, Vec<Returned>>,
     /// Stamp of every entry.
@@ -88,6 +90,7 @@ impl Ledger {
     pub(super) fn new(head: &Inventory) -> Self {
         let index = head.last_index();
         let mut ledger = Self {
+            refunds: Refunds::default(),
             offers: Offers::default(),
             returned: BTreeMap::new(),
             orders: BTreeMap::new(),
@@ -370,6 +373,7 @@ impl Ledger {
             | EventKind::Served { .. }
             | EventKind::Drawn { .. }
             | EventKind::Blocked { .. }
+            | EventKind::RefundDue(_)
             | EventKind::Acted(_) => Ok(()),
         }
     }

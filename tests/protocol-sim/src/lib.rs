@@ -64,6 +64,7 @@ mod payments;
 mod plan;
 mod planting;
 mod random;
+mod refunds;
 mod refusals;
 pub mod regressions;
 mod remedies;

@@ -170,6 +170,7 @@ fn refused(refusal: Refusal, at: LogIndex, names: &mut Names) -> Heard {
         | Refusal::NotGoods { .. }
         | Refusal::NotAChoice { .. }
         | Refusal::NoChoice { .. }
+        | Refusal::ChoiceStays { .. }
         | Refusal::PresaleFull { .. }
         | Refusal::Seats { .. }
         | Refusal::Replaced
@@ -203,6 +204,7 @@ fn ledger_of(feed: &[(LogIndex, Stamp, Vec<Event>)], names: &mut Names) -> Ledge
                 | EventKind::Served { .. }
                 | EventKind::Drawn { .. }
                 | EventKind::Blocked { .. }
+                | EventKind::RefundDue(_)
                 | EventKind::Reduced { .. } => continue,
                 EventKind::Changed { order, status, .. } => {
                     let Some(number) = ledger.number(order_name(*order, names)) else { continue };

@@ -105,6 +105,9 @@ impl Court<'_> {
 
     /// The order had other lines than those that the request carried.
     pub(super) fn had_changed(&self, attempt: &Attempt, index: LogIndex) -> Checked {
+        if self.ledger.refunds.was_outdated(attempt.apply_before) {
+            return Ok(());
+        }
         let sold = attempt.wish.order().and_then(|order| self.ledger.orders.get(&order));
         if sold.zip(attempt.content.as_ref()).is_some_and(|(sold, sent)| sold.name_at(index) != sent.buyer) {
             return Ok(());

@@ -13,7 +13,7 @@ use super::tally::{Operation, Seen, Tally};
 use super::violation::{Checked, hold};
 
 /// The ids of all payments.
-const IDS: [&str; 2] = ["pay-a", "pay-b"];
+pub(super) const IDS: [&str; 2] = ["pay-a", "pay-b"];
 
 impl World {
     /// Notices of payments for one order arrive at the same time, at any nodes.
@@ -71,7 +71,7 @@ pub(super) fn judged<'a>(command: Option<&'a Command<'a>>, applied: &'a Applied)
 /// The first payment that was accepted for each order, and those that were refunded for coming too late.
 #[derive(Debug, Default)]
 pub(super) struct Payments {
-    kept: BTreeMap<OrderRef, String>,
+    pub(super) kept: BTreeMap<OrderRef, String>,
     refunded: BTreeSet<(OrderRef, String)>,
     /// The orders that were cancelled or replaced, in the order of the requests.
     ended: BTreeSet<OrderRef>,

@@ -33,7 +33,7 @@ impl Seen {
             Refusal::InLine { waiting: 0, .. } => Self::KeptForDraw,
             Refusal::InLine { .. } => Self::InLine,
             Refusal::NotGoods { .. } => Self::NotGoods,
-            Refusal::NotAChoice { .. } | Refusal::NoChoice { .. } => Self::WrongChoice,
+            Refusal::NotAChoice { .. } | Refusal::NoChoice { .. } | Refusal::ChoiceStays { .. } => Self::WrongChoice,
             Refusal::PresaleFull { .. } => Self::PresaleFull,
             Refusal::TicketsUsed { .. } => Self::TicketsUsed,
             Refusal::NoLine { .. }

@@ -181,6 +181,7 @@ impl Court<'_> {
             | Refusal::TicketsUsed { .. }
             | Refusal::PlaceOver { .. }
             | Refusal::Removed { .. }
+            | Refusal::ChoiceStays { .. }
             | Refusal::PlaceServed { .. } => {
                 hold!(HonestRefusal, judged && matches!(attempt.wish, Wish::Line(_)), "attempt {at} hears {refusal:?} at {index}");
                 Ok(())

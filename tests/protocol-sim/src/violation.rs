@@ -75,6 +75,8 @@ pub enum Invariant {
     RevokedStays,
     /// Of all payments of an order only the first is accepted, and history has it once.
     OnePayment,
+    /// Each cancel of paid units has one refund record with an id of its own, which names the order's payment.
+    OneRefund,
     /// A sale's held and confirmed units are the sums under it, all of it is pooled, and buyers read the least on a path.
     SaleAddsUp,
     /// Sales form trees that keep their rules, no goods move while orders have them, and a command is refused for a true reason.

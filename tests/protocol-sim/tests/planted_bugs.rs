@@ -88,6 +88,18 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::RefundReplaced => &[Invariant::OneSuccessor],
         // Not in `Planted::ALL`: this simulator has no files to delete and no imports. Tests of `inventory` catch them.
         Planted::RecallDropped | Planted::TakeBackKeepsUnits => &[],
+        // Not in `Planted::ALL` either: these runs have no outages, no staff and no new choices. The tests in `inventory` catch them.
+        Planted::OutageTakesHolds
+        | Planted::BonusUnbounded
+        | Planted::RestoreIsOutage
+        | Planted::PostponingTakesOffers
+        | Planted::UntilUnbounded
+        | Planted::LateTakesSharedCapacity
+        | Planted::ReseatNamed
+        | Planted::HonourRefused
+        | Planted::DropLiveChoice
+        | Planted::NewChoiceNotQueued => &[],
+        Planted::ReturnWithoutRefund | Planted::RefundMissesPayment => &[Invariant::OneRefund],
     }
 }
 

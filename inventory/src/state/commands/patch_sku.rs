@@ -15,6 +15,10 @@ impl Inventory {
     ) -> Result<SkuDone, SkuRefusal> {
         let (settings, version) = self.validate_patch(patch, options)?;
         let (from, to) = (self.skus.get(patch.sku).and_then(Sku::sale), settings.options.sale());
+        let had_opened = self.skus.get(patch.sku).is_some_and(|sku| sku.settings.opens_at <= Some(cx.clock));
+        if let Some(opens_at) = settings.opens_at.filter(|opens_at| had_opened && *opens_at > cx.clock) {
+            self.keep_offers(cx, patch.sku, opens_at)?;
+        }
         // Validation is done: change the state.
         if from != to {
             self.note_move(patch.sku, (from, to), cx.index);

@@ -10,6 +10,7 @@
 use super::transition::{Found, transitioned};
 use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
+use crate::state::holds::Deadline;
 use crate::state::tables::records::{HeldOrder, Hold, Phase};
 use crate::state::{Inventory, hooks};
 use crate::{OrderOptions, Outcome, Refusal, Transition};
@@ -37,13 +38,15 @@ impl Inventory {
         let Some((wanted, began)) = options.until() else {
             return Ok((!held.extended).then(|| HeldOrder { until: held.until + more, extended: true, ..held.clone() }));
         };
-        let end = hooks::deadline(self, held).earliest;
+        let Deadline { earliest: end, until: shown, .. } = hooks::deadline(self, held);
         let Some((longest, sku)) = self.longest_hold(&held.order.lines).filter(|_| wanted > end) else { return Ok(None) };
         let until = held.until + (wanted - end);
         // An offer may last longer than the longest hold, and still has its plain extension.
         let unextended = if held.extended { began + longest } else { held.until.max(began + longest) };
         if until > unextended + more && !planted::is(Planted::UntilUnbounded) {
-            return Err(Refusal::HoldTooLong { sku, most: end + ((unextended + more) - held.until) - self.clock });
+            // In a postponement the hold lasts longer anyway, unless the opening is brought forward.
+            let most = shown.max(end + ((unextended + more) - held.until)) - self.clock;
+            return if wanted <= shown { Ok(None) } else { Err(Refusal::HoldTooLong { sku, most }) };
         }
         Ok(Some(HeldOrder { until, extended: held.extended || until > unextended, ..held.clone() }))
     }

@@ -214,6 +214,7 @@ impl Venue {
         options.set_seats(self.seats.get(&order).map_or(&[], |seats| seats));
         if matches!(request, Request::Cancel(_) | Request::CancelPart(_)) {
             options.set(OrderOption::Forgotten { read_at: self.state().last_index(), status: Status::Confirmed });
+            options.extend((self.state().level() >= Level::REFUND_RECORDS).then(|| OrderOption::Payments(ChainPayments::default().into())));
         }
         request.with(options)
     }

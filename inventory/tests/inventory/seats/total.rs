@@ -256,7 +256,7 @@ proptest! {
 
     #[test]
     fn any_request_about_seats_is_answered_and_leaves_a_state_that_reads_back(
-        level in prop_oneof![1 => Just(Level::L10_SEATS), 2 => Just(Level::L11_CHANGES), 2 => Just(Level::NEWEST)],
+        level in prop_oneof![1 => Just(Level::L10_SEATS), 2 => Just(Level::L11_CHANGES), 1 => Just(Level::L14_REMEDIES), 2 => Just(Level::NEWEST)],
         ops in vec(op(), 1..160),
     ) {
         let mut venue = venue();

@@ -12,6 +12,7 @@ mod lines;
 mod members;
 mod mishaps;
 mod options;
+mod paying;
 mod run;
 mod sales;
 mod seats;

@@ -3,8 +3,7 @@
 use axum::body::Body;
 use holdfast_api::{ExtendOrder, ProblemType, Time};
 use holdfast_inventory::{OrderOption, Stamp};
-use serde::Deserialize;
-use serde::de::IgnoredAny;
+use http::HeaderMap;
 
 use super::chain::Side;
 use super::find::Found;
@@ -12,21 +11,14 @@ use super::transition::StepBody;
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;
-use crate::request::{body, json};
+use crate::request::asked;
 
-#[derive(Deserialize)]
-struct Glance {
-    until: Option<IgnoredAny>,
-}
-
-/// Released nodes have ignored any body, so one without `until` still means a plain extension.
-pub(super) async fn read<P: Port>(caller: &Caller<P>, content: Body) -> Result<StepBody, Reply> {
-    let bytes = body::read(content, caller.limits.max_body_bytes).await?;
-    if !bytes.trim_ascii().starts_with(b"{") || !serde_json::from_slice(&bytes).is_ok_and(|glance: Glance| glance.until.is_some()) {
-        return Ok(StepBody::default());
+pub(super) async fn read<P: Port>(caller: &Caller<P>, headers: &HeaderMap, content: Body) -> Result<StepBody, Reply> {
+    let until = asked::optional::<ExtendOrder>(headers, content, caller.limits.max_body_bytes).await?.until;
+    if until.is_some() {
+        caller.may_set_deadline()?;
     }
-    caller.may_set_deadline()?;
-    Ok(StepBody { until: json::parse::<ExtendOrder>(&bytes)?.until.map(|until| Stamp(until.0)), ..StepBody::default() })
+    Ok(StepBody { until: until.map(|until| Stamp(until.0)), ..StepBody::default() })
 }
 
 pub(super) async fn option<P: Port>(caller: &Caller<P>, found: &Found, until: Stamp) -> Result<OrderOption, Reply> {

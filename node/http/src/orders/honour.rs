@@ -60,7 +60,7 @@ async fn run<P: Port>(caller: &Caller<P>, listener: Listener, id: &PathParam, re
         if found.status == Status::Confirmed && found.options().payment() == Some(&asked.payment) {
             return reply::found(caller, found);
         }
-        check(caller, &books, &asked.payment, passes)?;
+        check(caller, &books, &asked, passes)?;
         if submit(caller, &books, deadline, options.clone()).await? {
             return honoured(caller, order).await;
         }
@@ -68,14 +68,19 @@ async fn run<P: Port>(caller: &Caller<P>, listener: Listener, id: &PathParam, re
     Err(find::behind())
 }
 
-fn check<P: Port>(caller: &Caller<P>, books: &Books, payment: &str, passes: Passes) -> Result<(), Reply> {
+fn check<P: Port>(caller: &Caller<P>, books: &Books, asked: &HonourOrder, passes: Passes) -> Result<(), Reply> {
     let found = &books.chain.own;
     caller.may_sell(&OrderOption::from(Entered { passes, ..Entered::default() }).into(), &found.order.lines)?;
     if found.status != Status::Expired {
         return Err(not_honoured(found, format!("Only an expired order can be honoured, and this one is {}.", found.status.word())));
     }
-    if books.may_have_refused(caller, payment)? && !planted::is(Planted::HonourIgnoresHistory) {
+    if books.may_have_refused(caller, &asked.payment)? && !planted::is(Planted::HonourIgnoresHistory) {
         return Err(refused_before(found));
+    }
+    if !asked.not_refunded && (books.predates_records(caller) || find::is_lost(caller, found.order.at)) {
+        let detail = "Holdfast has no record of the payments that it refused for this order. Check at your provider that this one was not \
+                      refunded, and say so with not_refunded.";
+        return Err(not_honoured(found, detail.to_owned()).with(|problem| problem.pointer = Some("/not_refunded".to_owned())));
     }
     Ok(())
 }

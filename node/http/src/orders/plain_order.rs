@@ -23,7 +23,7 @@ pub(super) fn read_single(body: &[u8]) -> Option<ReceivedOrder<'_>> {
     read_with_any_key(body).and_then(|(key, order)| key.is_none().then_some(order))
 }
 
-/// Returns the payment id in the body of a confirm. `None` means that serde must parse the body.
+/// Parses the body of a confirm. `None` means that serde must parse the body.
 pub(super) fn read_confirm(body: &[u8]) -> Option<KeyedConfirm<'_>> {
     let mut rest = Rest(std::str::from_utf8(body).ok()?);
     rest.confirm(false).filter(|_| rest.0.is_empty() && body.len() <= MAX_BODY_TEXT_BYTES)
@@ -195,9 +195,10 @@ pub(super) fn assert_agrees(piece: &[u8]) -> bool {
         assert_eq!(format!("{:?}", Some(single)), format!("{:?}", crate::request::json::parse::<ReceivedOrder<'_>>(piece).ok()));
         return true;
     }
-    if let Some(payment) = read_payment(piece) {
-        let general = crate::request::json::parse::<holdfast_api::ConfirmOrder>(piece).ok().and_then(|confirm| confirm.payment);
-        assert_eq!(Some(payment), general.as_deref());
+    if let Some(plain) = read_confirm(piece) {
+        let general = crate::request::json::parse::<holdfast_api::ConfirmOrder>(piece).ok();
+        let general = general.as_ref().map(|confirm| (confirm.payment.as_deref(), confirm.if_units, confirm.reseat));
+        assert_eq!(Some((plain.payment.as_deref(), plain.if_units, plain.reseat)), general);
         return true;
     }
     let Some(plain) = read(piece) else { return false };

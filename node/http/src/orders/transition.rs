@@ -123,7 +123,7 @@ async fn read_and_take<P: Port>(
 ) -> Result<Stepped, Reply> {
     let body = match step {
         Step::Confirm => payment::read(caller, headers, content).await?,
-        Step::Extend => extension::read(caller, content).await?,
+        Step::Extend => extension::read(caller, headers, content).await?,
         Step::Release | Step::Cancel => part::read(caller, step, headers, content).await?,
     };
     let deadline = caller.deadline(body::apply_before(headers))?;

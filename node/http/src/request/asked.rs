@@ -7,13 +7,13 @@ use std::fmt;
 
 use axum::body::Body;
 use holdfast_api::ProblemType;
-use http::Request;
 use http::header::IF_MATCH;
+use http::{HeaderMap, Request};
 use hyper::body::Body as _;
-use serde::de::{IgnoredAny, MapAccess, Visitor};
+use serde::de::{DeserializeOwned, IgnoredAny, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-use super::body::read;
+use super::body::{read, require_json};
 use super::json::{self, escaped};
 use crate::reply::Reply;
 use crate::spec::Call;
@@ -49,6 +49,16 @@ pub(crate) async fn understood(call: &Call, request: Request<Body>, limit: usize
         Err(reply) => return Err(reply),
     }
     Ok(Request::from_parts(head, Body::empty()))
+}
+
+/// Reads a body that may be left out.
+pub(crate) async fn optional<T: DeserializeOwned + Default>(headers: &HeaderMap, body: Body, limit: usize) -> Result<T, Reply> {
+    let bytes = read(body, limit).await?;
+    if says_nothing(&bytes) {
+        return Ok(T::default());
+    }
+    require_json(headers)?;
+    json::parse(&bytes)
 }
 
 fn check_query(query: &str) -> Result<(), Reply> {

@@ -12,7 +12,7 @@ use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::{Reply, problem};
 use crate::request::params::PathParam;
-use crate::request::{asked, body, json};
+use crate::request::{asked, body};
 
 /// Stops the sale.
 pub(crate) async fn close<P: Port>(caller: Caller<P>, name: PathParam, headers: HeaderMap) -> Response {
@@ -24,11 +24,7 @@ pub(crate) async fn close<P: Port>(caller: Caller<P>, name: PathParam, headers: 
 pub(crate) async fn open<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
     let outcome = async {
         let (head, content) = request.into_parts();
-        let bytes = body::read(content, caller.limits.max_body_bytes).await?;
-        if !asked::says_nothing(&bytes) {
-            body::require_json(&head.headers)?;
-        }
-        let asked = if asked::says_nothing(&bytes) { OpenSku::default() } else { json::parse(&bytes)? };
+        let asked = asked::optional(&head.headers, content, caller.limits.max_body_bytes).await?;
         set(&caller, &name, &head.headers, Some(asked)).await
     };
     caller.respond(outcome.await)

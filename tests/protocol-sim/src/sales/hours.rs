@@ -55,7 +55,10 @@ impl Ledger {
             hold!(ExactStock, !offer.is_short, "{order} is confirmed late, with units of {} that are missing", line.sku);
             let may_wait_in_vain = head.level() >= Level::L12_CHAINS && shop.goods_of(line.sku).any(|goods| shop.is_over(goods, now));
             let may_pass = offer.is_closed(now) || may_wait_in_vain || shop.is_in_presales(line.sku, now);
-            let is_passed = !may_pass && self.turns.has_waited_throughout(line.sku, head.last_index());
+            // The model in `inventory` also checks the capacity that other goods share.
+            let is_short = |own: &OrderLine| self.numbers_now(own.sku).available() < self.turns.demand(line.sku, own.sku, now);
+            let is_needed = head.level() < Level::LINES_JUDGE_BY_GOODS || sold.lines_now().iter().any(is_short);
+            let is_passed = !may_pass && is_needed && self.turns.has_waited_throughout(line.sku, head.last_index());
             hold!(InTurn, !is_passed, "{order} is confirmed late, past the line of {}", line.sku);
             if offer.opens_after(now).is_some() && (needs_own || !offer.presales().is_empty()) {
                 let mut presales = offer.presales().iter().filter(|presale| !needs_own || own == Some(&*presale.name));

@@ -104,6 +104,12 @@ impl Turns {
         self.lines.get(&sku).is_some_and(|line| values_at(&line.waited, index, |(at, _)| *at).iter().all(|(_, count)| *count > 0))
     }
 
+    /// The units of these goods for which buyers wait who joined before `now`.
+    pub(super) fn demand(&self, sku: SkuId, goods: SkuId, now: Stamp) -> u64 {
+        let waiting = self.lines.get(&sku).into_iter().flat_map(|line| &line.places).filter(|spot| spot.waits && spot.joined < now);
+        waiting.filter(|spot| spot.choices.contains(&goods)).map(|spot| u64::from(spot.wants.0)).sum()
+    }
+
     /// Whether the SKU ever had a line, and if so whether that runs.
     pub(super) fn runs(&self, sku: SkuId) -> Option<bool> {
         self.lines.get(&sku).map(|line| !line.ended)

@@ -1,5 +1,6 @@
 //! The clock of an offer stands still from a postponement of its sale until the new opening, from level 15 on. Its winner would
 //! otherwise lose her turn to a later rank. Other holds run on, because their buyers have no turn to lose.
+//! A patch that closes a running sale until a later opening is a postponement too.
 
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use crate::{BY_THE_LINE, EntryAt, Level, MAX_PAUSES, SaleRefusal, SkuId, Stamp};
 
 impl Inventory {
     /// Stops the clocks of the SKU's offers until `opens_at`. Changes nothing if it fails.
-    pub(in crate::state::features) fn keep_offers(&mut self, cx: &EntryContext, sku: SkuId, opens_at: Stamp) -> Result<(), SaleRefusal> {
+    pub(in crate::state) fn keep_offers(&mut self, cx: &EntryContext, sku: SkuId, opens_at: Stamp) -> Result<(), SaleRefusal> {
         let new = Pause { began: EntryAt { index: cx.index, stamp: cx.clock }, ended: opens_at };
         if self.level < Level::POSTPONING_KEEPS_OFFERS || !self.is_needed(sku, &new) || planted::is(Planted::PostponingTakesOffers) {
             return Ok(());

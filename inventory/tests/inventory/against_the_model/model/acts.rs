@@ -27,6 +27,7 @@ impl Model {
             OperatorCommand::SetMonitors(_) | OperatorCommand::RemoveMonitors(_) => unreachable!("no rule reads the monitors"),
             OperatorCommand::SetStock(_)
             | OperatorCommand::Open { .. }
+            | OperatorCommand::EndClose { .. }
             | OperatorCommand::Halt { .. }
             | OperatorCommand::Postpone { .. } => {
                 unreachable!("changes have a model of their own")

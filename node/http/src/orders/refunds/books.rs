@@ -18,7 +18,7 @@ pub(in crate::orders) struct Books {
     /// Oldest first.
     pub(super) records: Vec<StoredRefund>,
     /// The entry at which the order's own hold first ended, or at which it was sold without one. No payment was refused before that.
-    pub(super) unheld_at: Option<LogIndex>,
+    unheld_at: Option<LogIndex>,
     /// They have everything up to this index.
     read_at: LogIndex,
 }
@@ -64,11 +64,17 @@ impl Books {
         self.records.iter().find(|stored| stored.refund.earlier.contains(&id)).map_or(id, |stored| stored.refund.id)
     }
 
-    /// Whether a confirm of any order of the chain has refused this payment, or may have without a record.
+    /// Whether a confirm of any order of the chain has refused this payment, or may have: it named none, or got no record.
     pub(in crate::orders) fn may_have_refused<P: Port>(&self, caller: &Caller<P>, payment: &str) -> Result<bool, Reply> {
         let hashes = &caller.id_codec()?.hashes;
         let id_for = |order| hashes.refund_of_payment(order, Some(hashes.payment(payment)));
-        Ok(self.is_full() || self.chain.orders().any(|found| self.find(id_for(found.order.at)).is_some()))
+        let is_unnamed = self.unpaid().any(|stored| stored.refund.is_whole);
+        Ok(is_unnamed || self.is_full() || self.chain.orders().any(|found| self.find(id_for(found.order.at)).is_some()))
+    }
+
+    /// Whether a payment for the order may have been refused before history had records of refunds.
+    pub(in crate::orders) fn predates_records<P: Port>(&self, caller: &Caller<P>) -> bool {
+        self.unheld_at.is_some_and(|at| Some(at) <= caller.port.inventory().refunds_begin())
     }
 
     /// The records that still wait for a payment.

@@ -28,6 +28,7 @@ pub(in crate::orders) async fn payments_for_cancel<P: Port>(caller: &Caller<P>, 
     if !earlier.is_whole && paid.clone().count() == earlier.orders.len() {
         payments.doubt = Some(Doubt::Lost);
     }
+    let first = paid.clone().last().unwrap_or(found);
     for found in [found].into_iter().chain(paid) {
         let order = found.order.at;
         let is_known_unpaid = {
@@ -41,6 +42,9 @@ pub(in crate::orders) async fn payments_for_cancel<P: Port>(caller: &Caller<P>, 
             None if !is_known_unpaid && find::is_lost(caller, order) => payments.doubt = payments.doubt.or(Some(Doubt::Lost)),
             None => payments.unpaid.push(order),
         }
+    }
+    if first.options().payment().is_none() && caller.port.inventory().order(first.order.at).is_none() {
+        payments.doubt = payments.doubt.or(Some(Doubt::Forgotten));
     }
     Ok(Some(OrderOption::Payments(Arc::new(payments))))
 }

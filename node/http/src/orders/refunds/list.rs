@@ -44,21 +44,30 @@ pub(crate) async fn at_admin<P: Port>(caller: Caller<P>, query: QueryOf<RefundSe
 
 /// Lists refunds, at the api listener.
 pub(crate) async fn at_api<P: Port>(caller: Caller<P>, query: QueryOf<RefundSearch>) -> Response {
-    match caller.may_read_refunds() {
+    // A shop that asks relies on records, so they begin now.
+    match async {
+        caller.may_read_refunds()?;
+        caller.ensure_level(Level::REFUND_RECORDS).await
+    }
+    .await
+    {
         Ok(()) => at_admin(caller, query).await,
         Err(refusal) => caller.respond(Err(refusal)),
     }
 }
 
-/// One page of refunds. Its first use raises the level, so that an empty list never hides refunds that are not recorded.
+/// One page of refunds. Fails below level 15, where an empty list would hide refunds that are not recorded.
 pub(crate) async fn page<P: Port>(caller: &Caller<P>, asked: RefundSearch) -> Result<RefundRecords, Reply> {
     caller.admit_list()?;
     let cursor = asked.cursor.as_deref().map(str::parse::<EventId>).transpose();
     let cursor = cursor.map_err(|_| Reply::malformed_at("query/cursor", "The cursor is not `next` of a page of refunds."))?;
     let order = asked.order.as_deref().map(|id| reply::named(caller, id)).transpose()?;
     let sku = if let Some(name) = &asked.sku { Some(any_sku(caller, name).await?) } else { None };
-    caller.ensure_level(Level::REFUND_RECORDS).await?;
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
+    if caller.port.inventory().level() < Level::REFUND_RECORDS {
+        let detail = "Refunds are recorded from level 15 on. When all nodes are upgraded, run `holdfast level raise`.";
+        return Err(Reply::new(ProblemType::OlderMember, detail));
+    }
 
     let mut page = RefundRecords::default();
     (page.first_index, page.next_index) = {

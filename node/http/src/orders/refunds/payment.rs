@@ -184,8 +184,7 @@ fn doubt<P: Port>(caller: &Caller<P>, books: &Books, refusal: &Reply) -> Option<
     if payment::is_undecided(refusal) {
         return Some(if books.chain.orders().any(|found| found.order.is_erased()) { Doubt::Erased } else { Doubt::Lost });
     }
-    let begin = caller.port.inventory().refunds_begin();
-    books.unheld_at.is_some_and(|at| Some(at) <= begin).then_some(Doubt::Unrecorded)
+    books.predates_records(caller).then_some(Doubt::Unrecorded)
 }
 
 async fn write<P: Port>(
