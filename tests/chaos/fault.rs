@@ -39,7 +39,7 @@ macro_rules! kinds {
 }
 
 kinds! {
-    F1 => "SIGKILL of one node, the leader or all; back after 0–10 s",
+    F1 => "SIGKILL of one node, the leader or all; back after 0–14 s",
     F2 => "crash at a named point",
     F3 => "SIGKILL again at any moment of a recovery",
     F4 => "SIGSTOP of the leader beyond the election timeout",

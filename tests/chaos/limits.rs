@@ -57,6 +57,9 @@ pub const BETWEEN_FAULTS_MS: Range<u64> = 300..1_500;
 /// Time until a killed node restarts, in milliseconds.
 pub const AWAY_MS: Range<u64> = 0..10_000;
 
+/// The same if the cluster shall count it as an outage.
+pub const OUTAGE_MS: Range<u64> = 12_000..14_000;
+
 /// Hosts that cables join: the first nodes, and those that come. A network has no more addresses.
 pub const HOSTS: u8 = 12;
 

@@ -39,6 +39,15 @@ struct Wish {
     choices: Vec<String>,
     /// The ticket and log index of the buyer's place; `None` if the join was not acknowledged, or the buyer will try to leave.
     place: Option<(u32, u64)>,
+    /// How many choices at the end were appended, and the log index by which that had certainly happened.
+    appended: (usize, u64),
+}
+
+impl Wish {
+    /// The choices that the place certainly had at `index`.
+    fn choices_at(&self, index: u64) -> &[String] {
+        &self.choices[..self.choices.len() - if index < self.appended.1 { self.appended.0 } else { 0 }]
+    }
 }
 
 /// A read that showed a place as waiting.
@@ -64,7 +73,16 @@ impl ChoiceLine {
 
     /// Notes what every join of `buyer` asks for. Call it before the first attempt.
     pub fn wish(&mut self, buyer: &str, quantity: u32, choices: &[impl ToString]) {
-        self.wishes.insert(buyer.to_owned(), Wish { quantity, choices: choices.iter().map(ToString::to_string).collect(), place: None });
+        let choices = choices.iter().map(ToString::to_string).collect();
+        self.wishes.insert(buyer.to_owned(), Wish { quantity, choices, place: None, appended: (0, 0) });
+    }
+
+    /// Notes that `buyer` has appended one choice by log index `index`. A buyer may do that once.
+    pub fn appended(&mut self, buyer: &str, choice: &str, index: u64) {
+        if let Some(wish) = self.wishes.get_mut(buyer) {
+            wish.choices.push(choice.to_owned());
+            wish.appended = (1, index);
+        }
     }
 
     /// Records the place that an acknowledged join returned. Do not call this for a buyer who will try to leave the line, because a
@@ -203,7 +221,7 @@ impl<'a> Replay<'a> {
         let mut owners = self.line.wishes.iter().filter(|(_, wish)| wish.place.is_some_and(|place| place.0 == ticket));
         let wish = self.line.wishes.get(&order.buyer).filter(|_| owners.all(|(buyer, _)| *buyer == order.buyer));
         let wish = wish.ok_or_else(|| violation(Invariant::I7, told("goes to another buyer")))?;
-        let best = self.best(wish, Units::available);
+        let best = self.best(wish, u64::MAX, Units::available);
         let is_best = matches!(&order.lines[..], [line] if Some(&line.sku) == best && line.quantity == wish.quantity);
         demand(is_best, Invariant::I7, || told(&format!("wants {wish:?}, has room in {best:?}, and gets something else")))?;
         let has_won = self.live.values().any(|live| live.node == 0 && live.buyer == order.buyer);
@@ -226,7 +244,7 @@ impl<'a> Replay<'a> {
             order.lines.iter().filter(|line| self.path(&line.sku).any(|(above, _)| above == sku)).map(|line| line.quantity).sum()
         };
         let lacks = |wish: &Wish| {
-            let mut skus = wish.choices.iter().flat_map(|choice| self.path(choice));
+            let mut skus = wish.choices_at(index.saturating_sub(1)).iter().flat_map(|choice| self.path(choice));
             skus.any(|(sku, units)| under(new, sku) > under(old, sku) && units.available() < u64::from(wish.quantity))
         };
         let passed = self.waiting(index).find(|(other, wish)| self.rank(*other) < self.rank(ticket) && lacks(wish));
@@ -263,7 +281,7 @@ impl<'a> Replay<'a> {
     fn check_reading(&self, reading: &Reading) -> Result<(), Violation> {
         demand(!self.served.contains(&reading.ticket), Invariant::I6, || format!("a served place is shown as waiting: {reading:?}"))?;
         let wish = self.line.wishes.get(&reading.buyer);
-        let is_true = wish.is_some_and(|wish| reading.is_final == self.best(wish, Units::unconfirmed).is_none());
+        let is_true = wish.is_some_and(|wish| reading.is_final == self.best(wish, reading.index, Units::unconfirmed).is_none());
         demand(is_true, Invariant::I17, || format!("`final` is wrong in {reading:?} of {wish:?}: {:?}", self.skus))
     }
 
@@ -275,12 +293,12 @@ impl<'a> Replay<'a> {
 
     /// The tickets that wait at `index`, and for which one of their choices has enough available units.
     fn fitting(&self, index: u64) -> impl Iterator<Item = (u32, &'a Wish)> {
-        self.waiting(index).filter(|(_, wish)| self.best(wish, Units::available).is_some())
+        self.waiting(index).filter(move |(_, wish)| self.best(wish, index.saturating_sub(1), Units::available).is_some())
     }
 
     /// Finds the first choice of `wish` for which every SKU on its path has enough units, as counted by `room`.
-    fn best<'w>(&self, wish: &'w Wish, room: fn(&Units) -> u64) -> Option<&'w String> {
-        wish.choices.iter().find(|choice| self.path(choice).all(|(_, units)| room(units) >= wish.quantity.into()))
+    fn best<'w>(&self, wish: &'w Wish, index: u64, room: fn(&Units) -> u64) -> Option<&'w String> {
+        wish.choices_at(index).iter().find(|choice| self.path(choice).all(|(_, units)| room(units) >= wish.quantity.into()))
     }
 
     fn path(&self, sku: &str) -> impl Iterator<Item = (&String, &Units)> + use<'_> {

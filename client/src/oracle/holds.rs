@@ -6,14 +6,16 @@ use holdfast_api::OrderStatus;
 use super::case::Case;
 use super::judgement::{Invariant, Judgement};
 use super::limits::{EXPIRY_LAG_MS, HOLD_GRANULE_MS, SWEPT_PER_ENTRY};
+use super::outages::Gaps;
 
 /// Checks every order that was held.
 pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) {
     let is_held = |number: &u32| case.replay.phases(*number).first().is_some_and(|first| first.status == OrderStatus::Held);
     let held: Vec<u32> = (0u32..).take(case.ledger.orders().len()).filter(is_held).collect();
-    let sweeps = Sweeps::of(case, &held);
+    let gaps = Gaps::between(case.ledger.entries().iter().map(|entry| entry.at_ms));
+    let sweeps = Sweeps::of(case, &held, &gaps);
     for number in held {
-        check_order(case, number, &sweeps, judgement);
+        check_order(case, number, (&sweeps, &gaps), judgement);
     }
 }
 
@@ -29,12 +31,15 @@ struct Sweeps {
 }
 
 impl Sweeps {
-    fn of(case: &Case<'_>, held: &[u32]) -> Self {
+    fn of(case: &Case<'_>, held: &[u32], gaps: &Gaps) -> Self {
         let mut deadlines = Vec::with_capacity(held.len());
         for order in held.iter().map(|number| case.order(*number)) {
             let Some(until) = case.hold_terms.deadline_ms(order) else { continue };
             deadlines.push(until);
-            deadlines.extend(case.hold_terms.may_be_extended(order.id).then(|| until + until.saturating_sub(order.at_ms)));
+            let extended = case.hold_terms.may_be_extended(order.id).then(|| until + until.saturating_sub(order.at_ms));
+            deadlines.extend(extended);
+            let own = extended.unwrap_or(until);
+            deadlines.extend(Some(gaps.latest(order.at_ms, own)).filter(|latest| *latest > own));
         }
         deadlines.sort_unstable();
         let (mut entries, mut index) = (Vec::with_capacity(deadlines.len()), None);
@@ -61,7 +66,7 @@ fn granule(at_ms: u64) -> u64 {
     at_ms / HOLD_GRANULE_MS
 }
 
-fn check_order(case: &Case<'_>, number: u32, sweeps: &Sweeps, judgement: &mut Judgement) {
+fn check_order(case: &Case<'_>, number: u32, (sweeps, gaps): (&Sweeps, &Gaps), judgement: &mut Judgement) {
     let order = case.order(number);
     let until = case.hold_terms.deadline_ms(order);
     if order.expires_at_ms.is_none() || until != order.expires_at_ms {
@@ -77,7 +82,7 @@ fn check_order(case: &Case<'_>, number: u32, sweeps: &Sweeps, judgement: &mut Ju
         Some(false) => (until, until + more),
         Some(true) => (until + more, until + more),
     };
-    let end = case.replay.phases(number).get(1);
+    let (latest, end) = (gaps.latest(order.at_ms, latest), case.replay.phases(number).get(1));
     if let Some(end) = end {
         let is_expiry = end.status == OrderStatus::Expired;
         if is_expiry && end.at_ms < earliest {

@@ -24,3 +24,6 @@ pub const SWEPT_PER_ENTRY: usize = 2_048;
 
 /// The cluster groups hold deadlines into periods of this many milliseconds. A period's holds expire after its end, in any order.
 pub const HOLD_GRANULE_MS: u64 = 50;
+
+/// A longer gap between two log entries is an outage, in milliseconds of cluster time.
+pub(super) const OUTAGE_GAP_MS: u64 = 12_000;

@@ -31,6 +31,7 @@
 //! | `cancels` | partial cancels against their keys (I5, I7, I8); the window for cancels (I6, I12) |
 //! | `settings`, `retirements`, `erasures` | settings that change (I6); retired SKUs (I7, I12); erased buyers (I5, I7) |
 //! | `holds` | how long holds last, by the terms and log time (I13) |
+//! | `outages` | how much longer they may last after an outage (I13) |
 //! | `real_time` | calls in real time against the log's order (I16); holds by the clients' clock (I13) |
 //! | `refusals` | whether refusals were justified (I11, I17) |
 //! | `clock` | cluster time against the clients' clock (I13) |
@@ -59,6 +60,7 @@ mod ledger;
 pub mod limits;
 mod names;
 mod offers;
+mod outages;
 mod presales;
 mod real_time;
 mod reductions;
@@ -84,6 +86,7 @@ pub use judge::{judge, judge_with_sales};
 pub use judgement::{Counts, Invariant, Judgement, Violation};
 pub use ledger::{Change, Entry, Ledger, LedgerOrder, Place};
 pub use names::{Name, Names};
+pub use outages::Gaps;
 pub use presales::PresaleTerms;
 pub use reductions::Reduction;
 pub use sales::Sales;

@@ -7,6 +7,7 @@ use super::case::Case;
 use super::judgement::{Invariant, Judgement};
 use super::limits::{CLOCK_FACTOR, CLOCK_STEP_US, EXPIRY_LAG_MS};
 use super::offers;
+use super::outages::Gaps;
 use super::replay::Moment;
 use super::settle::Settled;
 use super::steps::{Causes, step_to};
@@ -16,6 +17,7 @@ pub(super) fn check(case: &Case<'_>, settled: &Settled, causes: &Causes, judgeme
     for call in case.history.calls() {
         check_call(case, call, judgement);
     }
+    let gaps = Gaps::between(case.ledger.entries().iter().map(|entry| entry.at_ms));
     for (number, first_us) in (0u32..).zip(&settled.first_us) {
         let Some(first_us) = *first_us else { continue };
         let known = case.known.index_before(first_us);
@@ -26,7 +28,7 @@ pub(super) fn check(case: &Case<'_>, settled: &Settled, causes: &Causes, judgeme
             });
         }
         check_steps(case, number, causes, judgement);
-        check_hold(case, number, first_us, judgement);
+        check_hold(case, (number, first_us), &gaps, judgement);
     }
 }
 
@@ -65,7 +67,7 @@ fn check_steps(case: &Case<'_>, number: u32, causes: &Causes, judgement: &mut Ju
 
 /// Checks by the clients' clock that a hold neither expired early nor lasted far too long, as a wrong cluster clock could cause. An
 /// extended hold may last twice as long.
-fn check_hold(case: &Case<'_>, number: u32, first_us: u64, judgement: &mut Judgement) {
+fn check_hold(case: &Case<'_>, (number, first_us): (u32, u64), gaps: &Gaps, judgement: &mut Judgement) {
     let order = case.order(number);
     let Some(until) = case.hold_terms.deadline_ms(order) else { return };
     let ttl_us = until.saturating_sub(order.at_ms) * 1_000;
@@ -83,7 +85,8 @@ fn check_hold(case: &Case<'_>, number: u32, first_us: u64, judgement: &mut Judge
             let to = case.known.last_us();
             let lasted = from.map_or(0, |from| to.saturating_sub(from));
             let times = if case.hold_terms.may_be_extended(order.id) { 2 } else { 1 };
-            if lasted > times * ttl_us * CLOCK_FACTOR + CLOCK_STEP_US + EXPIRY_LAG_MS * 1_000 {
+            let longest_us = (gaps.latest(order.at_ms, order.at_ms + times * ttl_us / 1_000) - order.at_ms).saturating_mul(1_000);
+            if lasted > longest_us * CLOCK_FACTOR + CLOCK_STEP_US + EXPIRY_LAG_MS * 1_000 {
                 judgement
                     .violation(Invariant::I13, || format!("still held after {lasted} µs instead of {ttl_us}: {}", case.describe(number)));
             }

@@ -10,7 +10,7 @@ use rand::rngs::StdRng;
 use tokio::time::{Instant, sleep};
 
 use crate::chaos::fault::Made;
-use crate::chaos::limits::AWAY_MS;
+use crate::chaos::limits::{AWAY_MS, OUTAGE_MS};
 use crate::chaos::site::Site;
 use crate::limits::POLL_EVERY;
 
@@ -44,11 +44,12 @@ pub(super) async fn kill(site: &mut Site, random: &mut StdRng) -> Result<Made> {
         4 => (ids.into_iter().filter(|id| *id != one).collect(), "all but one"),
         _ => (ids, "all"),
     };
+    let is_outage = victims.len() > 1 && random.random_bool(0.5);
     let who = format!("{variant}: {victims:?}");
     for id in victims {
         site.kill(id).await?;
     }
-    let away = Duration::from_millis(random.random_range(AWAY_MS));
+    let away = Duration::from_millis(random.random_range(if is_outage { OUTAGE_MS } else { AWAY_MS }));
     sleep(away).await;
     Ok(Made::fired(variant, format!("{who} gone for {away:.1?}")))
 }

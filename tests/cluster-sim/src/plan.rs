@@ -49,6 +49,9 @@ pub const BURSTS_FROM: u64 = 9_000_000_000;
 /// In the million seeds from this one on, winners change their offers, unless time is skipped during their sale.
 pub const OFFERS_FROM: u64 = 10_000_000_000;
 
+/// In the million seeds from this one on, all nodes are away for so long that it is an outage, while buyers change choices and orders.
+pub const OUTAGES_FROM: u64 = 11_000_000_000;
+
 /// The tests search so many seeds of a range for a planted bug.
 pub const SEARCHED_SEEDS: u64 = 200;
 
@@ -242,6 +245,13 @@ impl RunPlan {
             plan.load = Duration::from_secs(6);
             plan.faults = votes_at_risk(&mut random, plan.load);
         }
+        if is_among(seed, OUTAGES_FROM) {
+            let (at, lasts) = (load.mul_f64(random.random_range(0.1..0.8)), Duration::from_millis(random.random_range(12_000..15_000)));
+            (plan.slowness, plan.wrong_clocks, plan.acts, plan.load) = (None, None, Vec::new(), load + lasts);
+            plan.faults =
+                vec![Planned { at, lasts, fault: if seed.is_multiple_of(3) { Fault::PowerCut } else { Fault::Kill }, target: Target::All }];
+            return plan;
+        }
         if is_among(seed, SCENARIOS_FROM) || is_among(seed, 0) && seed >= SEARCHED_SEEDS && matches!(seed % 29, 4..=6) {
             plan.set_scenario(Scenario::of(seed), &mut random);
             return plan;
@@ -301,12 +311,15 @@ impl RunPlan {
 
     /// Whether orders are replaced too. The remainders are those of no seed that once found a bug.
     pub(crate) fn changes_orders(&self, seed: u64) -> bool {
-        !self.skips_time() && (is_among(seed, CHANGES_FROM) || is_among(seed, 0) && matches!(seed % 23, 2 | 4 | 8 | 9 | 13 | 16))
+        !self.skips_time()
+            && (is_among(seed, CHANGES_FROM)
+                || is_among(seed, OUTAGES_FROM)
+                || is_among(seed, 0) && matches!(seed % 23, 2 | 4 | 8 | 9 | 13 | 16))
     }
 
     /// Whether two more lines run, whose winners change their offers.
     pub(crate) fn changes_offers(&self, seed: u64) -> bool {
-        !self.skips_time() && is_among(seed, OFFERS_FROM)
+        !self.skips_time() && (is_among(seed, OFFERS_FROM) || is_among(seed, OUTAGES_FROM))
     }
 
     /// Whether sales go wrong too, and staff enter orders. The remainders are those of no seed that once found a bug.

@@ -7,8 +7,8 @@ use std::process::Command;
 use holdfast_inventory::planted::{self, Planted as Core};
 use holdfast_raft::planted::{self as in_raft, Planted as Raft};
 use holdfast_simulation::{
-    BURSTS_FROM, CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, MISHAPS_FROM, OFFERS_FROM, Outcome, Planted, SALES_FROM, SCENARIOS_FROM,
-    SEARCHED_SEEDS as SEEDS, SEATS_FROM, YEARS_FROM, plant, run, trace,
+    BURSTS_FROM, CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, MISHAPS_FROM, OFFERS_FROM, OUTAGES_FROM, Outcome, Planted, SALES_FROM,
+    SCENARIOS_FROM, SEARCHED_SEEDS as SEEDS, SEATS_FROM, YEARS_FROM, plant, run, trace,
 };
 use holdfast_storage::planted::{self as in_storage, Planted as Storage};
 
@@ -36,9 +36,11 @@ fn kept(seed: u64) -> Outcome {
 
 #[test]
 fn a_seed_repeats_byte_for_byte() {
-    for seed in
-        (0..12).chain(SCENARIOS_FROM + 1..SCENARIOS_FROM + 9).chain(MISHAPS_FROM..MISHAPS_FROM + 2).chain([BURSTS_FROM, OFFERS_FROM])
-    {
+    for seed in (0..12).chain(SCENARIOS_FROM + 1..SCENARIOS_FROM + 9).chain(MISHAPS_FROM..MISHAPS_FROM + 2).chain([
+        BURSTS_FROM,
+        OFFERS_FROM,
+        OUTAGES_FROM,
+    ]) {
         let (one, two) = (kept(seed), kept(seed));
         assert!(one.lines > 1_000, "seed {seed} told {} lines", one.lines);
         assert_eq!(trace::difference(&one.text, &two.text), None, "seed {seed}");

@@ -15,7 +15,7 @@ use crate::money::PRICED;
 use crate::seats::SEATED;
 use crate::shop::HELD;
 use crate::ware::{ASIDE, audit};
-use crate::{Actor, Recorder, Request, Ware, keys, lock, past};
+use crate::{Actor, Recorder, Request, Ware, keys, lock, outage, past};
 
 /// Reference of the adjustment that marks the end of the change feed.
 pub const THE_END: &str = "the-end";
@@ -98,6 +98,8 @@ async fn all_audits(actor: &Actor, node: u64) -> Result<Vec<AuditInfo>> {
 /// Marks the end of the feed, and returns the sessions of the `sellers` with the audits of all `members`.
 pub async fn close(actor: &Actor, members: &[u64], sellers: &[u64]) -> Result<Closing> {
     actor.must(&actor.delivery(HELD, 1, THE_END)).await?;
+    let outage = outage::last(actor).await?;
+    lock(&actor.notes).outage = outage;
     let books = async || {
         let (wares, mut closing) = (current(actor), Closing { sessions: sessions(actor, members, sellers).await?, ..Closing::default() });
         for &node in members {
@@ -127,6 +129,8 @@ pub async fn sessions(actor: &Actor, members: &[u64], sellers: &[u64]) -> Result
 
 /// Compares the feeds of all members, and lets the oracle judge the first. Returns its judgement, and all violations as text.
 pub fn judge(actor: &Actor, feeds: &[(u64, Feed)], closing: &Closing) -> (Judgement, Vec<String>) {
+    let last_outage = lock(&actor.notes).outage.clone();
+    let outage_kept = last_outage.map_or(Ok(()), |outage| outage::check(actor, &outage, &feeds[0].1.ledger));
     let (notes, first) = (lock(&actor.notes), &feeds[0].1);
     let terms = |ware: &Ware| Terms {
         sku: actor.recorder.name(&ware.sku),
@@ -140,6 +144,7 @@ pub fn judge(actor: &Actor, feeds: &[(u64, Feed)], closing: &Closing) -> (Judgem
     let mut wrong: Vec<String> = judgement.violations.iter().map(|wrong| format!("{:?}: {}", wrong.invariant, wrong.told)).collect();
     wrong.extend(book.oddities.iter().map(|(told, count)| format!("{count} answers against the contract: {told}")));
     wrong.extend(keys::wronged(&book.history).first().map(|call| format!("I23: a valid key or token is refused: {call}")));
+    wrong.extend(outage_kept.err().map(|error| error.to_string()));
     for (node, feed) in feeds {
         let beside = ((&feed.aside, &feed.seats) != (&first.aside, &first.seats)).then(|| "beside the ledger".into());
         let difference = first.ledger.difference(&feed.ledger).or(beside);

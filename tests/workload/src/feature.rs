@@ -180,7 +180,7 @@ impl Workload {
                 State::Erasures(guests) => guests.check(actor, *node, feed).await,
                 State::Retiring(season) => season.check(feed),
                 State::Changes(changes) => changes.check(feed),
-                State::Money(money) => money.check(feed),
+                State::Money(money) => Box::pin(money.check(actor, *node, feed)).await,
                 State::Archive(archive) => archive.check(actor, *node, feed).await,
                 State::Mishaps(mishaps) => Box::pin(mishaps.check(*node, feed)).await,
                 State::Entered(entering) => Box::pin(entering.check(*node, feed)).await,

@@ -13,6 +13,7 @@
 //! | `feature` | the list of workloads, and their phases |
 //! | `changes`, `entered`, `keys`, `lines`, `mishaps`, `money`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
 //! | `half_broken` | what must hold while the links of one node half work |
+//! | `outage` | what must hold after all nodes were away |
 //! | `closing` | the end of a run: feeds, audits and the oracle |
 
 mod actor;
@@ -29,6 +30,7 @@ pub mod limits;
 mod lines;
 mod mishaps;
 mod money;
+mod outage;
 pub mod past;
 pub mod payments;
 pub mod recorder;

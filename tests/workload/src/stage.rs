@@ -128,6 +128,8 @@ pub struct Notes {
     /// The SKUs that the oracle judges.
     pub(crate) wares: Vec<Ware>,
     pub(crate) retired: BTreeSet<String>,
+    /// The cluster's last outage, as it was reported at the end.
+    pub(crate) outage: Option<holdfast_client::api::Outage>,
 }
 
 impl Stage {

@@ -43,11 +43,13 @@ mod names;
 mod order_history;
 mod overview;
 mod pages;
+mod paying;
 mod payments;
 #[cfg(feature = "planted-bugs")]
 mod planted_bugs;
 mod policy_change;
 mod presales;
+mod refund_records;
 mod refunds;
 mod remedies;
 mod replacing;

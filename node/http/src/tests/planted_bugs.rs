@@ -2,13 +2,16 @@
 
 use holdfast_inventory::planted::{Catch, not_caught};
 
-use super::{any_age, buying, erasing, listing, money, presales, seats, watching};
+use super::{any_age, buying, erasing, listing, money, paying, presales, refund_records, seats, watching};
 use crate::planted::{Planted, plant};
 
 #[test]
 #[ignore = "plants bugs"]
 fn every_planted_bug_is_caught_by_the_test_of_what_it_breaks() {
-    let tests: [Catch<Planted>; 12] = [
+    let tests: [Catch<Planted>; 15] = [
+        (Planted::RefundIgnoresChain, refund_records::responses_the_list_and_the_feed_have_the_same_records, "payments of the chain"),
+        (Planted::RefusalOnlyInResponse, refund_records::responses_the_list_and_the_feed_have_the_same_records, "history"),
+        (Planted::HonourIgnoresHistory, paying::a_refused_payment_is_never_honoured, "goods and money"),
         (Planted::DroppedIsUnknown, super::retention::a_dropped_order_is_gone_and_calls_for_no_refund, "calls for a refund"),
         (Planted::NotFoundWithoutReadIndex, listing::an_unknown_sku_needs_a_read_index, "failed: is_stale"),
         (Planted::ReadBeforeApply, buying::an_order_is_read_where_its_entry_is_applied_and_nowhere_else, "not applied"),

@@ -107,3 +107,19 @@ async fn a_wait_ends_when_the_place_becomes_final_and_the_next_one_lasts() {
     assert_eq!(tokio::join!(wait(), pay).0, (value!(["waiting", true]), 3));
     assert_eq!(wait().await, (value!(["waiting", true]), 20));
 }
+
+#[tokio::test]
+async fn a_waiting_buyer_appends_goods_and_drops_only_those_that_are_gone() {
+    let shop = shoes().await;
+    let ann = shop.api(join("ann", &["42"])).await;
+    let path = format!("/v1/places/{}/choices", shop.api(join("bob", &["42"])).await.body["id"].as_str().unwrap());
+    let choose = async |choices: &[&str]| shop.api(json("POST", &path, &[], &value!({ "choices": choices }).to_string())).await;
+    for wrong in [&["43"][..], &["43", "42"], &[], &["42", "42"], &["42", "tee"]] {
+        assert!(choose(wrong).await.status.is_client_error(), "{wrong:?}");
+    }
+    shop.api(confirm(&ann)).await;
+    for _ in 0..2 {
+        assert_eq!(fields(&choose(&["43"]).await.body, "status choices goods"), value!(["served", ["43"], "43"]));
+    }
+    assert_eq!(shop.api(get(LINE)).await.body["choices_changed"], 1);
+}

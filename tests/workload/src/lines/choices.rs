@@ -5,14 +5,14 @@ use std::cell::RefCell;
 
 use anyhow::{Context, Result, anyhow, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::LinePlace;
+use holdfast_client::api::{LinePlace, paths};
 use holdfast_client::draw::Shuffle;
 use holdfast_client::oracle::ChoiceLine;
 use serde_json::json;
 
 use super::{Joiner, Line};
 use crate::closing::Feed;
-use crate::{Actor, NO_LIMIT, Ware};
+use crate::{Actor, NO_LIMIT, Request, Ware};
 
 /// The end of each SKU's name and of its sale's, and its stock in a line with a pace and in one that lapses. The first two are sales.
 const SKUS: [(&str, Option<&str>, [u64; 2]); 6] = [
@@ -34,7 +34,7 @@ pub(crate) struct Choices {
     heard: RefCell<ChoiceLine>,
     /// Those who stay.
     buyers: Vec<Joiner>,
-    /// Whether winners change their offers.
+    /// Whether waiting buyers append choices, and winners change their offers.
     changes: bool,
 }
 
@@ -83,7 +83,25 @@ impl Choices {
             return actor.insist(&joiner.request("DELETE")).await.map(|_| None);
         }
         self.heard.borrow_mut().joined(&buyer, place.ticket, place.index);
+        let joiner = if self.changes && actor.one_in(2) { self.append(actor, joiner).await? } else { joiner };
         self.follow(actor, joiner, 0).await.map(Some)
+    }
+
+    /// Adds other goods to the choices of a place, unless it is served first.
+    async fn append(&self, actor: &Actor, mut buyer: Joiner) -> Result<Joiner> {
+        actor.pause(0..40).await;
+        let others = SKUS[SALES..].iter().map(|(end, ..)| format!("{}{end}", self.line.sku));
+        let Some(added) = actor.shuffled(others).into_iter().find(|goods| !buyer.shown.choices.contains(goods)) else { return Ok(buyer) };
+        let choices = [&buyer.shown.choices[..], std::slice::from_ref(&added)].concat();
+        let change = Request::post(paths::fill(paths::PLACE_CHOICES, &buyer.shown.place.id), &json!({ "choices": choices }));
+        let answer = actor.insist(&change.by(buyer.token.as_deref())).await?;
+        if !["place-served", "older-member", "not-found"].into_iter().any(|problem| answer.is(problem)) {
+            buyer.shown = answer.expect(200)?;
+            ensure!(buyer.shown.choices == choices, "I6: {choices:?} have become {buyer:?}");
+            self.heard.borrow_mut().appended(&buyer.shown.place.buyer, &added, buyer.shown.place.index);
+            actor.count("a choice appended");
+        }
+        Ok(buyer)
     }
 
     async fn follow(&self, actor: &Actor, mut buyer: Joiner, from: u64) -> Result<Joiner> {

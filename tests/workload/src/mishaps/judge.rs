@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use anyhow::{Context, Result, ensure};
 use holdfast_client::api::{ChangeEvent, HaltKind, LineInfo, OrderInfo, OrderStatus, SaleState, SkuInfo};
 
+use holdfast_client::oracle::Gaps;
+
 use super::halts::Halts;
 use crate::limits::HOLDS_SWEPT_WITHIN_MS;
 
@@ -36,16 +38,17 @@ struct Case<'a> {
     halts: &'a Halts<'a>,
     /// The index and the time of each event, and of the feed's end.
     entries: Vec<(u64, u64)>,
+    gaps: Gaps,
 }
 
 /// `end` has the index and the time of the feed's end. Returns the rare cases that it has seen, once for each time.
-pub(super) fn judge(heard: &Heard, halts: &Halts<'_>, feed: &[ChangeEvent], end: (u64, u64)) -> Result<Vec<&'static str>> {
+pub(super) fn judge(heard: &Heard, halts: &Halts<'_>, (feed, gaps): (&[ChangeEvent], Gaps), end: (u64, u64)) -> Result<Vec<&'static str>> {
     check_answers(heard, halts)?;
     let mut lives = BTreeMap::<&str, Life<'_>>::new();
     for (event, order) in feed.iter().filter_map(|event| Some((event, event.change.order()?))) {
         lives.entry(&order.id).or_default().push((event, order));
     }
-    let case = Case { heard, halts, entries: feed.iter().map(|event| (event.index, event.at.0)).chain([end]).collect() };
+    let case = Case { heard, halts, gaps, entries: feed.iter().map(|event| (event.index, event.at.0)).chain([end]).collect() };
     let mut seen = Vec::new();
     for life in lives.values() {
         let checked = case.check_halts(life).and_then(|()| Ok([case.check_deadline(life)?, case.check_payment(life)?]));
@@ -91,6 +94,7 @@ impl Case<'_> {
         let (extended, more) = (self.heard.extended.get(&order.id), own - accepted.at.0);
         let [least, most] = [extended == Some(&true), extended.is_some()].map(|is_extended| own + more * u64::from(is_extended));
         let [earliest, latest] = [least, most].map(|own| self.halts.deadline(&order.lines, accepted.index, own));
+        let latest = latest.map(|latest| self.gaps.latest(accepted.at.0, latest));
         // The first entry after a standstill may find more holds than it can sweep.
         let after = |ms: u64| self.entries.iter().find(|(_, at)| *at > ms + HOLDS_SWEPT_WITHIN_MS);
         let swept = latest.and_then(|latest| after(after(latest)?.1));
@@ -164,7 +168,7 @@ mod tests {
         let other = from_value(json!({ "index": 20_000, "position": 0, "at": Time(20_000), "type": "sold-out", "sku": "x" })).unwrap();
         let feed: Vec<ChangeEvent> = life.iter().map(event).chain([other]).collect();
         let notices = is_refunded.map(|is_refunded| Notice { order: "o".into(), payment: "p".into(), is_refunded }).into_iter().collect();
-        let judged = judge(&Heard { notices, ..Heard::default() }, &Halts::of(&acts), &feed, (30_000, 30_000));
+        let judged = judge(&Heard { notices, ..Heard::default() }, &Halts::of(&acts), (&feed, Gaps::default()), (30_000, 30_000));
         judged.map_or_else(|wrong| wrong.root_cause().to_string(), |seen| format!("sound: {seen:?}"))
     }
 

@@ -96,7 +96,8 @@ impl Mishaps {
     pub(crate) async fn check(&self, node: u64, feed: &Feed) -> Result<()> {
         let acts = keys::all_acts(&self.actor, node).await?;
         let (halts, end) = (Halts::of(&acts), (feed.end, feed.end_ms));
-        let seen = judge::judge(&self.heard.borrow(), &halts, &feed.mishaps, end)?;
+        let gaps = holdfast_client::oracle::Gaps::between(feed.ledger.entries().iter().map(|entry| entry.at_ms));
+        let seen = judge::judge(&self.heard.borrow(), &halts, (&feed.mishaps, gaps), end)?;
         self.actor.count_once(&seen);
         let raffles: Vec<Raffle> = self.sales.borrow().iter().map(|(_, raffle)| raffle.clone()).collect();
         for raffle in &raffles {

@@ -6,9 +6,11 @@
 //! | module | holds |
 //! |---|---|
 //! | `account` | the payments and refunds of one buyer |
+//! | `records` | the refund records of her chain |
 //! | `shop` | what the manual tells a shop to do |
 
 mod account;
+mod records;
 mod shop;
 
 use std::collections::BTreeMap;
@@ -48,6 +50,8 @@ pub(crate) struct Money {
     gifts: Vec<Customer>,
     /// Those whose every request has got an answer.
     settled: Vec<Customer>,
+    /// Whether the cluster has recorded refunds from the opening on.
+    has_records: bool,
 }
 
 impl Money {
@@ -66,8 +70,9 @@ impl Money {
         let terms = json!({ "order": "arrival", "max_quantity": MOST_UNITS });
         actor.must(&Request::with("PUT", format!("/v1/skus/{QUEUED}/line"), &terms).admin()).await?;
 
+        let has_records = records::are_kept(actor).await;
         let gifts = (0..actor.scale.veterans.min(GIFTS)).map(|number| Box::pin(give_away(actor, number)));
-        Ok(Self { gifts: try_join_all(gifts).await?.into_iter().flatten().collect(), settled: Vec::new() })
+        Ok(Self { gifts: try_join_all(gifts).await?.into_iter().flatten().collect(), settled: Vec::new(), has_records })
     }
 
     pub(crate) async fn play(&mut self, actor: &Actor) -> Result<()> {
@@ -77,8 +82,8 @@ impl Money {
         Ok(())
     }
 
-    /// Ships by the feed, as a shop does by webhooks, and compares that with each buyer's balance.
-    pub(crate) fn check(&self, feed: &Feed) -> Result<()> {
+    /// Ships by the feed, as a shop does by webhooks, and compares that with each buyer's balance and refund records.
+    pub(crate) async fn check(&self, actor: &Actor, node: u64, feed: &Feed) -> Result<()> {
         let (mut first_of, mut shipped) = (BTreeMap::<&str, &str>::new(), BTreeMap::<&str, &OrderInfo>::new());
         for (change, order) in feed.priced.iter().filter_map(|event| Some((&event.change, event.change.order()?))) {
             let first = order.replaces.as_deref().map_or(Some(&*order.id), |old| first_of.get(old).copied());
@@ -98,6 +103,9 @@ impl Money {
         for customer in &self.settled {
             let (order, balance) = (shipped.get(&*customer.first_order()), customer.balance());
             ensure!(order.map_or(0, |order| price(&order.lines)) == balance, "I42: {balance} are paid for {order:?}: {customer:?}");
+            if self.has_records {
+                records::check(actor, node, customer).await?;
+            }
         }
         Ok(())
     }

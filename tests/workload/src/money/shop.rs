@@ -9,7 +9,7 @@ use holdfast_client::api::{LineInfo, OrderInfo, OrderStatus};
 use holdfast_client::oracle::Step;
 use serde_json::{Value, json};
 
-use super::account::{Account, Standing};
+use super::account::{Account, Payment, Standing};
 use super::{EARLY, MOST_UNITS, PRESALE, SIZES, price};
 use crate::buyer::{change, units};
 use crate::payments::notice;
@@ -48,6 +48,14 @@ impl Customer {
 
     pub(super) fn balance(&self) -> u64 {
         self.account.borrow().balance()
+    }
+
+    pub(super) fn payments(&self) -> Vec<Payment> {
+        self.account.borrow().0.clone()
+    }
+
+    pub(super) fn is_cancelled(&self) -> bool {
+        self.is_cancelled.get()
     }
 
     pub(super) fn first_order(&self) -> String {

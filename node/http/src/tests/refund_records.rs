@@ -1,0 +1,155 @@
+//! The records of refunds: in responses, in the list and in the feed, and a shop that follows them alone.
+
+use std::collections::BTreeMap;
+
+use holdfast_inventory::Level;
+use http_body_util::BodyExt as _;
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::strategy::ValueTree;
+use proptest::test_runner::TestRunner;
+use serde_json::{Value, json as value};
+
+use super::any_age::{DAY, WHOLE, cancel};
+use super::chains::pay;
+use super::paying::{MINUTE, hold, post, shop, wait};
+use super::sales::{basket, fields, rows};
+use super::{Shop, get};
+use crate::limits::MAX_REFUSED_PAYMENTS;
+
+const ONE_CAP: &str = r#"{"any_age":true,"lines":[{"sku":"cap","quantity":1}]}"#;
+
+/// Oldest first.
+async fn listed(shop: &Shop, query: &str) -> Vec<Value> {
+    let page = shop.get(&format!("/v1/refunds{query}")).await;
+    page.body["refunds"].as_array().unwrap_or_else(|| panic!("{page:?}")).iter().rev().cloned().collect()
+}
+
+async fn feed(shop: &Shop, query: &str) -> Vec<Value> {
+    let body = shop.raw(get(&format!("/v1/events?from=1&follow=false{query}"))).await.into_body().collect().await.unwrap().to_bytes();
+    let events =
+        std::str::from_utf8(&body).unwrap().lines().filter_map(|line| serde_json::from_str::<Value>(line.strip_prefix("data:")?).ok());
+    events.filter(|event| event["type"] == "refund-due").map(|mut event| event["refund"].take()).collect()
+}
+
+async fn exchange(shop: &Shop, old: &str, units: u32) -> Option<String> {
+    let mut body = basket("ann", &[("cap", units)]);
+    (body["replaces"], body["confirm"]) = (old.into(), true.into());
+    shop.buy(old, &body.to_string()).await.body["id"].as_str().map(str::to_owned)
+}
+
+#[tokio::test]
+pub(super) async fn responses_the_list_and_the_feed_have_the_same_records() {
+    let shop = shop(Level::L15_PAYMENTS);
+    let (first, late) = (hold(&shop, "ann", 2).await, hold(&shop, "bob", 1).await);
+    pay(&shop, &first, "p1").await;
+    let second = exchange(&shop, &first, 3).await.unwrap();
+    pay(&shop, &second, "p2").await;
+    wait(&shop, MINUTE);
+    let mut told = [Vec::new(), Vec::new()];
+    for told in &mut told {
+        told.push(pay(&shop, &late, "late").await.body["refund"].take());
+        told.push(pay(&shop, &second, "twice").await.body["refund"].take());
+        told.push(cancel(&shop, &second, "part", ONE_CAP).await.body["refund"].take());
+        told.push(cancel(&shop, &second, "", WHOLE).await.body["refund"].take());
+    }
+    let due = value!([
+        ["late-payment", ["late"], true],
+        ["second-payment", ["twice"], true],
+        ["partial-return", ["p2", "p1"], false],
+        ["cancel", ["p2", "p1"], false]
+    ]);
+    assert_eq!(rows(&told[0].clone().into(), "reason payments whole_payment"), due, "the payments of the chain");
+    assert_eq!([&listed(&shop, "").await, &feed(&shop, "&refunds=true").await, &told[1]], [&told[0]; 3], "history");
+    assert_eq!(feed(&shop, "").await, [Value::Null; 0]);
+    assert_eq!(listed(&shop, &format!("?order={first}")).await, told[0][1..]);
+    assert_eq!([listed(&shop, "?sku=cap").await.len(), listed(&shop, "?sku=tee").await.len()], [4, 0]);
+}
+
+#[tokio::test]
+async fn a_first_payment_makes_the_payable_record_of_an_earlier_cancel() {
+    let shop = shop(Level::L15_PAYMENTS);
+    let id = super::any_age::bought(&shop, "ann", "cap", 1).await;
+    let unpaid = cancel(&shop, &id, "", WHOLE).await.body["refund"].take();
+    let payable = pay(&shop, &id, "p").await.body["refund"].take();
+    assert_eq!((&unpaid["payments"], fields(&payable, "payments earlier")), (&value!([]), value!([["p"], [unpaid["id"]]])));
+    assert_eq!(listed(&shop, "").await, [unpaid, payable]);
+}
+
+#[tokio::test]
+async fn a_person_checks_what_holdfast_cannot_know() {
+    let shop = shop(Level::L14_REMEDIES);
+    let (early, unnamed) = (hold(&shop, "ann", 1).await, super::any_age::bought(&shop, "bob", "cap", 1).await);
+    shop.node.pass(MINUTE);
+    assert_eq!(pay(&shop, &early, "p").await.body["refund"], Value::Null);
+    assert_eq!(shop.get("/v1/refunds").await.problem(), "older-member", "looking raises no level");
+    shop.node.raise(Level::L15_PAYMENTS, None);
+    assert!(pay(&shop, &early, "p").await.body["refund"]["check"].is_string());
+    (0..3).for_each(|_| wait(&shop, 31 * DAY));
+    assert!(cancel(&shop, &unnamed, "", WHOLE).await.body["refund"]["check"].is_string());
+}
+
+#[tokio::test]
+async fn one_order_gathers_a_bounded_number_of_refused_payments() {
+    let shop = shop(Level::L15_PAYMENTS);
+    let id = hold(&shop, "ann", 1).await;
+    wait(&shop, MINUTE);
+    for number in 0..=MAX_REFUSED_PAYMENTS {
+        let refund = pay(&shop, &id, &number.to_string()).await.body["refund"].take();
+        assert_eq!(refund["only_here"] == true, number == MAX_REFUSED_PAYMENTS, "{refund}");
+    }
+    assert_eq!(listed(&shop, &format!("?order={id}")).await.len(), MAX_REFUSED_PAYMENTS);
+}
+
+/// Every unit costs 1, and each of up to three payments is made for the three units of the first order.
+#[derive(Clone, Copy, Debug)]
+enum Op {
+    Notice(u8),
+    Exchange,
+    ReturnUnit,
+    Cancel,
+    Expire,
+}
+
+/// Plays the operations and all notices, and returns the units that the buyer has in the end.
+async fn play(shop: &Shop, is_held: bool, ops: &[Op]) -> u64 {
+    let first = if is_held { hold(shop, "ann", 3).await } else { super::any_age::bought(shop, "ann", "cap", 3).await };
+    let mut newest = first.clone();
+    let units = async |id: &str| {
+        let order = shop.get(&format!("/v1/orders/{id}")).await.body;
+        order["lines"][0]["quantity"].as_u64().filter(|_| order["status"] == "confirmed").unwrap_or(0)
+    };
+    for (number, op) in ops.iter().copied().chain((0..3).map(Op::Notice)).enumerate() {
+        match op {
+            Op::Notice(payment) => drop(post(shop, &first, "confirm", &value!({ "payment": payment.to_string(), "if_units": 3 })).await),
+            Op::Exchange if units(&newest).await > 0 => {
+                newest = exchange(shop, &newest, units(&newest).await.try_into().unwrap()).await.unwrap()
+            }
+            Op::ReturnUnit => drop(cancel(shop, &newest, &number.to_string(), ONE_CAP).await),
+            Op::Cancel => drop(cancel(shop, &newest, "", WHOLE).await),
+            Op::Exchange | Op::Expire => wait(shop, MINUTE),
+        }
+    }
+    units(&newest).await
+}
+
+#[tokio::test]
+async fn a_shop_that_refunds_each_record_once_keeps_exactly_the_price_of_the_goods() {
+    let op = prop_oneof![4 => (0..3_u8).prop_map(Op::Notice), 2 => Just(Op::Exchange), 3 => Just(Op::ReturnUnit), 1 => Just(Op::Cancel), 1 => Just(Op::Expire)];
+    let (cases, mut runner) = ((any::<bool>(), vec(op, 0..9)), TestRunner::deterministic());
+    for _ in 0..120 {
+        let ((is_held, ops), shop) = (cases.new_tree(&mut runner).unwrap().current(), shop(Level::L15_PAYMENTS));
+        let (units, records) = (play(&shop, is_held, &ops).await, listed(&shop, "").await);
+        let mut left: BTreeMap<&str, i64> = [("0", 3), ("1", 3), ("2", 3)].into();
+        for record in &records {
+            let Some(payment) = record["payments"][0].as_str() else { continue };
+            *left.get_mut(payment).unwrap() -=
+                if record["whole_payment"] == true { 3 } else { record["lines"][0]["quantity"].as_i64().unwrap() };
+        }
+        let is_right = left.values().all(|left| *left >= 0) && u64::try_from(left.values().sum::<i64>()) == Ok(units);
+        assert!(
+            is_right && records.iter().all(|record| record["check"].is_null()),
+            "{left:?} for {units} units after {is_held} {ops:?}: {records:#?}"
+        );
+    }
+}
