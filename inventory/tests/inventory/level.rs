@@ -125,8 +125,13 @@ fn at_every_level_a_state_whose_time_was_set_back_ages_like_one_whose_time_was_r
         assert_eq!((right.state.gauges().keyless_orders, right.state.gauges().held_orders), (1, 1));
         for minute in 0..45 {
             assert_eq!(seen(&reset), seen(&right), "level {level}, minute {minute}");
-            wait(&mut right, 1);
-            wait(&mut reset, 1);
+            for world in [&mut right, &mut reset] {
+                // From level 15 on, the first minute is an outage.
+                if minute > 0 {
+                    world.apply(Command::SkipTime { until: Stamp(world.clock) });
+                }
+                wait(world, 1);
+            }
         }
         assert_eq!((reset.state.gauges().orders, reset.state.gauges().adjustments, part(&reset)), (0, 0, false));
     }

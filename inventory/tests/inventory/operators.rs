@@ -269,6 +269,7 @@ fn all_commands() -> Vec<Command<'static>> {
         set(0, b"{}").by(anna()),
         Command::Line(LineCommand::End { sku }),
         Command::Operate(Box::new(OperatorCommand::CreateSkuWith { create: create(), options: more.into() })),
+        Command::SkipTime { until: Stamp(1) },
     ]
 }
 

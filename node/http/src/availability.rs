@@ -1,8 +1,8 @@
 //! `GET /v1/skus/{sku}/availability`: how many units are left.
 //!
 //! Like an order, this call reports "sold out" only from fresh state. That also applies to presales and to the SKUs under a sale. If the
-//! state is not fresh, the node requests a read index, and answers `stale` if none comes. Any other answer may be two seconds
-//! old. A node that is cut off for longer would keep a sale closed that has opened, so it answers `stale` too.
+//! state is not fresh, the node requests a read index, and answers `stale` if none comes. A SKU that does not sell is reported from
+//! state that is at most two seconds old: a node that is cut off would otherwise keep a sale closed that has opened.
 //!
 //! A response with units to buy may be cached for a second: if they are gone by then, the order is refused. A response with nothing to buy
 //! is never cached, because a buyer who reads it gives up.
@@ -36,6 +36,15 @@ use crate::spec::{Listener, Permission, json, query};
 /// The `Cache-Control` of a response that shows units on sale.
 pub(crate) const BRIEFLY: &str = "max-age=1";
 
+/// The worst news for a buyer in a response. The worse it is, the newer the state must be.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum News {
+    OnSale,
+    /// Something is closed, paused or not open yet.
+    NotSelling,
+    SoldOut,
+}
+
 endpoints! {
     /// Reads how many units of a SKU are left, and of all SKUs under it if it is a sale. For a train it counts the seats of a journey.
     READ_AVAILABILITY = "readAvailability" GET AVAILABILITY => availability {
@@ -53,7 +62,7 @@ pub(crate) async fn availability<P: Port>(caller: Caller<P>, name: PathParam, qu
 
 async fn run<P: Port>(caller: &Caller<P>, name: &str, query: &JourneyQuery) -> Result<Response, Reply> {
     let read = |sku, complete_until| built(caller, sku, query, complete_until);
-    let (now, is_local) = read_as_asked(caller, name, query.consistency, read, |now| now.has_sold_out).await?;
+    let (now, is_local) = read_as_asked(caller, name, query.consistency, read, |now| now.news).await?;
     Ok(SharedResponse { cached_for: if is_local { now.cached_for } else { NO_STORE }, ..now }.into_response())
 }
 
@@ -64,7 +73,7 @@ pub(crate) fn is_cheap(inventory: &Inventory, sku: SkuId) -> bool {
 
 /// Reads the availability of a SKU from this node's state. For a train, counts the seats that are free for the whole route.
 pub(crate) async fn local<P: Port>(app: &App<P>, sku: SkuId) -> Result<AvailabilityInfo, Reply> {
-    read_locally(app, |complete_until| ready(read(app, sku, Ends::default(), complete_until)), has_sold_out).await
+    read_locally(app, |complete_until| ready(read(app, sku, Ends::default(), complete_until)), news).await
 }
 
 /// Runs `read` on the SKU called `name`. Returns the result and a flag, which is false if `consistency` asked for a linearizable read and
@@ -74,7 +83,7 @@ pub(crate) async fn read_as_asked<P: Port, T, F: Future<Output = Result<T, Reply
     name: &str,
     consistency: Consistency,
     read: impl Fn(SkuId, Stamp) -> F,
-    has_sold_out: fn(&T) -> bool,
+    news: fn(&T) -> News,
 ) -> Result<(T, bool), Reply> {
     if consistency == Consistency::Linearizable {
         let asked_at = app.port.time().earliest();
@@ -83,21 +92,25 @@ pub(crate) async fn read_as_asked<P: Port, T, F: Future<Output = Result<T, Reply
         return Ok((read(sku, asked_at).await?, false));
     }
     let sku = command::named(app, name).await?;
-    Ok((read_locally(app, |complete_until| read(sku, complete_until), has_sold_out).await?, true))
+    Ok((read_locally(app, |complete_until| read(sku, complete_until), news).await?, true))
 }
 
-/// Runs `read` on this node's state, which may be slightly behind. Waits for a read index and reads again if the result shows something as sold
-/// out and the state is not known to be fresh, or if the node has had no read index for seconds.
+/// Runs `read` on this node's state, which may be slightly behind. If that is too old for its news, waits for a read index and reads again.
 async fn read_locally<P: Port, T, F: Future<Output = Result<T, Reply>>>(
     app: &App<P>,
     read: impl Fn(Stamp) -> F,
-    has_sold_out: fn(&T) -> bool,
+    news: fn(&T) -> News,
 ) -> Result<T, Reply> {
     app.port.await_notice().await;
     // Check freshness before reading. Checked afterwards, a read index that arrived in between would make a stale result seem fresh.
     let is_fresh = app.port.is_fresh();
     let now = read(app.port.fresh_as_of().unwrap_or_default()).await?;
-    if is_fresh || !has_sold_out(&now) && app.port.has_recent_read_index() {
+    let is_new_enough = match news(&now) {
+        News::OnSale => true,
+        News::NotSelling => is_fresh || app.port.has_recent_read_index(),
+        News::SoldOut => is_fresh,
+    };
+    if is_new_enough {
         return Ok(now);
     }
     if !app.port.request_read_index().await {
@@ -110,7 +123,7 @@ async fn built<P: Port>(caller: &Caller<P>, sku: SkuId, query: &JourneyQuery, co
     let (app, from, to) = (Arc::clone(caller), query.from.clone(), query.to.clone());
     let build = move |complete_until| {
         let now = read(&app, sku, Ends { from: from.as_deref(), to: to.as_deref() }, complete_until)?;
-        Ok(SharedResponse { has_sold_out: has_sold_out(&now), ..SharedResponse::new(&now, Some(Stamp(now.as_of_ms)), cached_for(&now)) })
+        Ok(SharedResponse { news: news(&now), ..SharedResponse::new(&now, Some(Stamp(now.as_of_ms)), cached_for(&now)) })
     };
     if !is_large_sale(&caller.port.inventory(), sku) {
         return build(complete_until);
@@ -235,9 +248,12 @@ fn presale(presale: &Presale, top: &Sku, others_open: Option<Stamp>, offer: &Ava
     shown
 }
 
-fn has_sold_out(now: &AvailabilityInfo) -> bool {
+fn news(now: &AvailabilityInfo) -> News {
     let is_full = |presale: &PresaleAvailability| presale.state == SaleState::Open && presale.available == 0;
-    now.sold_out || now.skus.iter().any(|sku| sku.sold_out) || now.presales.iter().any(is_full)
+    if now.sold_out || now.skus.iter().any(|sku| sku.sold_out) || now.presales.iter().any(is_full) {
+        return News::SoldOut;
+    }
+    if now.state == SaleState::Open && now.skus.iter().all(|sku| sku.state == SaleState::Open) { News::OnSale } else { News::NotSelling }
 }
 
 /// Chooses the `Cache-Control` for the availability `now`, if the request did not ask for a linearizable read.

@@ -11,6 +11,7 @@ use holdfast_inventory::{
 use super::changes::{Changes, Credit};
 use super::history::{History, Wish};
 use super::offers::Offers;
+use super::outages::Outages;
 use super::parts::Returned;
 use super::refunds::Refunds;
 use super::sales::{shape, sums};
@@ -68,6 +69,7 @@ pub(super) struct Ledger {
     pub(super) judged: BTreeMap<usize, Vec<(LogIndex, Outcome)>>,
     pub(super) offers: Offers,
     pub(super) refunds: Refunds,
+    outages: Outages,
     /// The partial returns under each key.
     pub(super) returned: BTreeMap<KeyHash, Vec<Returned>>,
     /// Stamp of every entry.
@@ -91,6 +93,7 @@ impl Ledger {
         let index = head.last_index();
         let mut ledger = Self {
             refunds: Refunds::default(),
+            outages: Outages::new(head),
             offers: Offers::default(),
             returned: BTreeMap::new(),
             orders: BTreeMap::new(),
@@ -145,6 +148,7 @@ impl Ledger {
         tally: &mut Tally,
     ) -> Checked {
         self.note_time(command, applied)?;
+        self.outages.note(applied, head, &mut self.orders, tally);
         self.note_session(applied, head, tally)?;
         let mut makers = Makers::default();
         if let Some((_, command)) = command {

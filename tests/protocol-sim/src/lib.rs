@@ -59,6 +59,7 @@ mod membership_reconciler;
 mod node;
 mod offers;
 mod oracle;
+mod outages;
 mod parts;
 mod payments;
 mod plan;

@@ -262,6 +262,7 @@ counted! {
         WrongWish = "a wrong wish for seats refused",
         HoldReplaced = "a hold replaced",
         HoldGranted = "a replaced hold with the time that it asked for",
+        KeptThroughOutage = "a hold kept through an outage",
         RefundNamesPayment = "a refund record with a payment",
         LatePaymentKept = "a payment kept by a replaced order",
         PlaceFollowed = "a place that follows an exchange",

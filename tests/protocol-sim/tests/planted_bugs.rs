@@ -88,9 +88,8 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::RefundReplaced => &[Invariant::OneSuccessor],
         // Not in `Planted::ALL`: this simulator has no files to delete and no imports. Tests of `inventory` catch them.
         Planted::RecallDropped | Planted::TakeBackKeepsUnits => &[],
-        // Not in `Planted::ALL` either: these runs have no outages, no staff and no new choices. The tests in `inventory` catch them.
-        Planted::OutageTakesHolds
-        | Planted::BonusUnbounded
+        // Not in `Planted::ALL` either: these runs have no long outages, no staff and no new choices. The tests in `inventory` catch them.
+        Planted::BonusUnbounded
         | Planted::RestoreIsOutage
         | Planted::PostponingTakesOffers
         | Planted::UntilUnbounded
@@ -99,6 +98,7 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         | Planted::HonourRefused
         | Planted::DropLiveChoice
         | Planted::NewChoiceNotQueued => &[],
+        Planted::OutageTakesHolds => &[Invariant::LogTime],
         Planted::ReturnWithoutRefund | Planted::RefundMissesPayment => &[Invariant::OneRefund],
     }
 }

@@ -16,6 +16,9 @@ use proptest::prelude::*;
 
 use crate::world::bytes as bytes_of;
 
+/// The level of this model. Outages and refund records have their models in `paying` and in the protocol's simulator.
+const MODELLED: Level = Level::L14_REMEDIES;
+
 const NODES: u64 = 3;
 
 fn params() -> Params {
@@ -235,11 +238,11 @@ impl Run {
                 self.apply(Command::Tick);
             }
             Op::Raise => {
-                self.apply(Command::RaiseLevel { to: Level::NEWEST });
+                self.apply(Command::RaiseLevel { to: MODELLED });
             }
             Op::MemberRecords => {
                 let first = |node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-                self.apply(Command::RaiseWithMembers { to: Level::NEWEST, records: (1..=NODES).map(first).collect() });
+                self.apply(Command::RaiseWithMembers { to: MODELLED, records: (1..=NODES).map(first).collect() });
             }
             Op::Drain { node, drained } => {
                 self.apply(Command::Member(MemberCommand::Set { node: node_of(node), change: RecordChange::Drained(drained) }));

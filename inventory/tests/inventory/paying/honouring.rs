@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use super::{MINUTE, REFUND, caps};
+use super::{MINUTE, REFUND, SOON, caps};
 use crate::changes::{cart, paid};
 use crate::seats::{HOUR, Venue};
 
@@ -10,7 +10,7 @@ fn expired() -> (Venue, SkuId, OrderRef) {
     let (mut venue, cap) = caps(1);
     venue.set(cap, SettingsPatch { late_confirm: Some(LateConfirm::Refuse), ..SettingsPatch::default() });
     let order = venue.buy(cart("ann", &[(cap, 1)])).unwrap();
-    venue.wait(MINUTE);
+    venue.wait(MINUTE + SOON);
     (venue, cap, order)
 }
 

@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use super::{MINUTE, REFUND, shoes};
+use super::{MINUTE, REFUND, SOON, shoes};
 use crate::changes::{cart, paid, seated};
 use crate::seats::{HOUR, Venue, chosen};
 
@@ -15,7 +15,7 @@ pub(super) fn a_late_payment_passes_only_buyers_who_do_not_need_its_units() {
         let (mut venue, skus @ [shoe, small, _]) = shoes(1);
         venue.set_stock(venue.count(shoe, capacity)).unwrap();
         let late = venue.buy(cart("ann", &[(small, 1)])).unwrap();
-        venue.wait(MINUTE);
+        venue.wait(MINUTE + SOON);
         venue.open_line(shoe, LineOrder::Arrival, None);
         venue.join(shoe, "bob", (skus[waits_for], 2), true);
         assert_eq!(venue.pay(late, "p", &[]), if passes { Ok(late) } else { REFUND }, "{case}");
@@ -26,7 +26,7 @@ pub(super) fn a_late_payment_passes_only_buyers_who_do_not_need_its_units() {
 fn a_pending_draw_refuses_and_the_payment_stays_refused() {
     let (mut venue, [shoe, small, _]) = shoes(5);
     let late = venue.buy(cart("ann", &[(small, 1)])).unwrap();
-    venue.wait(MINUTE);
+    venue.wait(MINUTE + SOON);
     venue.open_line(shoe, LineOrder::Draw { at: Stamp(HOUR / 2), beacon: None }, None);
     assert_eq!(venue.pay(late, "p", &[]), REFUND);
     venue.wait(HOUR / 2);

@@ -14,6 +14,8 @@ use crate::changes::adding;
 use crate::seats::Venue;
 
 const MINUTE: u64 = 60_000;
+/// By then a hold that is due has been swept.
+const SOON: u64 = 1_000;
 const REFUND: Result<OrderRef, Refusal> = Err(Refusal::HoldExpired { refund_required: true });
 
 /// One SKU whose holds last a minute.

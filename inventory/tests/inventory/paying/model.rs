@@ -23,14 +23,15 @@ enum Op {
     Restart,
 }
 
+/// Time passes in steps of 7 s, so that no hold is due and not yet swept.
 fn op() -> impl Strategy<Value = Op> {
     prop_oneof![
         5 => (0..3_usize, 1..4_u32).prop_map(|(goods, units)| Op::Join { goods, units: if goods == SEATED { 1 } else { units } }),
         3 => (0..99_usize, 0..3_usize).prop_map(|(place, goods)| Op::Append { place, goods }),
         6 => (0..99_usize, any::<bool>()).prop_map(|(place, reseats)| Op::Pay { place, reseats }),
         2 => (0..99_usize).prop_map(|place| Op::Cancel { place }),
-        3 => (1..2 * MINUTE).prop_map(Op::Wait),
-        1 => (12_001..6 * MINUTE).prop_map(Op::Outage),
+        3 => (1..17_u64).prop_map(|steps| Op::Wait(steps * 7_000)),
+        1 => (2..50_u64).prop_map(|steps| Op::Outage(steps * 7_000)),
         1 => Just(Op::Restart),
     ]
 }

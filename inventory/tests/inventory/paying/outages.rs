@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use super::{MINUTE, caps, shoes};
+use super::{MINUTE, SOON, caps, shoes};
 use crate::changes::cart;
 use crate::seats::{HOUR, Venue};
 
@@ -18,7 +18,7 @@ pub(super) fn a_hold_keeps_its_time_and_gains_the_outage_once_more() {
     assert_eq!([before, after].map(|order| venue.left(order)), [Some(50_000 + 2 * MINUTE), Some(MINUTE)], "the time left");
     venue.wait(50_000 + 2 * MINUTE - 1);
     assert_eq!([before, after].map(|order| venue.left(order)), [Some(1), None]);
-    venue.pass(1);
+    venue.pass(SOON);
     assert_eq!(venue.numbers(cap), [2, 2, 0, 0]);
 }
 
@@ -116,7 +116,7 @@ pub(super) fn an_offer_waits_for_the_new_opening_and_a_cart_does_not() {
     venue.restart();
     venue.wait(HOUR / 2);
     assert_eq!((venue.left(offer), venue.left(held), venue.offer(bob)), (Some(50_000), None, None), "the offer");
-    venue.wait(50_000);
+    venue.wait(50_000 + SOON);
     assert!(venue.offer(bob).is_some());
 }
 
@@ -130,6 +130,6 @@ fn an_offer_runs_again_when_a_postponed_opening_is_brought_forward() {
     venue.wait(2 * MINUTE);
     venue.set(shoe, SettingsPatch { opens_at: Some(None), ..SettingsPatch::default() });
     assert_eq!(venue.left(offer), Some(MINUTE));
-    venue.wait(MINUTE);
+    venue.wait(MINUTE + SOON);
     assert_eq!(venue.numbers(small), [1, 1, 0, 0]);
 }

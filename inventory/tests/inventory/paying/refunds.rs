@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use holdfast_inventory::*;
 
-use super::{MINUTE, caps};
+use super::{MINUTE, SOON, caps};
 use crate::changes::{adding, cart, paid};
 use crate::mishaps::imported;
 use crate::seats::{Venue, best};
@@ -106,7 +106,7 @@ fn after_a_record_without_a_payment_the_first_payment_needs_a_read_of_history() 
 fn a_refused_payment_is_recorded_unless_the_order_has_changed_and_an_erasure_masks_it() {
     let (mut venue, cap) = caps(1);
     let order = venue.buy(cart("ann", &[(cap, 1)])).unwrap();
-    venue.wait(MINUTE);
+    venue.wait(MINUTE + SOON);
     let refund = Arc::new(RefundDue {
         id: RefundId(8),
         order,

@@ -16,14 +16,14 @@ fn they_are_written_as_they_always_were() {
     let payments = ChainPayments { paid: vec![Paid { order, payment: "p".into() }], unpaid: vec![order], doubt: Some(Doubt::Lost) };
     let part = adding(venue.part(order, 1, best(small)), OrderOption::Payments(payments.into()));
     venue.ask(part.clone()).unwrap();
-    let Some(EventKind::RefundDue(refund)) = venue.events.last().map(|event| event.kind.clone()) else { panic!("no refund") };
+    let refund = venue.events.iter().find_map(|event| if let EventKind::RefundDue(due) = &event.kind { Some(due.clone()) } else { None });
     let options = [
         OrderOption::Until { until: Stamp(9), began: Stamp(3) },
         OrderOption::Reseat,
         OrderOption::Reseated,
         venue.history_read(order),
         OrderOption::Honour(Passes::LINE),
-        OrderOption::Refund(refund),
+        OrderOption::Refund(refund.unwrap()),
         OrderOption::SettlesPlace,
     ];
     let commands = (Command::SkipTime { until: Stamp(9) }, OperatorCommand::EndClose { sku: shoe }, PlaceChange::Choose);

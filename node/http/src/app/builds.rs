@@ -19,6 +19,7 @@ use serde::Serialize;
 use tokio::sync::OnceCell;
 
 use super::lane::Lane;
+use crate::availability::News;
 use crate::reply::{Reply, json_bytes};
 
 /// Which response about a SKU to build.
@@ -45,8 +46,7 @@ pub(crate) struct SharedResponse {
     pub(crate) as_of: Option<Stamp>,
     /// The value of the response's `Cache-Control` header.
     pub(crate) cached_for: &'static str,
-    /// Whether the response shows anything as sold out.
-    pub(crate) has_sold_out: bool,
+    pub(crate) news: News,
 }
 
 /// Coalesces requests for the same expensive response. A *build* computes the response once for all requests that wait for it.
@@ -72,7 +72,7 @@ struct Joinable<'a> {
 impl SharedResponse {
     pub(crate) fn new(body: &impl Serialize, as_of: Option<Stamp>, cached_for: &'static str) -> Self {
         // Serializing the API's structs into memory does not fail.
-        Self { body: serde_json::to_vec(body).unwrap_or_default().into(), as_of, cached_for, has_sold_out: false }
+        Self { body: serde_json::to_vec(body).unwrap_or_default().into(), as_of, cached_for, news: News::OnSale }
     }
 
     pub(crate) fn into_response(self) -> Response {

@@ -154,7 +154,7 @@ endpoints! {
     }
     /// For staff: confirms an expired order of any age for a payment. The shop's notice of that payment then asks for no refund.
     HONOUR_ORDER = "honourOrder" POST HONOUR => honour::at_admin | on api honour::at_api {
-        listener: Both, may: Permission::Place, headers: &[Header::ApplyBefore], body: takes::<HonourOrder>(), answer: json::<OrderInfo>(),
+        listener: Both, may: Permission::Enter, headers: &[Header::ApplyBefore], body: takes::<HonourOrder>(), answer: json::<OrderInfo>(),
         sends: &[STAMP],
         problems: &[
             P::UnknownOrder, P::OrderState, P::UnknownSku, P::Closed, P::InLine, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Capacity,

@@ -231,7 +231,7 @@ async fn read<'s, P: Port>(
     };
     match step {
         Step::Confirm if !is_known_hold => options.extend(confirm::check_refunds(caller, order, body).await?),
-        Step::Cancel => options.extend(Box::pin(refunds::payments_for_cancel(caller, &found)).await?),
+        Step::Cancel => options.extend(Box::pin(refunds::payments_for_cancel(caller, &found, body)).await?),
         Step::Extend if let Some(until) = body.until => options.set(Box::pin(extension::option(caller, &found, until)).await?),
         Step::Confirm | Step::Release | Step::Extend => {}
     }

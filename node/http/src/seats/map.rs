@@ -13,7 +13,7 @@ use http::header::CACHE_CONTROL;
 use http::{HeaderValue, StatusCode};
 
 use crate::app::App;
-use crate::availability::{BRIEFLY, read_as_asked};
+use crate::availability::{BRIEFLY, News, read_as_asked};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::{NO_STORE, Reply, json_answer, seat_problems};
@@ -28,11 +28,11 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, name: PathParam, query: Que
 }
 
 async fn run<P: Port>(app: &App<P>, name: &str, query: &MapQuery) -> Result<Response, Reply> {
-    let is_full = |map: &SeatMap| map.available == 0;
+    let news = |map: &SeatMap| if map.available == 0 { News::SoldOut } else { News::OnSale };
     let (map, is_local) =
-        read_as_asked(app, name, query.consistency, |sku, complete_until| ready(look(app, sku, query, complete_until)), is_full).await?;
+        read_as_asked(app, name, query.consistency, |sku, complete_until| ready(look(app, sku, query, complete_until)), news).await?;
     let mut response = json_answer(StatusCode::OK, &map);
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(if is_local && !is_full(&map) { BRIEFLY } else { NO_STORE }));
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static(if is_local && map.available > 0 { BRIEFLY } else { NO_STORE }));
     response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(map.as_of_ms));
     Ok(response)
 }

@@ -23,6 +23,8 @@ pub(crate) enum Permission {
     Order,
     /// Shops may call. Buyers may call for their own orders. Merchants and door staff may only place orders that are confirmed at once.
     Place,
+    /// Merchants and door staff may call.
+    Enter,
     /// Shops and merchants may call. Buyers may call for their own orders.
     Release,
     /// Shops may call. Buyers may not, because a buyer must never declare an order paid.
@@ -72,10 +74,11 @@ impl Permission {
                             | Self::Place
                             | Self::Release
                             | Self::Cancel
+                            | Self::Enter
                             | Self::Manage
                     )
                 }
-                Identity::Key { role: Role::Door, .. } => matches!(self, Self::Browse | Self::FindOrders | Self::Place),
+                Identity::Key { role: Role::Door, .. } => matches!(self, Self::Browse | Self::FindOrders | Self::Place | Self::Enter),
                 Identity::Key { role: Role::Backup, .. } => self == Self::Backup,
                 Identity::Key { role: Role::Operator, .. } => self != Self::Buyer,
                 Identity::Nobody | Identity::Key { .. } => false,
@@ -99,6 +102,7 @@ impl Permission {
             Self::FindOrders => "shops, viewers, merchants, door staff and operators, and buyers for their own orders",
             Self::Order => "shops and operators, and buyers for their own orders",
             Self::Place => "shops and operators, buyers for their own orders, and merchants and door staff with confirm",
+            Self::Enter => "merchants, door staff and operators",
             Self::Release => "shops, merchants and operators, and buyers for their own orders",
             Self::Sell => "shops and operators",
             Self::Cancel => "shops, merchants and operators",

@@ -83,8 +83,6 @@ async fn a_sku_with_orders_stays_and_one_that_had_some_can_be_replaced() {
     assert_eq!(delete(&shop, "/v1/skus/tee", &[("if-match", "*")]).await.status, 204);
     shop.node.create("tee", 4, SettingsPatch { hold_ttl: Some(Millis(0)), ..SettingsPatch::default() });
     assert_eq!(shop.get("/v1/skus/tee/availability").await.body["available"], 4);
-    // The node's cache still maps `tee` to the id of the removed SKU. So the first attempt fails and clears that entry; the retry works.
-    assert_eq!(shop.buy("k2", &one("ann")).await.problem(), "stale");
     assert_eq!(shop.buy("k2", &one("ann")).await.body["status"], "confirmed");
     assert_eq!(shop.api(get(path)).await.body["lines"][0]["sku"], "tee", "history keeps the name");
 }

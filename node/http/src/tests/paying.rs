@@ -1,5 +1,7 @@
 //! What a shop and its staff do so that a payment gets its goods: `until`, `if_units`, honouring, and the report of an outage.
 
+use std::sync::atomic::Ordering;
+
 use holdfast_api::Time;
 use holdfast_inventory::{Command, Level, Millis, SettingsPatch, Stamp};
 use holdfast_node_access::Mode;
@@ -73,7 +75,7 @@ async fn a_payment_for_other_units_is_refunded_once_and_leaves_the_hold_alone() 
     post(&shop, &id, "release", &one).await;
     let refused = post(&shop, &id, "confirm", &value!({ "payment": "p3", "if_units": 3 })).await;
     assert_eq!((refused.problem(), fields(&refused.body, "refund_required order_status")), ("order-stale", value!([true, "held"])));
-    assert_eq!(fields(&refused.body["refund"], "reason payments whole_payment"), value!(["mismatched-payment", ["p3"], true]));
+    assert_eq!(fields(&refused.body["refund"], "reason payments whole_payment"), value!(["mismatched_payment", ["p3"], true]));
     assert_eq!(pay(&shop, &id, "p3").await.body["refund"], refused.body["refund"], "it stays refused without the condition");
     let paid = value!({ "payment": "p2", "if_units": 2 });
     assert_eq!(post(&shop, &id, "confirm", &paid).await.body["status"], "confirmed");
@@ -116,7 +118,7 @@ pub(super) async fn a_refused_payment_is_never_honoured() {
 async fn an_order_that_expired_before_the_records_is_honoured_only_after_a_check() {
     let shop = shop(Level::L14_REMEDIES);
     let id = hold(&shop, "ann", 1).await;
-    shop.node.pass(MINUTE);
+    shop.node.pass(2 * MINUTE);
     assert_eq!(post(&shop, &id, "honour", &value!({ "payment": "p" })).await.body["pointer"], "/not_refunded");
     assert_eq!(post(&shop, &id, "honour", &value!({ "payment": "p", "not_refunded": true })).await.status, 200);
 }
@@ -143,4 +145,14 @@ async fn only_close_ends_no_call_off() {
         assert_eq!(shop.buy(first, &basket("ann", &[("cap", 1)]).to_string()).await.status.is_success(), sells);
     }
     assert_eq!(act("open", r#"{"only_closed":true}"#).await.problem(), "malformed");
+}
+
+#[tokio::test]
+async fn a_node_that_is_cut_off_does_not_say_closed() {
+    let shop = shop(Level::L15_PAYMENTS);
+    shop.admin(json("POST", "/v1/skus/cap/close", &[], "")).await;
+    shop.node.is_fresh.store(false, Ordering::Relaxed);
+    shop.node.read_index_comes.store(false, Ordering::Relaxed);
+    assert_eq!(shop.get("/v1/skus/cap/availability").await.problem(), "stale");
+    assert_eq!(shop.get("/v1/skus/tee/availability").await.status, 200);
 }

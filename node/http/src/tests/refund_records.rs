@@ -54,9 +54,9 @@ pub(super) async fn responses_the_list_and_the_feed_have_the_same_records() {
         told.push(cancel(&shop, &second, "", WHOLE).await.body["refund"].take());
     }
     let due = value!([
-        ["late-payment", ["late"], true],
-        ["second-payment", ["twice"], true],
-        ["partial-return", ["p2", "p1"], false],
+        ["late_payment", ["late"], true],
+        ["second_payment", ["twice"], true],
+        ["partial_return", ["p2", "p1"], false],
         ["cancel", ["p2", "p1"], false]
     ]);
     assert_eq!(rows(&told[0].clone().into(), "reason payments whole_payment"), due, "the payments of the chain");
@@ -80,7 +80,7 @@ async fn a_first_payment_makes_the_payable_record_of_an_earlier_cancel() {
 async fn a_person_checks_what_holdfast_cannot_know() {
     let shop = shop(Level::L14_REMEDIES);
     let (early, unnamed) = (hold(&shop, "ann", 1).await, super::any_age::bought(&shop, "bob", "cap", 1).await);
-    shop.node.pass(MINUTE);
+    shop.node.pass(2 * MINUTE);
     assert_eq!(pay(&shop, &early, "p").await.body["refund"], Value::Null);
     assert_eq!(shop.get("/v1/refunds").await.problem(), "older-member", "looking raises no level");
     shop.node.raise(Level::L15_PAYMENTS, None);
@@ -151,5 +151,23 @@ async fn a_shop_that_refunds_each_record_once_keeps_exactly_the_price_of_the_goo
             is_right && records.iter().all(|record| record["check"].is_null()),
             "{left:?} for {units} units after {is_held} {ops:?}: {records:#?}"
         );
+    }
+}
+
+#[tokio::test]
+async fn a_return_that_only_the_payment_of_a_difference_covers_needs_a_person() {
+    for returns_first in [true, false] {
+        let shop = shop(Level::L15_PAYMENTS);
+        let first = super::any_age::bought(&shop, "ann", "cap", 3).await;
+        if returns_first {
+            cancel(&shop, &first, "part", ONE_CAP).await;
+        }
+        let second = exchange(&shop, &first, 4).await.unwrap();
+        pay(&shop, &second, "difference").await;
+        if !returns_first {
+            cancel(&shop, &second, "part", ONE_CAP).await;
+        }
+        let record = listed(&shop, "").await.pop().unwrap();
+        assert!(record["payments"] == value!(["difference"]) && record["check"].is_string(), "{record}");
     }
 }

@@ -54,7 +54,6 @@ async fn a_new_sku_of_the_name_sells_and_gets_no_unit_of_the_old_orders() {
     close(&shop, "tee").await;
     retire(&shop, "tee", "").await;
     assert_eq!(shop.admin(create(&value!({ "sku": "tee", "stock": 5 }))).await.status, 201);
-    assert_eq!(shop.buy("k", &one("bob")).await.problem(), "stale", "this node had cached the name");
     let new = bought(&shop, "bob", "tee", 1).await;
     assert_eq!(shop.get(&format!("/v1/orders/{old}")).await.body["retired"], value!(["tee"]));
     assert_eq!(rows(&shop.get("/v1/orders").await.body["orders"], "id retired"), value!([[new, null], [old, ["tee"]]]));

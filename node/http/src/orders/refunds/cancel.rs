@@ -17,7 +17,11 @@ use crate::reply::{Reply, problem};
 
 /// The option with the payments of a confirmed order, and of the paid orders that it has replaced. If the order is confirmed or the level
 /// rises only after this read, apply refuses the cancel as outdated.
-pub(in crate::orders) async fn payments_for_cancel<P: Port>(caller: &Caller<P>, found: &Found) -> Result<Option<OrderOption>, Reply> {
+pub(in crate::orders) async fn payments_for_cancel<P: Port>(
+    caller: &Caller<P>,
+    found: &Found,
+    body: &StepBody,
+) -> Result<Option<OrderOption>, Reply> {
     if found.status != Status::Confirmed || caller.port.inventory().level() < Level::REFUND_RECORDS {
         return Ok(None);
     }
@@ -43,7 +47,9 @@ pub(in crate::orders) async fn payments_for_cancel<P: Port>(caller: &Caller<P>, 
             None => payments.unpaid.push(order),
         }
     }
-    if first.options().payment().is_none() && caller.port.inventory().order(first.order.at).is_none() {
+    // A later notice of the first payment settles a whole cancel, and a return that has no payment yet. It settles nothing else.
+    let is_payable_part = body.part.is_some() && !payments.paid.is_empty();
+    if first.options().payment().is_none() && (is_payable_part || caller.port.inventory().order(first.order.at).is_none()) {
         payments.doubt = payments.doubt.or(Some(Doubt::Forgotten));
     }
     Ok(Some(OrderOption::Payments(Arc::new(payments))))

@@ -44,16 +44,14 @@ pub(crate) async fn at_admin<P: Port>(caller: Caller<P>, query: QueryOf<RefundSe
 
 /// Lists refunds, at the api listener.
 pub(crate) async fn at_api<P: Port>(caller: Caller<P>, query: QueryOf<RefundSearch>) -> Response {
-    // A shop that asks relies on records, so they begin now.
-    match async {
+    let outcome = async {
+        let asked = query.get()?;
         caller.may_read_refunds()?;
-        caller.ensure_level(Level::REFUND_RECORDS).await
-    }
-    .await
-    {
-        Ok(()) => at_admin(caller, query).await,
-        Err(refusal) => caller.respond(Err(refusal)),
-    }
+        // A shop that asks relies on records, so they begin now.
+        caller.ensure_level(Level::REFUND_RECORDS).await?;
+        page(&caller, asked).await
+    };
+    caller.respond(outcome.await.map(|page| json_answer(StatusCode::OK, &page)))
 }
 
 /// One page of refunds. Fails below level 15, where an empty list would hide refunds that are not recorded.

@@ -127,7 +127,9 @@ fn due<P: Port>(caller: &Caller<P>, books: &Books, notice: Notice<'_>) -> Option
             Some(RefundDue { earlier: ids(&unpaid), ..notice.whole(last.reason, last.lines.clone()) })
         }
         (Some(_), _) if has_bought || books.records.iter().any(pays_a_part) && !notice.is_refund_required() => {
-            for_returns(notice, &returns)
+            // A payment for a later order of the chain covers only a difference.
+            let doubt = (notice.order > returns[0].order).then_some(Doubt::Forgotten);
+            for_returns(notice, &returns).map(|due| RefundDue { doubt, ..due })
         }
         (_, Some(refusal)) if notice.is_refund_required() || payment::is_undecided(refusal) => {
             let earlier = unpaid.iter().filter(|refund| refund.is_whole && refund.order == notice.order).map(|refund| refund.id).collect();

@@ -189,7 +189,6 @@ async fn a_name_that_another_sku_has_by_now_leads_to_its_plan() {
     }
     let plan = add_plan(&shop, &value!({ "rows": [{ "name": "Z", "seats": ["1"] }] })).await.body["id"].clone();
     shop.admin(create(&value!({ "sku": "hall", "plan": plan }))).await;
-    assert_eq!(named(&order(&shop, "k2", &[chosen("hall", &["Z-1"])]).await), "stale");
     assert_eq!(order(&shop, "k2", &[chosen("hall", &["Z-1"])]).await.body["lines"][0]["seats"], value!(["Z-1"]));
     assert_eq!(shop.neighbour().get(&format!("/v1/orders/{id}")).await.body["lines"], first["lines"]);
     assert_eq!(shop.node.inventory().gauges().maps, 3);

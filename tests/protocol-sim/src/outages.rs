@@ -1,0 +1,41 @@
+//! What an outage does to the holds of the ledger, from [`Level::OUTAGES`] on. In these runs, time that passes at once is an outage.
+
+use std::collections::BTreeMap;
+
+use holdfast_inventory::{Applied, Inventory, Level, Millis, OrderRef, Stamp, Status};
+
+use super::sold::Sold;
+use super::tally::{Seen, Tally};
+
+const GAP: Millis = Millis(12_000);
+const MOST_BONUS: u64 = 600_000;
+
+#[derive(Debug)]
+pub(super) struct Outages {
+    /// The level and the clock after the entry before.
+    before: (Level, Stamp),
+    bonuses: BTreeMap<OrderRef, u64>,
+}
+
+impl Outages {
+    pub(super) fn new(head: &Inventory) -> Self {
+        Self { before: (head.level(), head.clock()), bonuses: BTreeMap::new() }
+    }
+
+    /// Takes an entry that was applied to the state `head`, before its events.
+    pub(super) fn note(&mut self, applied: &Applied, head: &Inventory, orders: &mut BTreeMap<OrderRef, Sold>, tally: &mut Tally) {
+        let (level, began) = std::mem::replace(&mut self.before, (head.level(), applied.stamp));
+        let away = applied.stamp - began;
+        for (order, sold) in orders.iter_mut().filter(|_| level >= Level::OUTAGES && away > GAP) {
+            if let Status::Held { until, extended } = sold.status()
+                && until > began
+            {
+                let had = self.bonuses.entry(*order).or_default();
+                let bonus = away.0.min(MOST_BONUS - *had);
+                *had += bonus;
+                sold.statuses.push((applied.index, Status::Held { until: until + away + Millis(bonus), extended }));
+                tally.saw(Seen::KeptThroughOutage);
+            }
+        }
+    }
+}
