@@ -4,7 +4,7 @@ set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-readonly JAVASCRIPT_TOOLS=(typescript@7.1.2 @biomejs/biome@2.6.11 @types/node@20.19.43 axe-core@4.14.1 esbuild@0.28.2)
+readonly JAVASCRIPT_TOOLS=(typescript@7.1.2 @biomejs/biome@2.6.11 @types/node@20.19.43 axe-core@4.14.1 esbuild@0.28.2 terser@5.51.4)
 # shellcheck disable=SC2034 # `book` and `long` use it.
 readonly MDBOOK=mdbook=0.5.2
 

@@ -52,14 +52,14 @@ def go_through_sign_in(stage: Stage, page: Page, buyer: str) -> None:
 def a_parent_on_a_phone_holds_two_adults_and_a_child_side_by_side(stage: Stage) -> None:
     ann = phone(stage, sell_theatre(stage, "gala"), "ann")
     plan_with(ann, "48 of 48 seats are free")
-    expect(ann.get_by_role("button", name="Choose first")).to_be_disabled()
+    expect(ann.get_by_role("button", name="Select your tickets")).to_be_disabled()
     for kind in ("Adult", "Adult", "Child"):
         ann.get_by_role("button", name=f"One more: Stalls: {kind}").tap()
     expect(summary(ann)).to_have_text(["2 × Stalls: Adult", "1 × Stalls: Child"])
     says(ann, "Child\n€29 · 48 left")
     stage.look(ann, "basket-best")
     choose(ann, "Hold for me")
-    says(ann, "3 are yours, for now")
+    says(ann, "3 tickets are yours, for now")
     says(ann, "Stalls, row A, seats 1, 2, 3")
     expect(ann.locator("#price")).to_have_text("2 × €59 + 1 × €29")
     stage.look(ann, "basket-held")
@@ -122,7 +122,7 @@ def a_refusal_leads_to_its_category_and_keeps_the_basket(stage: Stage) -> None:
     stage.look(ann, "basket-refused")
     choose(ann, "Take this seat instead")
     choose(ann, "Take 3 seats apart")
-    says(ann, "4 are yours, for now")
+    says(ann, "4 tickets are yours, for now")
     assert [len(line["seats"]) for line in lines_of(stage, "tight", "ann")] == [2, 1, 1]
 
 
@@ -166,7 +166,7 @@ def a_basket_survives_the_sign_in(stage: Stage) -> None:
     # The next person at this browser starts with an empty basket.
     sign_in(ann, shop_key(stage), sub="bob")
     ann.reload()
-    expect(ann.get_by_role("button", name="Choose first")).to_be_disabled()
+    expect(ann.get_by_role("button", name="Select your tickets")).to_be_disabled()
 
 
 def chosen_seats_wait_for_their_script_after_the_sign_in(stage: Stage) -> None:

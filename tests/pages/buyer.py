@@ -38,7 +38,7 @@ def sizes_by_button_in_two_tabs_and_on_a_second_device(stage: Stage) -> None:
     says(ann, "41\nSold out")
     expect(ann.locator(".kind b")).to_have_text([str(size) for size in sorted(sizes)])
     expect(ann.get_by_role("button", name="One more: 41")).to_be_disabled()
-    expect(ann.get_by_role("button", name="Choose first")).to_be_disabled()
+    expect(ann.get_by_role("button", name="Select an item")).to_be_disabled()
     tab = ann.context.new_page()
     tab.goto(url)
     for page in (ann, bob):
@@ -76,7 +76,7 @@ def sizes_by_button_in_two_tabs_and_on_a_second_device(stage: Stage) -> None:
     says(ann, "43: held")
     stage.look(ann, "buyer-two-orders")
     stage.run("order", "confirm", orders(stage, "run-43")[0]["id"])
-    says(ann, "2 are yours\n")
+    says(ann, "2 items are yours\n")
     expect(ann.locator("#go")).to_be_hidden()
 
 
@@ -137,10 +137,10 @@ def a_draw_with_choices_has_a_winner_on_a_second_device_and_losers(stage: Stage)
     stage.look(phone, "buyer-won")
     stage.run("order", "confirm", place_of(stage, "raffle", winner)["order"]["id"])
     says(lost, "All your choices are gone.")
-    says(lost, "Another choice is left: 49. To take it, leave the line and join again.")
+    expect(lost.locator("#fallbacks button")).to_have_text(["Add 49"])
     expect(lost.get_by_role("heading", name="You were not drawn", exact=True)).to_be_visible()
     assert not [url for url in asked if "/v1/places/" in url or "/v1/me/" in url], "a loser's page asked a node"
-    assert not [text for text in lost.evaluate("[...told]") if "your turn" in text.lower()]
+    assert not [text for text in lost.evaluate("[...told]") if "your turn" in text.lower().replace("if your turn comes", "")]
 
     lost.get_by_text("Check the draw").click()
     choose(lost, "Compute it in this browser")
@@ -351,7 +351,7 @@ def three_languages_with_their_times(stage: Stage) -> None:
     set_up_shop(stage, **SHOP)
     url = sell_sizes(stage, "words", {"41": 4, "42": 1200}, opens_at="2040-11-20T14:00:00Z")
     for locale, link, language, texts in [
-        ("en-GB", "", "en", ["Opens on 20 Nov 2040, 15:00", "At most 1 a person."]),
+        ("en-GB", "", "en", ["Opens on 20 Nov 2040, 15:00", "At most 1 per person."]),
         ("de-AT", "", "de", ["Start: 20.11.2040, 15:00", "Höchstens 1 pro Person.", "Maschinell übersetzt"]),
         ("zh-CN", "", "zh", ["2040年11月20日 15:00 开售", "每人限购 1 件。", "机器翻译"]),
         ("fr-FR", "", "en", ["Opens on 20 nov. 2040, 15:00"]),

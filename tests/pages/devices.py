@@ -11,11 +11,16 @@ SHOP = {"token_url": "/token", "sign_in": "/login?next={page}", "checkout": "/pa
 PICTURE = """<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 800 800"><path fill="#fde3cf" d="M0 0h800v800H0z"/>
 <path fill="#c2410c" d="M170 460l20-160 70 35 70-45 110 95 150 35q50 15 50 40z"/><path fill="#fff" d="M160 460h490v40H160z"/></svg>"""
 # A browser without a screen never hides a tab, shows no notification and has no wake lock, so the script plays them.
+# The lock has the rule of WebKit: the first needs a tap.
 HIDING = """
 Object.defineProperty(document, "hidden", { get: () => window.isHidden ?? false });
 window.hide = (isHidden) => { window.isHidden = isHidden; document.dispatchEvent(new Event("visibilitychange")) };
+addEventListener("click", () => { window.tappedAt = Date.now() }, true);
 Object.assign(navigator.wakeLock ?? {}, {
-  request: async () => (window.lock = { released: false, async release() { this.released = true } }),
+  async request() {
+    if (!window.lock && !(Date.now() - window.tappedAt < 1000)) throw new DOMException("no tap", "NotAllowedError");
+    return (window.lock = { released: false, async release() { this.released = true } });
+  },
 });
 window.notices = [];
 window.Notification = class {

@@ -6,7 +6,7 @@ from typing import Any
 
 from harness import http, until
 from playwright.sync_api import Route, expect
-from shopping import after, choose, give_up, orders, patch, says, sell, set_up_shop, sign_in, start_nginx, visit
+from shopping import after, choose, details_say, give_up, orders, patch, says, sell, set_up_shop, shows_large, sign_in, start_nginx, visit
 from stage import Stage, staged
 
 
@@ -20,21 +20,24 @@ def a_draw_from_joining_to_the_offer(stage: Stage) -> None:
     page.on("request", lambda request: asked.append(request.url))
     stage.run("line", "set", "drawn", "--draw-at", after(30), "--beacon", "the lottery", "--offer-ttl-ms", "60000", "--any-name")
     others = [join(stage, "drawn", f"buyer-{number}") for number in range(30)]
-    says(page, "30 people wait for 500 units. Everyone who joins by")
+    says(page, "30 people wait for 500 items. Everyone who joins by")
+    details_say(page, "The shop will type in the number for the draw (the lottery).")
     stage.look(page, "line-join")
     choose(page, "Join the draw")
     says(page, "You are in the draw")
     page.reload()
-    says(page, "if you get an offer, it waits 60 seconds")
+    says(page, "because you have 60 seconds to respond if your turn comes.")
+    shows_large(page, "31", "31 people wait for 500 items")
     stage.look(page, "line-before")
     console = visit(stage, f"{stage.url(1, 'admin')}/console")
-    expect(console.locator("#sales")).to_contain_text("the draw needs its number")
-    expect(console.locator("#sales")).to_contain_text("31 buyers in line")
+    expect(console.locator("#sales")).to_contain_text("the raffle needs its number")
+    expect(console.locator("#sales")).to_contain_text("31 buyers in the queue")
     stage.look(console, "line-console")
     console.close()
 
     stage.run("line", "draw", "drawn", "--beacon", "4 8 15")
-    says(page, "for 500 units. You get no offer before")
+    details_say(page, "500 available.\nYour turn will not come before")
+    details_say(page, "The shop has typed in the number for the draw.")
     stage.look(page, "line-drawn")
     assert not any("/v1/places/" in url for url in asked), "a waiting page asked a node"
     assert json.loads(stage.run("line", "verify", "drawn", "--json", "--api", stage.front))["draw"]["drawn"] == len(others) + 1
@@ -53,21 +56,23 @@ def a_waiting_list_for_two_together(stage: Stage) -> None:
     page = visit(stage, url)
     page.get_by_label("How many?").select_option("2")
     choose(page, "Join the line")
-    says(page, "At most 1 ahead; 2 held units may come back.")
+    shows_large(page, "1", "At most 1 person ahead of you")
+    details_say(page, "2 are only held and may come back.")
     stage.look(page, "line-waiting")
     give_up(page, "Leave the line")
     says(page, "You are not in line any more.")
     choose(page, "Join the line")
-    says(page, "Receipt 3-")
+    details_say(page, "Receipt 3-")
     stage.run("line", "leave", cy["id"])
     dan = join(stage, "pair", "dan")  # Needs only one, and so is served first.
     stage.run("order", "release", ann["order"]["id"])
     says(page, "Waiting for 2 together")
     stage.run("order", "release", stage.call("GET", f"/v1/places/{dan['id']}")["order"]["id"])
     stage.run("order", "confirm", bob["order"]["id"])
-    says(page, "Only cancellations or new stock can help. You keep your place.")
+    says(page, "Only 1 left.")
+    expect(page.locator("#fallbacks button")).to_have_text(["Ask for only 1 item"])
     stage.run("order", "cancel", bob["order"]["id"])
-    says(page, "2 are yours, for now")
+    says(page, "2 items are yours, for now")
 
     line, place = "/v1/skus/pair/line", f"/v1/places/{cy['id']}?wait_ms=9"
     assert http("GET", stage.front + place).body["id"] == cy["id"], "the SDK waits this way"
@@ -89,11 +94,11 @@ def in_mode_keys_a_token_joins_and_finds_its_place_on_another_device(stage: Stag
         page.goto(url)
         says(page, "Queue up")
     choose(desk, "Queue up")
-    says(desk, "Receipt 1-")
+    details_say(desk, "Receipt 1-")
     phone.get_by_label("How many?").select_option("2")
     choose(phone, "Queue up")
     says(phone, "You had a place already.")
-    says(phone, "Receipt 1-")
+    details_say(phone, "Receipt 1-")
     stage.run("line", "remove", "signed", "--buyer", "ann")
     says(desk, "The shop has ended your place.")
     # The page reads the removed place once more. That read reaches a node only after she has joined again.
@@ -101,7 +106,7 @@ def in_mode_keys_a_token_joins_and_finds_its_place_on_another_device(stage: Stag
     desk.route("**/v1/places/*", lambda route: route.continue_() if late else late.append(route))
     until("the read", lambda: late, lambda seconds: desk.wait_for_timeout(1000 * seconds))
     choose(desk, "Ask to join again")
-    says(desk, "Receipt 2-")
+    details_say(desk, "Receipt 2-")
     late[0].continue_()
     says(phone, "The shop has ended your place.")
     stage.run("order", "release", bob["order"]["id"])

@@ -8,7 +8,7 @@ from devices import SHOP, add, device, never_says, pick
 from harness import until
 from office import act, downloaded, enter, field, follow, lose_the_answer, stop, tick
 from playwright.sync_api import Page, Route, expect
-from shopping import choose, join, orders, says, sell, sell_sizes, set_up_shop, start_nginx
+from shopping import choose, details_say, join, orders, says, sell, sell_sizes, set_up_shop, start_nginx
 from stage import Stage, staged
 from trade import buy, merchant, refusal
 
@@ -129,7 +129,7 @@ def stopped_items_are_named_for_what_they_are(stage: Stage) -> None:
     stage.call("POST", "/v1/skus/tour-2/pause")
     says(ann, "Your order can no longer be paid")
     says(ann, "Called off: “1”.")
-    expect(ann.get_by_role("button")).to_have_text(["Give back"])
+    expect(ann.get_by_role("button")).to_have_text(["Give back 1 item"])
     stage.look(ann, "off-one-item")
     says(device(stage, url, "bob"), "The sale is paused")
     page = merchant(stage, "sales/tour")
@@ -147,7 +147,7 @@ def a_sale_is_postponed_as_its_preview_says(stage: Stage) -> None:
     ann = device(stage, url, "ann")
     pick(ann, "1")
     choose(ann, "Join the draw")
-    says(ann, "You may close this page until Mar 10, 2040")
+    says(ann, "Come back by Mar 10, 2040")
     page = merchant(stage, "sales/gig/settings")
     enter(page, {"Time zone": "Europe/Berlin", "Opens": "2040-03-12T12:00"})
     act(page, "Stop sale: gig", "Postpone…")
@@ -173,7 +173,7 @@ def a_sale_is_postponed_as_its_preview_says(stage: Stage) -> None:
     sale = stage.call("GET", "/v1/skus/gig")
     times = [sale["opens_at"], sale["closes_at"], sale["presales"][0]["opens_at"], sale["presales"][0]["closes_at"]]
     assert [time[5:16] for time in times] == ["03-17T11:00", "03-27T11:00", "03-08T09:00", "03-09T09:00"], times
-    for text in ("You are in the draw", "until Mar 17, 2040", "The shop has put the sale off."):
+    for text in ("You are in the draw", "Come back by Mar 17, 2040", "The shop has postponed the sale."):
         says(ann, text)
     stage.look(ann, "postpone-place")
 
@@ -254,7 +254,7 @@ def a_group_of_bots_is_removed_and_the_others_get_a_notice(stage: Stage) -> None
         stage.run("line", "join", "raid", "--buyer", buyer, "--tag", tag)
     ann = device(stage, url, "ann", line_tag="office")
     choose(ann, "Join the line")
-    says(ann, "Receipt 3-")
+    details_say(ann, "Receipt 3-")
     page = merchant(stage, "sales/raid/line")
     follow(page, "Remove buyers")
     expect(page.locator("#groups tbody th")).to_have_text([farm, "home", "office"])
@@ -284,7 +284,7 @@ def a_removed_buyer_is_told_that_she_cannot_join_again(stage: Stage) -> None:
     stage.run("line", "set", "list")
     ann = device(stage, url, "ann")
     choose(ann, "Join the line")
-    says(ann, "Receipt 0-")
+    details_say(ann, "Receipt 0-")
     stage.call("POST", "/v1/skus/list/line/removals", {"buyers": ["ann"]})
     choose(ann, "Ask to join again")
     says(ann, "The shop does not let you join this line again.")
@@ -302,7 +302,7 @@ def a_called_off_show_invites_nobody(stage: Stage) -> None:
     stage.run("line", "set", "show", "--any-name")
     cy, di = device(stage, url, "cy"), device(stage, url, "di")
     choose(cy, "Join the line")
-    says(cy, "Receipt 0-")
+    details_say(cy, "Receipt 0-")
     stage.call("POST", "/v1/skus/show/call-off")
     for name, buyer in (("paid", ann), ("hold", bob), ("place", cy), ("visitor", di)):
         says(buyer, "The sale is called off")

@@ -130,7 +130,7 @@ def its_copy_sells_seats_with_the_new_script(stage: Stage) -> None:
     assert (len(line["seats"]), line["from"]) == (3, "Berlin")
 
 
-def fill_basket_in_the_picture(stage: Stage, page: Page, sale: str) -> None:
+def fill_basket_in_the_picture(stage: Stage, page: Page, sale: str, head: str) -> None:
     """Holds a chosen seat of one category and the best of another, in one order."""
     plan_with(page, "12 of 12 seats are free")
     assert "Stage" in written(page)
@@ -138,7 +138,7 @@ def fill_basket_in_the_picture(stage: Stage, page: Page, sale: str) -> None:
     press(legend(page).nth(1))
     add(page, "Back: Child")
     choose(page, "Hold for me")
-    says(page, "2 are yours, for now")
+    says(page, head)
     front, back = lines_of(stage, sale, "ann")
     assert front == {"sku": f"{sale}-Front-Adult", "quantity": 1, "seats": ["A-3"]}
     assert (back["sku"], [seat[0] for seat in back["seats"]]) == (f"{sale}-Back-Child", ["B"])
@@ -149,7 +149,7 @@ def play_with_bundle(stage: Stage, release: str) -> None:
         ann, script = device(stage, "about:blank", "ann"), bundle_of(release, "seats.js")
         ann.route("**/seats.js*", lambda route: route.fulfill(body=script, content_type="text/javascript"))
         ann.goto(sell_file(stage, "cached", SMALL_HALL, "--kinds", "Adult,Child"))
-        fill_basket_in_the_picture(stage, ann, "cached")
+        fill_basket_in_the_picture(stage, ann, "cached", "2 tickets are yours, for now")
 
     def its_copy_fills_a_basket_with_the_new_script(stage: Stage) -> None:
         copy, url = bundle_of(release, "page.html"), sell_file(stage, "copied", SMALL_HALL, "--kinds", "Adult,Child")
@@ -158,7 +158,7 @@ def play_with_bundle(stage: Stage, release: str) -> None:
         ann.route(url, lambda route: route.continue_())  # Past --from-disk.
         answer = ann.goto(url)
         assert answer and answer.text() == copy
-        fill_basket_in_the_picture(stage, ann, "copied")
+        fill_basket_in_the_picture(stage, ann, "copied", "2 are yours, for now")
 
     stage.ask_for_keys()
     start_nginx(stage, released(release, "deploy/nginx/shop.conf"))

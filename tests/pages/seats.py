@@ -99,7 +99,7 @@ def best_available_comes_first_and_a_second_device_shows_the_seats(stage: Stage)
     ann.get_by_label("How many?").select_option("3")
     stage.look(ann, "seats-hall")
     choose(ann, "Hold for me")
-    says(ann, "3 are yours, for now")
+    says(ann, "3 tickets are yours, for now")
     [line] = lines_of(stage, "best", "ann")
     other = phone(stage, url, "ann")
     for page in (ann, other):
@@ -170,7 +170,7 @@ def too_few_side_by_side_offers_fewer_or_apart(stage: Stage) -> None:
         expect(page.get_by_role("button", name=button)).to_be_in_viewport()
         stage.look(page, "seats-not-together")
         choose(page, button)
-        says(page, f"{count} are yours, for now")
+        says(page, f"{count} tickets are yours, for now")
         assert len(lines_of(stage, "pairs", buyer)[0]["seats"]) == count
 
 
@@ -302,7 +302,7 @@ def a_pair_in_line_is_promised_no_single_seats(stage: Stage) -> None:
 
     # One who comes alone passes her. His hold may come back, but would seat no pair.
     bob = device(stage, url, "bob")
-    says(bob, "1 person waits for 6 units")
+    says(bob, "1 person waits for 6 tickets")
     choose(bob, "Join the line")
     says(bob, "Your turn has come.")
     ann.reload()
@@ -310,7 +310,7 @@ def a_pair_in_line_is_promised_no_single_seats(stage: Stage) -> None:
     never_says(ann, "You are next")
     stage.look(ann, "seats-line-pair")
     stage.call("POST", "/v1/skus/scattered/adjustments", {"unblock": ["A-2", "B-2"], "reason": "one camera"})
-    says(ann, "2 are yours, for now")
+    says(ann, "2 tickets are yours, for now")
 
 
 def names_stay_text_in_three_languages(stage: Stage) -> None:

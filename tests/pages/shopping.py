@@ -66,6 +66,26 @@ def says(page: Page, text: str) -> None:
     expect(page.locator("main")).to_contain_text(text, use_inner_text=True)
 
 
+def details_say(page: Page, text: str) -> None:
+    """Unfolds the details, which must have the text, and folds them again."""
+    summary = page.locator("#details summary")
+    expect(page.locator("#facts")).to_be_hidden()
+    summary.click()
+    expect(page.locator("#facts")).to_contain_text(text, use_inner_text=True)
+    summary.click()
+
+
+def shows_large(page: Page, number: str, label: str) -> None:
+    expect(page.locator("#number b")).to_have_text(number)
+    expect(page.locator("#number")).to_contain_text(label)
+    expect(page.locator("#number")).to_be_visible()
+
+
+def agree_to(page: Page, button: str) -> None:
+    choose(page, button)
+    press(page.get_by_role("dialog").get_by_role("button", name="Confirm"))
+
+
 def orders(stage: Stage, sku: str, node: int = 1) -> Any:
     return stage.call("GET", f"/v1/orders?sku={quote(sku, safe='')}", node=node)["orders"]
 

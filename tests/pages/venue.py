@@ -92,7 +92,7 @@ def a_parent_on_a_phone_holds_three_seats_side_by_side_in_a_hall_of_a_thousand(s
     expect(ann.locator("#summary b")).to_have_text(["2 × Circle: Adult", "1 × Circle: Child"])
     stage.look(ann, "venue-chosen")
     choose(ann, "Hold for me")
-    says(ann, "3 are yours, for now")
+    says(ann, "3 tickets are yours, for now")
     adults, child = lines_of(stage, "opera", "ann")
     assert (adults["sku"], adults["quantity"], child["sku"]) == ("opera-Circle-Adult", 2, "opera-Circle-Child")
     [name] = {seat.split("-")[1] for seat in adults["seats"] + child["seats"]}
@@ -122,7 +122,7 @@ def seats_of_two_categories_are_clicked_and_the_legend_follows_the_sale(stage: S
     assert (len(drawn(bob, "--seat-3")), drawn(bob, "--seat-1")) == (278, []), "a category can be found without telling colours apart"
     add(bob, "Bronze: Child")
     choose(bob, "Hold for me")
-    says(bob, "3 are yours, for now")
+    says(bob, "3 tickets are yours, for now")
     assert [line["sku"] for line in lines_of(stage, "opera", "bob")] == ["opera-Silver-Adult", "opera-Bronze-Child", "opera-Gallery-Adult"]
 
 
@@ -265,7 +265,7 @@ def two_halls_keep_their_own_labels(stage: Stage) -> None:
     add_from_list(ann, "bench", "4")
     expect(ann.locator("#summary p")).to_contain_text(["Sofa, seat 1", "Bench, seat 4"])
     choose(ann, "Hold for me")
-    says(ann, "2 are yours, for now")
+    says(ann, "2 tickets are yours, for now")
     says(device(stage, ann.url, "ann"), "Sofa, seat 1\nBench, seat 4")
 
 

@@ -8,7 +8,7 @@ from contextlib import suppress
 from devices import SHOP, come_back, device, is_awake, never_says
 from harness import until
 from playwright.sync_api import Error, Page, Route, expect
-from shopping import after, choose, join, patch, says, sell, sell_sizes, set_up_shop, start_nginx
+from shopping import after, choose, details_say, join, patch, says, sell, sell_sizes, set_up_shop, shows_large, start_nginx
 from stage import Stage, serving, staged
 
 # Moves the page's clock. The page sets it again only after a minute, or on a return to its tab.
@@ -25,14 +25,18 @@ def the_earliest_time_counts_neither_removed_places_nor_sizes_that_are_gone(stag
     for buyer in ("ann", "late"):
         join(stage, "paced", buyer, "42")
     page = device(stage, url, "ann", "en-GB")
-    says(page, "At most 210 ahead, for 500 units. At this pace you get no offer before 1 Mar 2040, 10:02, unless")
-    expect(page.get_by_role("progressbar")).to_have_attribute("value", "0")
+    shows_large(page, "210", "At most 210 people ahead of you")
+    expect(page.locator("#text")).to_have_text("Come back by 1 Mar 2040, 10:00, because you have 10 minutes to respond if your turn comes.")
+    expect(page.locator("#until")).to_have_text("Opens in")
+    details_say(page, "500 available.\nAt this pace your turn will not come before 1 Mar 2040, 10:02, unless")
+    expect(page.get_by_role("progressbar")).to_be_hidden()
     stage.call("POST", "/v1/skus/paced/line/removals", {"buyers": list(sizes)[:70]})
-    says(page, "At most 141 ahead, for 500 units. At this pace you get no offer before 1 Mar 2040, 10:01, unless")
+    shows_large(page, "141", "At most 141 people ahead of you")
+    details_say(page, "500 available.\nAt this pace your turn will not come before 1 Mar 2040, 10:01, unless")
     expect(page.get_by_role("progressbar")).to_have_attribute("value", str(69 / 210))
     stage.look(page, "paced")
     stage.run("sku", "adjust", "paced-42", "--delta=-490", "--reason", "lost")
-    says(page, "for 10 units. You get no offer before 1 Mar 2040, 10:00. There may not be enough for you.")
+    details_say(page, "10 available.\nYour turn will not come before 1 Mar 2040, 10:00.\nThere may not be enough for you.")
 
 
 def requests_within(page: Page, asked: list[str], seconds: int) -> int:
@@ -79,7 +83,10 @@ def her_place_and_her_offer_outlast_the_shop(stage: Stage) -> None:
         says(page, "You are in line")
         says(page, "The shop's sign-in does not answer.")
         never_says(page, "Leave the line")
+    # After a reload, WebKit needs a new tap.
+    choose(ann, "Keep the screen on")
     until("the wake lock", lambda: is_awake(ann), serving(ann))
+    expect(ann.get_by_role("button", name="Keep the screen on")).to_be_hidden()
     patch(stage, "alone", opens_at=None)
     expect(ann.get_by_role("timer")).to_contain_text("10:")
     says(bob, "Your turn may have come")

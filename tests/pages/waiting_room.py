@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """An on-sale with tokens and a node down: buyers wait, read a notice, change their offers and pay. Needs what shop.py needs."""
 
+import re
 from collections.abc import Callable
 from typing import Any
 
@@ -10,7 +11,7 @@ from harness import until
 from plans import drawn, plan_with
 from playwright.sync_api import Page, Route, expect
 from seats import add_from_list, phone
-from shopping import after, choose, give_up, join, orders, patch, says, sell_sizes, set_up_shop, start_nginx
+from shopping import after, choose, details_say, give_up, join, orders, patch, says, sell_sizes, set_up_shop, shows_large, start_nginx
 from stage import Stage, press, serving, show_as, staged
 from venue import sell_file
 
@@ -47,8 +48,8 @@ def wait_choose_and_pay(stage: Stage, sale: str, page: Page, move: Callable[[], 
     page.get_by_role("checkbox").first.press("Space")
     page.get_by_role("combobox").press("ArrowDown")
     choose(page, words.get("joinLine", "Join the line"))
-    says(page, "At most 1 ahead")
-    says(page, "You get no offer before")
+    shows_large(page, "1", "At most 1 person ahead of you")
+    details_say(page, "Your turn will not come before")
     assert not is_awake(page)
     stage.run("line", "notice", sale, NOTICE)
     expect(page.locator("#notice-text")).to_have_text(NOTICE, timeout=15_000)
@@ -68,7 +69,7 @@ def wait_choose_and_pay(stage: Stage, sale: str, page: Page, move: Callable[[], 
     press(page.locator(f"button[name=more][value={sale}-Front-Child]"))
     stage.look(page, f"{sale}-choosing")
     choose(page, words.get("takeChoice", "Take these instead"))
-    says(page, "2 are yours, for now")
+    expect(page.locator("#head")).to_have_text(re.compile(r"2 tickets\W* are yours, for now"))
     changed = offer_of(stage, sale)
     assert [(line["sku"], *line["seats"]) for line in changed["lines"]] == [
         (f"{sale}-Front-Adult", seats[0]),
@@ -76,6 +77,7 @@ def wait_choose_and_pay(stage: Stage, sale: str, page: Page, move: Callable[[], 
     ]
     assert changed["expires_at"] == offer["expires_at"]
     expect(page.locator("#price")).to_have_text("1 × €60 + 1 × €30")
+    expect(page.locator("#sum")).to_have_text("€90")
     expect(page.locator("#note")).to_be_empty()
     stage.look(page, f"{sale}-changed")
     choose(page, words.get("payNow", "Pay now"))
@@ -161,16 +163,16 @@ def a_refused_size_leaves_the_offer(stage: Stage) -> None:
     join(stage, "shoe", "zoe", "42")
     offer = join(stage, "shoe", "ann", "41")["order"]
     page = device(stage, url, "ann")
-    choose(page, "Change your offer")
+    choose(page, "Change your choice")
     expect(page.get_by_role("radio", name="41 Held for you")).to_be_checked()
     pick(page, "42")
     choose(page, "Take this instead")
-    says(page, "Your offer stays as it was.")
+    says(page, "Your order stays as it was.")
     stage.look(page, "shoe-refused")
-    choose(page, "Keep my offer")
+    choose(page, "Keep my order")
     says(page, "Your choice: 41")
     assert offer_of(stage, "shoe")["id"] == offer["id"]
-    choose(page, "Change your offer")
+    choose(page, "Change your choice")
     pick(page, "43")
     choose(page, "Take this instead")
     says(page, "Your choice: 43")
@@ -184,7 +186,7 @@ def a_refused_size_leaves_the_offer(stage: Stage) -> None:
 
     page.route("**/release", change_first)
     give_up(page, "Give back")
-    says(page, "Your offer was already changed elsewhere.")
+    says(page, "Your order was already changed elsewhere.")
     says(page, "Your choice: 41")
 
 
@@ -198,6 +200,7 @@ def a_change_after_the_freeze_shows_even_if_it_is_set_back(stage: Stage) -> None
     until("the saved board", lambda: page.evaluate("Object.keys(localStorage).some((key) => key.endsWith('board'))"), serving(page))
     stage.run("line", "draw", "lots", "--beacon", "4 8 15")
     page.get_by_text("Check the draw").click()
+    says(page, "The shop has typed in the number for the draw.")
     expect(page.locator("#changed")).to_be_empty()
     with page.expect_download() as download:
         press(page.get_by_role("link", name="--frozen"))

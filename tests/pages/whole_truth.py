@@ -21,6 +21,7 @@ def a_guest_sees_the_amount_and_then_her_changed_order(stage: Stage) -> None:
     says(page, "Your order is held until the time runs out.")
     never_says(page, "Pay")
     expect(page.locator("#price")).to_have_text("2 × €140")
+    expect(page.locator("#total")).to_have_text("Total €280")
     stage.look(page, "truth-amount")
 
     [order] = orders(stage, "boot")

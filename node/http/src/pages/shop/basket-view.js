@@ -35,7 +35,7 @@ export function drawBasket(isShown) {
   const folded = seatPicker?.folded?.().filter((category) => !used.map(categoryOf).includes(category)) ?? [];
   const isFolded = (/** @type {Offer} */ goods) => folded.includes(categoryOf(goods));
   for (const [at, group] of resize(element("kinds"), groups.length, () => copyOf("group")).entries()) {
-    const [heading, rows] = Array.from(group.children);
+    const [heading, rows] = group.children;
     const { sale = page.sku } = groups[at][0];
     write(heading, sale === page.sku ? "" : goodsName(sale));
     group.toggleAttribute("hidden", groups[at].every(isFolded));
@@ -48,8 +48,8 @@ export function drawBasket(isShown) {
 
 /** @param {Element} row @param {Offer} goods @param {Line[]} lines */
 function drawKind(row, goods, lines) {
-  const [name, detail, count] = Array.from(row.querySelectorAll("b, small, span"));
-  const [fewer, more] = Array.from(row.querySelectorAll("button"));
+  const [name, detail, count] = row.querySelectorAll("b, small, span");
+  const [fewer, more] = row.querySelectorAll("button");
   const quantity = lines.find((line) => line.sku === goods.sku)?.quantity ?? 0;
   write(name, ownName(goods.sku));
   const journey = hasCategories() ? journeyLeft() : undefined;
@@ -71,7 +71,7 @@ function drawKind(row, goods, lines) {
 /** @param {Line[]} lines */
 function drawSummary(lines) {
   for (const [at, item] of resize(element("summary"), lines.length, () => copyOf("ticket")).entries()) {
-    const [goods, seats] = Array.from(item.children);
+    const [goods, seats] = item.children;
     const text = seatsText([lines[at]]);
     write(goods, `${lines[at].quantity} × ${goodsName(lines[at].sku)}`);
     write(seats, text && `\n${text}`);

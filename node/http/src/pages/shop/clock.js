@@ -15,3 +15,10 @@ export const pause = (ms) => new Promise((done) => setTimeout(done, ms + Math.ra
 
 /** Milliseconds of a time in an answer; NaN, which fails every comparison, if there is none. @param {string | null | undefined} time */
 export const msOf = (time) => Date.parse(time ?? "");
+
+/**
+ * Whether a lagging node or a cache has answered from before what the page shows. Index and time must not disagree: a new cluster counts
+ * its log from 0, and a clock can be set back.
+ * @param {{index: number, as_of_ms: number}} answer @param {{index: number, as_of_ms: number} | null} [shown]
+ */
+export const isOlder = (answer, shown) => shown && Math.sign(answer.index - shown.index) + Math.sign(answer.as_of_ms - shown.as_of_ms) < 0;

@@ -7,8 +7,9 @@ export function element(id) {
   return found;
 }
 
-/** Leaves an unchanged text alone: a screen reader would read it again. @param {Element} target @param {string} [text] */
-export function write(target, text = "") {
+/** Leaves an unchanged text alone: a screen reader would read it again. @param {Element | string} to Or its id. @param {string} [text] */
+export function write(to, text = "") {
+  const target = typeof to === "string" ? element(to) : to;
   if (target.textContent !== text) target.textContent = text;
 }
 
@@ -21,5 +22,5 @@ export function show(id, isShown) {
 export function resize(parent, count, make) {
   while (parent.children.length < count) parent.append(make());
   while (parent.children.length > count) parent.lastElementChild?.remove();
-  return Array.from(parent.children);
+  return [...parent.children];
 }

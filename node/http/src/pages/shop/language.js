@@ -24,6 +24,13 @@ export let language = "en";
 let tags = [language];
 let isRightToLeft = false;
 let formats = formatsOf(language);
+/** A text may have a second wording for tickets, whose name ends with this. */
+let wording = "";
+
+/** @param {unknown} areTickets */
+export function speakOf(areTickets) {
+  wording = areTickets ? "Tickets" : "";
+}
 
 /** With its likely script and region; nothing for a malformed tag. @param {string} tag */
 function localeOf(tag) {
@@ -80,12 +87,17 @@ export const t = (name, values) => phrase(TEXTS, name, values);
  * @param {Record<string, Record<string, string>>} table @param {string} name @param {Record<string, string | number | undefined>} [values]
  */
 export function phrase(table, name, values = {}) {
-  const translated = ownText(name) ?? table[language]?.[name];
+  const translated = ownText(name + wording) ?? ownText(name) ?? table[language]?.[name + wording] ?? table[language]?.[name];
   const written = (/** @type {string | number} */ value) => (typeof value === "number" ? formats.number.format(value) : apart(value));
-  const form = formFor((translated ?? table.en[name]).split("|"), values.count);
+  const form = formFor((translated ?? table.en[name + wording] ?? table.en[name]).split("|"), values.count);
   const text = form.replace(/\{(\w+)\}/g, (_, key) => written(values[key] ?? ""));
   return translated === undefined && isRightToLeft && text ? `\u2066${text}\u2069` : text;
 }
+
+export const unitsText = (/** @type {number} */ count) => t("units", { count });
+
+/** A text that may use a `{count}`, or the same as `{units}` with its noun. @param {TextName} name @param {number} count */
+export const counted = (name, count) => t(name, { count, units: unitsText(count) });
 
 /** On a page from right to left, a name or a price keeps its own direction. @param {string} text */
 export const apart = (text) => (isRightToLeft && text ? `\u2068${text}\u2069` : text);

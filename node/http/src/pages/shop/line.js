@@ -4,7 +4,7 @@
 // that the place may have been served. In a sale the front says nothing about that: one unloved size sends it past everybody.
 
 import { APPLY_WITHIN_MS, call, post, read, skuPath, syncClock } from "./calls.js";
-import { now, pause } from "./clock.js";
+import { isOlder, now, pause } from "./clock.js";
 import { sentences, spanText, t } from "./language.js";
 import { goOn, keepOrder } from "./orders.js";
 import { refusalText } from "./refusals.js";
@@ -34,7 +34,7 @@ export async function readBoard() {
     return true;
   }
   const { status, body } = await read(linePath());
-  if (status === 200 && !(page.board && body.as_of_ms < page.board.as_of_ms)) page.board = body;
+  if (status === 200 && !isOlder(body, page.board)) page.board = body;
   return status === 200;
 }
 
@@ -112,12 +112,13 @@ export function keepPlace({ order, ...place }) {
   const isFormer = old?.status === "waiting" && place.status === "left" && place.ticket < old.ticket;
   if (isFormer || (old && place.ticket <= old.ticket && place.index < old.index)) return;
   const goesOn = old?.id === place.id && old.status === "waiting";
-  myPlace({ rank: goesOn ? old.rank : undefined, ...place, since: goesOn ? (old.since ?? old.index) : place.index });
+  const asksSame = goesOn && String([old.quantity, old.choices]) === String([place.quantity, place.choices]);
+  myPlace({ rank: goesOn ? old.rank : undefined, ...place, since: asksSame ? (old.since ?? old.index) : place.index });
   if (order) keepOrder(order);
 }
 
 /** Returns whether the answer was definite. @param {Answer} answer @returns {Promise<boolean>} */
-async function takePlace({ status, kind, body }) {
+export async function takePlace({ status, kind, body }) {
   if (kind === "place-state") return takePlace(await call("GET", `places/${body.place}`));
   if (kind === "unknown-place") {
     page.note = t("placeGone");

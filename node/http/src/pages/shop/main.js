@@ -1,5 +1,6 @@
 // Starts the shop page, looks at the cluster every few seconds, and runs the buyer's actions one at a time.
 
+import { useTap } from "./awake.js";
 import { watchBasket } from "./basket-view.js";
 import { drawBrand } from "./brand.js";
 import { readsPauseUntil, syncClock } from "./calls.js";
@@ -8,7 +9,7 @@ import { element, write } from "./dom.js";
 import { restoreDraft } from "./draft.js";
 import { saveBoard } from "./frozen.js";
 import { holdings, readHoldings } from "./holdings.js";
-import { language, t } from "./language.js";
+import { language, sentences, t } from "./language.js";
 import { followPlace, leave, readBoard } from "./line.js";
 import { moment } from "./moments.js";
 import { endChange, startChange } from "./offer.js";
@@ -23,8 +24,6 @@ import { loadSettings } from "./settings.js";
 import { myPlace, myPurchase, page, waitingPlace } from "./state.js";
 import { loadTranslations } from "./translations.js";
 import { draw, translate } from "./view.js";
-
-/** @import { TextName } from "./texts/table.js" */
 
 /** With its random part, a look every 3 to 6 seconds. That also keeps the connection open. */
 const LOOK_EVERY_MS = 3000;
@@ -55,7 +54,7 @@ async function look() {
   const isAnswered = (await readSale()) && (await readBoard());
   if (page.sale) restoreDraft();
   const hasSeats = hasSettings && (await readSeats(draw));
-  page.trouble = isAnswered && hasSeats ? "" : t("noAnswer");
+  page.isStale = !isAnswered || !hasSeats;
   // A slow token address must not hold up a buyer who has a token.
   if (!session.buyer) await signedIn;
   recallBuyer(() => waitingPlace() || (myPlace() && urgentHold()));
@@ -90,20 +89,25 @@ async function run(action) {
   look();
 }
 
-/** A second click must not hit the button that has taken the place of the first. @param {string} id @param {() => unknown} clicked */
+/**
+ * A second click must not hit the button that has taken the place of the first.
+ * @param {string} id @param {(target: unknown) => unknown} clicked
+ */
 function onClick(id, clicked) {
-  element(id).addEventListener("click", () => {
-    if (page.isBusy || (performance.now() - clickedAt >= DOUBLE_CLICK_MS && clicked())) clickedAt = performance.now();
+  element(id).addEventListener("click", ({ target }) => {
+    if (page.isBusy || (performance.now() - clickedAt >= DOUBLE_CLICK_MS && clicked(target))) clickedAt = performance.now();
   });
 }
 
-/** @param {string} id @param {TextName} head @param {TextName} text @param {() => unknown} action */
-function askFirst(id, head, text, action) {
+/** @param {string} id @param {string} head @param {string} text @param {() => unknown} action */
+function askFirst(id, head, text, action, no = t("keep"), yes = t("giveUp")) {
   askedAbout = id;
-  write(element("question-head"), t(head));
-  write(element("question-text"), t(text));
+  write("question-head", head);
+  write("question-text", text);
+  write("no", no);
+  write("yes", yes);
   question.returnValue = "";
-  question.onclose = () => question.returnValue === "give-up" && run(action);
+  question.onclose = () => question.returnValue === "yes" && run(action);
   question.showModal();
   return true;
 }
@@ -147,24 +151,31 @@ onClick("extend", () => {
 });
 onClick("release", () => {
   const { order } = moment();
-  return order && askFirst(order.id, "askGiveBack", isOffer(order) ? "offerIsLost" : "holdIsLost", () => askForStep(order, "release"));
+  if (!order) return false;
+  return askFirst(order.id, t("askGiveBack"), t(isOffer(order) ? "offerIsLost" : "holdIsLost"), () => askForStep(order, "release"));
 });
 onClick("leave", () => {
   const { place } = moment();
-  return place && askFirst(place.id, "askLeave", "placeIsLost", () => leave(place));
+  return place && askFirst(place.id, t("askLeave"), t("placeIsLost"), () => leave(place));
+});
+onClick("fallbacks", (button) => {
+  const { place, fallbacks } = moment();
+  const way = fallbacks?.find((_, at) => button === element("fallbacks").children[at]);
+  return place && way && askFirst(place.id, way.name, sentences(way.effect, t("noUndo")), way.action, t("back"), t("confirm"));
 });
 onClick("notify", () => Notification.requestPermission());
 element("check").addEventListener("click", async () => {
   const [lots, place] = [page.board?.draw, myPlace()];
   if (!lots || !place || element("check").ariaDisabled) return;
   element("check").ariaDisabled = "true";
-  const tell = (/** @type {string} */ text) => write(element("checked"), text);
+  const tell = (/** @type {string} */ text) => write("checked", text);
   tell(await checkDraw(lots, place, tell));
   element("check").ariaDisabled = null;
 });
 watchPicker(draw);
 watchBasket(draw);
 document.addEventListener("visibilitychange", comeBack);
+addEventListener("click", () => page.board && useTap(), true);
 addEventListener("focus", comeBack);
 addEventListener("storage", draw);
 addEventListener("resize", draw);

@@ -4,7 +4,7 @@
 //! can also answer every path under `/shop/` with the page, as `shop.conf` does. The modules in `seats` become a second file, which the
 //! page loads only for a SKU with a seating plan. The translations are a third.
 //!
-//! `.ci/bundle` makes these files with esbuild. They are checked in, so that Cargo alone builds the program.
+//! `.ci/bundle` makes these files with esbuild and terser. They are checked in, so that Cargo alone builds the program.
 
 use std::sync::LazyLock;
 

@@ -3,7 +3,7 @@
 import { byButton } from "./button-moments.js";
 import { msOf, now } from "./clock.js";
 import { holdings, myUnits } from "./holdings.js";
-import { countdown, sentences, t, whenText } from "./language.js";
+import { countdown, counted, sentences, t, timeText, whenText } from "./language.js";
 import { insideLine, outsideLine, placeNote } from "./line-moments.js";
 import { changeMoment } from "./offer.js";
 import { isOffer, pay, standsStill, unitsIn, urgentHold } from "./orders.js";
@@ -17,6 +17,10 @@ import { myOrders, myPlace, myPurchase, page, waitingPlace } from "./state.js";
 
 /** An opening after this is no date: the console keeps a draft closed by it. */
 const NO_DATE = Date.UTC(9000, 0);
+/** A hold that lasts longer shows the time of its end, and lets the phone sleep. */
+const LONG_HOLD_MS = 3600000;
+
+const isLong = (/** @type {Order} */ hold) => msOf(hold.expires_at) > now() + LONG_HOLD_MS;
 
 /** @returns {Moment} */
 export function moment() {
@@ -25,7 +29,7 @@ export function moment() {
   const hold = urgentHold();
   if (since && (page.isBusy || !page.isReady)) return { head: t("ordering"), text: t("notTwice"), go: t("oneMoment") };
   if (!page.isReady) return { head: t("oneMoment") };
-  if (hold && !isCalledOff(sale)) return { ...holdMoment(hold), turn: isOffer(hold) ? "urgent" : undefined };
+  if (hold && !isCalledOff(sale)) return { ...holdMoment(hold), turn: isOffer(hold) && !isLong(hold) ? "urgent" : undefined };
   if (since) return { head: t("mayHaveOrdered"), text: t("notTwice"), go: t("askAgain"), action: buy };
   const paid = myOrders().filter((order) => order.status === "confirmed");
   if (isCalledOff(sale)) return { head: t("calledOff"), text: sentences(t("nothingMore"), myOrders().length && t("askForRefund")) };
@@ -63,21 +67,24 @@ function holdMoment(order) {
   const [isStill, off] = [standsStill(order), calledOffText([order])];
   if (off) return { head: t("cannotPay"), text: sentences(off, t("askForRefund")), order };
   const until = msOf(order.expires_at);
-  if (until <= now() && !isStill) return { head: t("timeUp"), text: t("checkingOrder") };
+  // Only the cluster ends a hold. An outage or the shop may have moved its end.
+  if (until <= now() && !isStill) return { head: t("mayBeHeld"), text: t("checkingOrder") };
   if (page.changing?.id === order.id) return changeMoment(order);
   const wasDrawn = (myPlace()?.ticket ?? Infinity) < (page.board?.draw?.drawn ?? 0);
   const button = shop.checkout() ? { go: t("payNow"), action: () => pay(order) } : { go: t("heldForYou") };
-  const advice = isStill ? [t("standsStill"), shop.checkout() && t("payAnyway")] : [t(shop.checkout() ? "payInTime" : "heldInTime")];
+  const inTime = isLong(order) ? t("heldUntil", { time: timeText(until) }) : t(shop.checkout() ? "payInTime" : "heldInTime");
+  const advice = isStill ? [t("standsStill"), shop.checkout() && t("payAnyway")] : [inTime];
   const text = sentences(isOffer(order) && t(wasDrawn ? "offerDrawn" : "offerTurn"), ...advice);
   const timer = isStill ? { figure: countdown(order.left || until - now(), 0) } : { until };
-  return { head: t("yoursForNow", { count: unitsIn([order]) }), text, terms: choiceText(order), order, ...timer, ...button };
+  const head = counted("yoursForNow", unitsIn([order]));
+  return { head, text, terms: choiceText(order), order, untilWhat: t("timeLeft"), ...timer, ...button };
 }
 
 /** @param {KeptOrder[]} paid @returns {Moment} */
 function paidMoment(paid) {
   const more = { go: t("orderMore"), action: () => Object.assign(page, { wantsMore: true }) };
   const terms = paid.length === 1 ? choiceText(paid[0]) : "";
-  const head = t("yours", { count: unitsIn(paid) });
+  const head = counted("yours", unitsIn(paid));
   const off = calledOffText(paid);
   const text = sentences(t("confirmed", { count: paid.length }), off, off && t("askForRefund"));
   return { head, text, terms, ...(canOrderMore() ? more : {}) };
@@ -119,7 +126,10 @@ export function remark() {
   const [newest] = myOrders();
   const end = newest && newest.status !== "held" && newest.status !== "confirmed" && (newest.replaced_by ? "replaced" : newest.status);
   const ended = end && !newest.seen && !waitingPlace() && t(end);
+  const stale = page.isStale && t("noAnswer");
   const failing = session.state === "failing" && t("signInFailing");
-  const putOff = page.putOffTo > now() && page.putOffTo === msOf(page.sale?.opens_at) && !isCalledOff(page.sale) && t("putOff");
-  return page.note || page.trouble || failing || (page.isReady && !urgentHold() && (ended || placeNote(Boolean(newest)))) || putOff || "";
+  const [opening, hold] = [msOf(page.sale?.opens_at), urgentHold()];
+  // A line makes no offer before the opening, so that has moved since.
+  const putOff = opening > now() && (opening === page.putOffTo || (hold && isOffer(hold))) && !isCalledOff(page.sale) && t("putOff");
+  return page.note || stale || failing || (page.isReady && !hold && (ended || placeNote(Boolean(newest)))) || putOff || "";
 }

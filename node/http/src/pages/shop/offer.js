@@ -32,7 +32,7 @@ export const offeredUnits = (offer) => myPlace()?.quantity ?? unitsOf(offer.line
 export function mayChange(order) {
   const { sale, board } = page;
   if (!order || !sale || !board || !isOffer(order) || order.id === fixedOffer || session.state === "failing") return false;
-  if (sale.stopped || isOver(sale) || standsStill(order) || msOf(order.expires_at) <= now()) return false;
+  if (sale.stopped || isOver(sale) || standsStill(order) || msOf(order.expires_at) <= now() || msOf(sale.opens_at) > now()) return false;
   // The script for seats of 0.6.0 would take her own seats for somebody else's.
   if (allGoods().some((goods) => goods.seating)) return Boolean(seatPicker?.startFrom);
   return offeredUnits(order) > 1 || allGoods().filter((goods) => !isGone(goods)).length > 1;
@@ -65,7 +65,8 @@ const contentKey = (/** @type {Line[]} */ lines) => String(lines.flatMap((it) =>
 /** It has no button to pay: she would pay for the offer, not for the choice that she sees. @param {KeptOrder} order @returns {Moment} */
 export function changeMoment(order) {
   const [lines, until] = [chosenLines(), msOf(order.expires_at)];
-  const open = { head: t("changeOffer"), text: t("changeRules", { count: offeredUnits(order) }), order, until, choice: true };
+  const text = t("changeRules", { count: offeredUnits(order) });
+  const open = { head: t("changeOffer"), text, order, until, untilWhat: t("timeLeft"), choice: true };
   if (page.isBusy) return { ...open, go: t("oneMoment") };
   if (!lines.length) return { ...open, go: t("chooseFirst") };
   if (contentKey(lines) === contentKey(order.lines)) return { ...open, go: t("nothingChanged") };

@@ -67,12 +67,12 @@ function newOption() {
 /** @param {Offer[]} all @param {Offer[]} chosen */
 function drawOptions(all, chosen) {
   const isRanked = hasLine();
-  write(element("legend"), t(isRanked ? "chooseUpTo" : "choose", { count: Math.min(all.length, MOST_CHOICES) }));
+  write("legend", t(isRanked ? "chooseUpTo" : "choose", { count: Math.min(all.length, MOST_CHOICES) }));
   const prices = all.map(({ sku }) => ownLook("price", sku));
   element("options").classList.toggle("long", prices.some(Boolean) || all.some(({ sku }) => LONG_NAME.test(goodsName(sku))));
   for (const [at, option] of resize(element("options"), all.length, newOption).entries()) {
     const goods = all[at];
-    const [first, name, detail, badge] = Array.from(option.children);
+    const [first, name, detail, badge] = option.children;
     const input = /** @type {HTMLInputElement} */ (first);
     const place = chosen.indexOf(goods) + 1;
     // A line takes a choice that is sold out: cancellations go to those who wait.

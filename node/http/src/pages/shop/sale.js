@@ -2,7 +2,7 @@
 
 import { basketLines, hasBasket, isGone } from "./basket.js";
 import { read, skuPath } from "./calls.js";
-import { msOf, now } from "./clock.js";
+import { isOlder, msOf, now } from "./clock.js";
 import { myUnits } from "./holdings.js";
 import { apart, isolated, t } from "./language.js";
 import { journeyLeft } from "./seating.js";
@@ -23,6 +23,7 @@ const PAUSE_TEXTS = /** @type {const} */ ({
 /** Returns whether the cluster answered. @returns {Promise<boolean>} */
 export async function readSale() {
   const { status, kind, body } = page.sku ? await read(`${skuPath(page.sku)}/availability`) : { status: 0, kind: "malformed", body: {} };
+  if (isOlder(body, page.sale)) return true;
   if (kind === "unknown-sku" || kind === "malformed") page.sale = null;
   else if (status !== 200) return false;
   else if (body.top_sale && body.top_sale !== page.sku && body.waiting >= 0) {

@@ -183,6 +183,6 @@ export function drawSeating(shown) {
   for (const id of /** @type {const} */ (["takeFewer", "takeApart"])) {
     const count = isSame ? ways[id] : 0;
     show(id, count);
-    write(element(id), count ? t(id, { count }) : "");
+    write(id, count ? t(id, { count }) : "");
   }
 }

@@ -35,8 +35,8 @@ export const page = {
   putOffTo: 0,
   /** The result of the last action. */
   note: "",
-  /** Why the page may be out of date. */
-  trouble: "",
+  /** The last look got no answer. */
+  isStale: false,
 };
 
 /** @param {string} part @param {unknown} [next] */

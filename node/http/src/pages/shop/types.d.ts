@@ -44,7 +44,7 @@ export interface KeptOrder extends Order {
 }
 
 export interface KeptPlace extends Place {
-  /** The first index at which the page saw it waiting. */
+  /** The first index at which the page saw it wait for these goods and this quantity. */
   since?: number;
 }
 
@@ -92,6 +92,13 @@ export interface ChosenSeats {
   lost?: string[];
 }
 
+/** A change of a waiting place: its button, what the buyer must know before she agrees, and the call. */
+export interface Fallback {
+  name: string;
+  effect?: string;
+  action: () => unknown;
+}
+
 /** What the page says and offers now. */
 export interface Moment {
   head: string;
@@ -99,7 +106,13 @@ export interface Moment {
   terms?: string;
   /** The time to count down to, or else what stands in its place. */
   until?: number;
+  untilWhat?: string;
   figure?: string;
+  /** A text whose first number the page shows large. */
+  number?: string;
+  /** Sentences that are folded away. Only texts among them count. */
+  details?: unknown[];
+  fallbacks?: Fallback[];
   /** The main button, which is asleep without an action. */
   go?: string;
   action?: () => unknown;
@@ -199,6 +212,10 @@ export interface Look {
   picture?: string;
   price?: string;
   colour?: string;
+  date?: string;
+  place?: string;
+  /** `tickets` or `items`. */
+  sells?: string;
 }
 
 export interface Settings extends Look {

@@ -1,31 +1,35 @@
 // Puts the present moment on the screen.
 
 import { announce, mayAskToNotify } from "./announce.js";
-import { keepAwake } from "./awake.js";
-import { hasBasket } from "./basket.js";
+import { keepAwake, needsTap } from "./awake.js";
+import { basketLines, hasBasket } from "./basket.js";
 import { drawBasket } from "./basket-view.js";
 import { msOf } from "./clock.js";
 import { useColour } from "./colour.js";
 import { element, resize, show, write } from "./dom.js";
 import { keepDraft } from "./draft.js";
 import { drawWarning, savedBoard } from "./frozen.js";
-import { chooseLanguage, countdown, sentences, t, timeText } from "./language.js";
+import { chooseLanguage, countdown, counted, ownText, sentences, speakOf, t, timeText, unitsText } from "./language.js";
+import { isTyped } from "./line-moments.js";
 import { contentOf, moment, remark } from "./moments.js";
 import { dropStaleChange, mayChange } from "./offer.js";
 import { isLive, unitsIn } from "./orders.js";
 import { drawPicker } from "./picker.js";
 import { verifyCommand } from "./proof.js";
-import { chosenGoods, goodsOf } from "./sale.js";
+import { allGoods, chosenGoods, goodsOf } from "./sale.js";
 import { drawSeating, seatsText } from "./seating.js";
 import { session } from "./session.js";
 import { lookOf, shop } from "./settings.js";
 import { canHash } from "./shuffle.js";
 import { myOrders, myPlace, myPurchase, page } from "./state.js";
+import { amountText, totalText } from "./total.js";
 
 /** @import { Line, Look, Moment } from "./types.js" */
 /** @import { TextName } from "./texts/table.js" */
 
-const [main] = Array.from(document.getElementsByTagName("main"));
+const [main] = document.getElementsByTagName("main");
+/** The first number of a text, with its separators, and what stands around it. */
+const AROUND_NUMBER = /^(.*?)(\p{N}(?:\P{L}?\p{N})*)(.*?)[.。]?$/u;
 let colourInUse = "";
 let wasChanging = false;
 /** The height above the button, and the layout in which it was measured. */
@@ -35,12 +39,16 @@ let kept = { height: 0, layout: "" };
 export function translate() {
   Object.assign(document.documentElement, chooseLanguage());
   element("progress").ariaLabel = t("progress");
-  for (const target of Array.from(document.querySelectorAll("[data-text]"))) {
+  for (const target of document.querySelectorAll("[data-text]")) {
     write(target, t(/** @type {TextName} */ (target.getAttribute("data-text"))));
   }
 }
 
+/** What the shop has set for these goods, or else for a sale around them. @param {keyof Look} part */
+const look = (part, sku = "") => lookOf(part, [sku, goodsOf(sku)?.sale ?? "", page.sku, page.sale?.sale ?? "", page.sale?.top_sale ?? ""]);
+
 export function draw() {
+  speakOf(look("sells") ? look("sells") === "tickets" : look("date") || look("place") || allGoods().some((goods) => goods.seating));
   dropStaleChange();
   const before = moment();
   drawPicker(Boolean(before.choice));
@@ -49,11 +57,12 @@ export function draw() {
   keepDraft();
   // Drawing may have replaced chosen seats, which the button names.
   const shown = moment();
-  const { head, text, terms, until = 0, figure, go, action, order, place } = shown;
+  const { head, text, terms, until = 0, untilWhat, figure, go, action, order, place } = shown;
   const title = page.sale?.title || (page.sale === undefined ? "" : page.sku) || t("shop");
-  const texts = { title, terms, head, text, go, timer: countdown(until) || figure, note: remark() };
-  for (const [id, value] of Object.entries(texts)) write(element(id), value);
-  element("timer").classList.toggle("wordy", (texts.timer ?? "").length > 12);
+  const timer = countdown(until) || figure;
+  const texts = { title, terms, head, text, go, timer, until: timer && untilWhat, note: remark() };
+  for (const [id, value] of Object.entries(texts)) write(id, value);
+  element("timer").classList.toggle("wordy", (timer ?? "").length > 11);
   announce(title, go ? order : undefined);
   drawLook(shown);
   drawOrders(shown);
@@ -66,8 +75,9 @@ export function draw() {
   element("sign-in").setAttribute("href", shop.signIn().replaceAll("{page}", encodeURIComponent(location.pathname + location.search)));
   const isKnown = session.state !== "failing";
   show("change", go && mayChange(order));
-  write(element("change"), t(page.changing ? "keepOffer" : order?.lines.some((line) => line.seats) ? "changeSeats" : "changeOffer"));
+  write("change", t(page.changing ? "keepOffer" : order?.lines.some((line) => line.seats) ? "changeSeats" : "changeOffer"));
   show("release", order && isKnown && !page.changing);
+  write("release", order && counted("giveBack", unitsIn([order])));
   show("extend", order && go && !order.extended);
   show("leave", place && isKnown);
   show("notify", place && mayAskToNotify());
@@ -80,14 +90,25 @@ export function draw() {
 }
 
 /** @param {Moment} shown */
-function drawWaiting({ progress, turn }) {
+function drawWaiting({ number = "", progress, details = [], fallbacks = [], turn, place }) {
   const { notice } = page.board ?? {};
-  write(element("notice-head"), notice && t("notice", { time: timeText(new Date(msOf(notice.posted_at)).setSeconds(0)) }));
-  write(element("notice-text"), notice?.text);
+  write("notice-head", notice && t("notice", { time: timeText(new Date(msOf(notice.posted_at)).setSeconds(0)) }));
+  write("notice-text", notice?.text);
   element("notice").classList.toggle("posted", Boolean(notice));
-  show("progress", progress !== undefined);
-  element("progress").setAttribute("value", String(progress ?? 0));
-  keepAwake(Boolean(turn));
+  show("ahead", number);
+  const [, ...parts] = AROUND_NUMBER.exec(number) ?? ["", "", number];
+  for (const [at, part] of [...element("number").children].entries()) write(part, parts[at]);
+  element("number").classList.toggle("wordy", parts[1] === number);
+  show("progress", progress);
+  element("progress").setAttribute("value", String(progress || 0));
+  show("details", details.some(Boolean));
+  write("facts", details.filter(Boolean).join("\n"));
+  show("short", fallbacks.length && session.state !== "failing");
+  write("short-text", sentences(number && t("notCertain"), t("keepsRank")));
+  const buttons = resize(element("fallbacks"), fallbacks.length, () => document.createElement("button"));
+  for (const [at, button] of buttons.entries()) write(button, fallbacks[at].name);
+  keepAwake(turn);
+  show("awake", place && turn && needsTap);
 }
 
 /** In a wide window the plan stands beside the card, and the styles for seats place the button. */
@@ -111,26 +132,25 @@ function holdButtonStill(isChoosing) {
   above.style.minHeight = `${height}px`;
 }
 
-/** Prices are texts, so they cannot be added up. Undefined without lines. @param {Line[]} lines @param {(sku: string) => string} priceOf */
-function amountText(lines, priceOf) {
-  if (!lines.length) return undefined;
-  const units = new Map();
-  for (const { sku, quantity } of lines) units.set(priceOf(sku), quantity + (units.get(priceOf(sku)) ?? 0));
-  return units.has("") ? "" : [...units].map(([price, count]) => (count > 1 || units.size > 1 ? `${count} × ${price}` : price)).join(" + ");
-}
-
 /** @param {Moment} shown */
 function drawLook({ order, choice }) {
-  const around = [page.sku, page.sale?.sale ?? "", page.sale?.top_sale ?? ""];
   const goods = choice ? chosenGoods() : ((order ?? myOrders().find(isLive))?.lines ?? []);
-  const look = (/** @type {keyof Look} */ part, sku = "") => lookOf(part, [sku, goodsOf(sku)?.sale ?? "", ...around]);
-  const lines = choice ? [] : (order ? [order] : myOrders().filter(isLive)).flatMap((one) => one.lines).filter(({ sku }) => goodsOf(sku));
+  const priced = (/** @type {Line} */ { sku, quantity }) => ({ price: goodsOf(sku) ? look("price", sku) : "", quantity });
+  const lines = choice ? [] : (order ? [order] : myOrders().filter(isLive)).flatMap((one) => one.lines);
+  const own = lines.filter(({ sku }) => goodsOf(sku));
   // A basket has the prices in its rows.
-  const price = amountText(lines, (sku) => look("price", sku)) ?? look("price", choice && !hasBasket() ? goods[0]?.sku : "");
-  const colour = lookOf("colour", around);
+  const price = own.length ? amountText(own.map(priced)) : look("price", choice && !hasBasket() ? goods[0]?.sku : "");
+  const total = totalText((choice && hasBasket() ? basketLines() : lines).map(priced));
+  show("total", total);
+  write("sum", total);
+  // Goods may be the nights of a tour. Only an order shows its own date: during a choice that would move the picker.
+  const sku = new Set(own.map((line) => line.sku)).size === 1 ? own[0].sku : "";
+  const event = page.sale ? [look("date", sku), look("place", sku)].filter(Boolean) : [];
+  write("event", event.map((text) => ownText(text) ?? text).join("\n"));
+  const colour = look("colour");
   if (colour !== colourInUse) useColour(colour);
   colourInUse = colour;
-  write(element("price"), page.sale ? price : "");
+  write("price", page.sale ? price : "");
   const picture = /** @type {HTMLImageElement} */ (element("picture"));
   const source = page.sale === null ? "" : look("picture", goods[0]?.sku);
   if (source && picture.getAttribute("src") !== source) picture.src = source;
@@ -146,16 +166,15 @@ function drawOrders({ place, choice, order: hold }) {
   show("others", listed.length);
   for (const [at, item] of resize(element("orders"), listed.length, () => document.createElement("li")).entries()) {
     const order = listed[at];
-    const content = contentOf(order) || t("units", { count: unitsIn([order]) });
+    const content = contentOf(order) || unitsText(unitsIn([order]));
     const head = t(order.status === "held" ? "listedHeld" : "listedConfirmed", { content });
     write(item, [head, seatsText(order.lines), t("order", { id: order.id })].filter(Boolean).join("\n"));
   }
   const about = hold ?? (live.length > listed.length && !myPurchase().since ? live[0] : undefined);
   const seats = about && seatsText(about.lines);
-  const offered = page.changing && t("offerNow", { content: contentOf(page.changing) || t("units", { count: unitsIn([page.changing]) }) });
-  write(element("my-seats"), [offered, seats].filter(Boolean).join("\n"));
-  const ticket = place && t("ticket", { ticket: String(place.ticket), receipt: place.receipt });
-  write(element("small"), ticket || (live.length > listed.length ? t("order", { id: live[0].id }) : ""));
+  const offered = page.changing && t("offerNow", { content: contentOf(page.changing) || unitsText(unitsIn([page.changing])) });
+  write("my-seats", [offered, seats].filter(Boolean).join("\n"));
+  write("small", live.length > listed.length ? t("order", { id: live[0].id }) : "");
 }
 
 function drawProof() {
@@ -164,13 +183,14 @@ function drawProof() {
   const tookPart = seed && drawn && place && place.ticket < drawn;
   show("proof", tookPart);
   // A winner has lost nothing by a change, so she reads of it only when she checks the draw.
-  write(element("changed"), place?.status !== "served" || element("proof").hasAttribute("open") ? drawWarning() : "");
+  write("changed", place?.status !== "served" || element("proof").hasAttribute("open") ? drawWarning() : "");
   if (!tookPart) return;
   const saved = savedBoard();
   show("saved", saved && !saved.draw?.seed);
   element("saved").setAttribute("href", `data:application/json,${encodeURIComponent(JSON.stringify(saved))}`);
   const turn = place.rank !== undefined && t("proofTurn", { ticket: String(place.ticket), turn: place.rank + 1, count: drawn });
-  write(element("proof-text"), sentences(turn, beacon ? t("proofBeacon", { beacon, number: number ?? "" }) : t("proofNoBeacon")));
-  write(element("command"), verifyCommand(place));
+  const source = beacon ? t("proofBeacon", { beacon, number: number ?? "" }) : t("proofNoBeacon");
+  write("proof-text", sentences(turn, page.board && isTyped(page.board) && t("wasTyped"), source));
+  write("command", verifyCommand(place));
   show("check", canHash());
 }

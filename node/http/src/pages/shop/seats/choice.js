@@ -1,5 +1,6 @@
 // The category that the buyer has turned to, and what she has chosen in it. Seats have the numbers of its own plan.
 
+import { isOlder } from "../clock.js";
 import { nextBestTo } from "./advice.js";
 import { categoriesInOrder, layouts, othersOf, readHall, venueOf } from "./hall.js";
 import { isFreeIn, knownOf, readMap, readOtherMaps } from "./maps.js";
@@ -170,7 +171,8 @@ export async function readSeatMap() {
   const own = readMap(host, scene.seating);
   readOtherMaps(host, othersOf(scene));
   const [map, left] = await Promise.all([own, journey]);
-  if (left?.status === 200 && known === choice.known && scene.sku === choice.scene?.sku) choice.left = left.body;
+  const isCurrent = left?.status === 200 && known === choice.known && scene.sku === choice.scene?.sku;
+  if (isCurrent && !isOlder(left.body, choice.left)) choice.left = left.body;
   host.changed();
   return (left ?? map).status === 200;
 }

@@ -1,0 +1,60 @@
+// What a waiting buyer can take instead when her choice runs short: other goods, or fewer. Her place keeps its rank.
+
+import { categoryOf } from "./basket.js";
+import { call } from "./calls.js";
+import { counted, sentences, t } from "./language.js";
+import { prospectsOf, takePlace } from "./line.js";
+import { refusalText } from "./refusals.js";
+import { allGoods, goodsName, goodsOf, isOver, MOST_CHOICES, priceOf } from "./sale.js";
+import { page, waitingPlace } from "./state.js";
+import { mostAhead } from "./turn.js";
+
+/** @import { Board, Fallback, KeptPlace, Offer, Prospect } from "./types.js" */
+
+const isSold = (/** @type {Offer | undefined} */ goods) => goods && !goods.stopped && !isOver(goods);
+
+/** The most that one place could get now. @param {Prospect} one */
+export const roomOf = ({ available, together = available }) => Math.min(available, together);
+
+/** Empty while one of her choices has enough even if all who are ahead take their most. @param {Board} board @param {KeptPlace} place */
+export function fallbacksOf(board, place) {
+  const { quantity, rank, choices = [] } = place;
+  const mine = prospectsOf(board, place).filter(({ sku }) => isSold(goodsOf(sku)));
+  const lasts = (/** @type {Prospect} */ one) => {
+    const ahead = Math.min(rank === undefined ? Infinity : mostAhead(board, place, rank), Math.max(one.waiting - 1, 0));
+    // The board knows only the longest run of free seats. A party ahead may take it.
+    return one.available >= ahead * board.max_quantity + quantity && roomOf(one) >= quantity * (ahead && quantity > 1 ? 2 : 1);
+  };
+  if (mine.some(lasts)) return [];
+  const chosen = allGoods().filter(({ sku }) => choices.includes(sku));
+  // A choice that is sold out stays while there is room, because cancellations go to those who wait for it.
+  const dropped = choices.length < MOST_CHOICES ? undefined : chosen.find((goods) => isOver(goods) || goods.final);
+  const kept = choices.filter((sku) => sku !== dropped?.sku);
+  // Another kind of ticket for the same seats is just as short.
+  const isOther = (/** @type {Offer} */ goods) => !chosen.some((one) => isSold(one) && categoryOf(one) === categoryOf(goods));
+  const others = allGoods().filter((goods) => place.choices && kept.length < MOST_CHOICES && isSold(goods) && goods.available);
+  /** @type {Fallback[]} */
+  const all = others.filter(isOther).map((goods) => ({
+    name: [t("addChoice", { name: goodsName(goods.sku) }), priceOf(goods)].filter(Boolean).join(" · "),
+    effect: sentences(t("addedLast"), dropped && t("dropsChoice", { name: goodsName(dropped.sku) })),
+    action: () => change(place, { choices: [...kept, goods.sku] }, goodsName(goods.sku)),
+  }));
+  // Before a draw, a smaller party has no better chance to speak of.
+  const fewer = rank === undefined ? 0 : Math.min(quantity - 1, Math.max(0, ...mine.map((one) => roomOf(one) || one.held)));
+  if (fewer) all.push({ name: counted("askForFewer", fewer), action: () => change(place, { quantity: fewer }) });
+  return all;
+}
+
+/** @param {KeptPlace} place @param {{choices?: string[], quantity?: number}} json @param {string} [names] The goods that it adds. */
+async function change({ id }, json, names) {
+  const answer = await call(names ? "POST" : "PATCH", `places/${id}${names ? "/choices" : ""}`, { json });
+  const { status, kind } = answer;
+  // The answer may have been lost, or another device may have changed the place.
+  await takePlace(status === 200 ? answer : await call("GET", `places/${id}`));
+  const now = waitingPlace();
+  if (!now || JSON.stringify({ ...now, ...json }) === JSON.stringify(now)) return;
+  // An older node or shop.conf lacks the call.
+  if (names && (status === 404 || kind === "not-passed-on")) page.note = t("othersLeft", { count: 1, names });
+  else if (kind === "buyer-limit") page.note = refusalText(answer);
+  else page.note = t(status === 400 || status === 409 ? "cannotChange" : "mayHaveFailed");
+}
