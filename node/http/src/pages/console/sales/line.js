@@ -91,6 +91,7 @@ function factsOf(board) {
     ["Published", roundOf(board)?.due],
     ["Written as", draw.beacon && !draw.seed && !roundOf(board) && spellingOf(board).rule],
     ["Number", draw.number],
+    ["Checked", draw.beacon && (roundOf(board) ? "by its signature" : "not by Holdfast: a merchant types the number in")],
     ["Changed since joining ended", board.changes && changesText(board.changes)],
   );
 }
