@@ -25,7 +25,12 @@ fn an_order_of_any_age_gets_its_payment_and_a_repeated_notice_asks_for_no_refund
         (0..hours).for_each(|_| venue.wait(HOUR));
         assert_eq!(venue.state().order(order).is_none(), hours > 0);
         assert_eq!(honour(&mut venue, order, "p", Passes::default()), Ok(order));
-        assert!(venue.action().starts_with("order honour"), "{}", venue.action());
+        assert!(
+            venue
+                .events
+                .iter()
+                .any(|event| matches!(&event.kind, EventKind::Acted(act) if act.action.to_string().starts_with("order honour")))
+        );
         venue.restart();
         assert_eq!(["p", "other"].map(|payment| venue.pay(order, payment, &[])), [Ok(order), Err(Refusal::OtherPayment)]);
         assert_eq!(venue.numbers(cap), [1, 0, 0, 1]);
@@ -49,9 +54,11 @@ fn rules_are_passed_only_by_name_and_stock_never() {
     let other = venue.buy(paid("bob", &[(cap, 1)])).unwrap();
     assert_eq!(honour(&mut venue, order, "p", Passes::ALL), Err(Refusal::SoldOut { sku: cap, is_final: true }));
     venue.take_step(other, Request::Cancel).unwrap();
-    venue.set_sale(cap, false);
-    assert_eq!(honour(&mut venue, order, "p", Passes::LINE), Err(Refusal::Closed { sku: cap }));
-    assert_eq!(honour(&mut venue, order, "p", Passes::HOURS), Ok(order));
+    venue.set_stock(venue.count(cap, 2)).unwrap();
+    venue.set_limit(cap, 1);
+    venue.buy(paid("ann", &[(cap, 1)])).unwrap();
+    assert_eq!(honour(&mut venue, order, "p", Passes::LINE), Err(Refusal::BuyerLimit { sku: cap, bought: 1, limit: 1 }));
+    assert_eq!(honour(&mut venue, order, "p", Passes::LIMIT), Ok(order));
 }
 
 #[test]

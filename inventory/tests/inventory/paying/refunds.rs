@@ -124,6 +124,7 @@ fn a_refused_payment_is_recorded_unless_the_order_has_changed_and_an_erasure_mas
     assert_eq!((records(&venue), venue.status(order)), (vec![refund], Status::Expired));
     let mut event = venue.events[0].kind.clone();
     assert_eq!(venue.attempt(request), Err(Refusal::OrderChanged));
+    venue.forget_all();
     venue.keep_up(OperatorCommand::Erase(Erasure { orders: vec![order], places: Vec::new() })).unwrap();
     assert!(mask(&mut event, venue.state().erased()));
     let EventKind::RefundDue(masked) = event else { panic!("no refund") };

@@ -12,7 +12,6 @@ use crate::gate::Gate;
 use crate::metrics::Metrics;
 use crate::port::Port;
 use crate::tests::fast::post;
-use crate::tests::sale_settings::named;
 use crate::tests::sales::{create, fields};
 use crate::tests::wire::ask;
 use crate::tests::{Shop, json};
