@@ -230,3 +230,31 @@ async fn the_advice_for_a_paused_sale_lets_its_orders_enter_and_sells_nothing() 
     assert_eq!(shop.import("--source old --stock total --apply", &file).await?.0, Some(0));
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_takes_only_its_units_of_a_waiting_place_and_the_preview_names_it() -> Result<()> {
+    let shop = Shop::new().await?;
+    shop.run("sale create gig --opens-at 2090-01-01T00:00Z").await?;
+    for command in ["sku create floor --sale gig --stock 50", "sku create bus --sale gig --stock 50", "line set gig --max-quantity 3"] {
+        shop.run(command).await?;
+    }
+    for buyer in ["ann", "bob", "cy", "di", "ed"] {
+        shop.run(&format!("line join gig --buyer {buyer} --choice floor --quantity 3")).await?;
+    }
+    let file = format!("{HEAD}1,paid,ann,floor,1,\n2,paid,bob,floor,2,\n3,paid,bob,floor,1,\n4,paid,cy,bus,1,\n");
+    let preview = shop.said("order import FILE --source club --stock total", &file).await?.stdout;
+    let rows: Vec<String> = preview.lines().map(|row| row.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
+    let named: Vec<&String> = rows.iter().filter(|row| row.contains(" gig ") && row.contains("->")).collect();
+    assert_eq!(named, ["ann gig 0 3 -> 2 1", "bob gig 1 3 -> 1 2", "bob gig 1 1 -> ends 3"], "{preview}");
+
+    let lost = "order,status,buyer,sku,units,created_at,expires_at\nx1,confirmed,ed,bus,1,,\n";
+    for (options, text) in
+        [("--source club", &*file), ("--source fans --places end", &format!("{HEAD}1,paid,di,bus,1,\n")), ("--source holdfast", lost)]
+    {
+        assert_eq!(shop.import(&format!("{options} --stock total --apply"), text).await?.0, Some(0));
+    }
+    let places = shop.run("line list gig --status waiting").await?;
+    let waiting = places["places"].as_array().into_iter().flatten().map(|place| json!([place["buyer"], place["quantity"]]));
+    assert_eq!(waiting.collect::<Value>(), json!([["ann", 2], ["cy", 3]]));
+    shop.0.end().await
+}

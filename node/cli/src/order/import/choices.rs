@@ -6,7 +6,7 @@ use clap::{Args, ValueEnum};
 
 use crate::sheet::header::folded;
 
-#[derive(Debug, Default, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub(super) struct Choices {
     /// Take only the rows with a SKU of this sale, or with this SKU. That leaves out tips, fees and other goods. May be repeated.
     #[arg(long, value_name = "NAME")]
@@ -14,9 +14,13 @@ pub(super) struct Choices {
     /// Take only the rows that have this value under this heading, as in `Event=Gala`. May be repeated, also for more values of a heading.
     #[arg(long = "where", value_name = "HEADING=VALUE", value_parser = read_condition)]
     pub(super) conditions: Vec<(String, String)>,
-    /// Leave out the rows that have a value under this heading, such as 'Cancelled at', or this value. May be repeated.
+    /// Leave out the rows that have a value under this heading, such as 'Cancelled at', or this value. It never applies to a
+    /// refund of only a part. May be repeated.
     #[arg(long, value_name = "HEADING[=VALUE]")]
     pub(super) unpaid_if: Vec<String>,
+    /// Subtract the units under this heading, such as 'Quantity cancelled', from those of their row. May be repeated.
+    #[arg(long, value_name = "HEADING")]
+    pub(super) subtract: Vec<String>,
     /// Enter paid orders although they have a value under this heading, such as 'Refunded Amount'. May be repeated.
     #[arg(long, value_name = "HEADING")]
     pub(super) paid_despite: Vec<String>,
@@ -42,7 +46,7 @@ pub(super) enum SameSku {
 }
 
 /// The SKUs that `--sale` chooses.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Scope {
     /// Their [`likeness`]. A row with a misspelled SKU of the sale must be wrong, and not be left out.
     inside: HashSet<String>,

@@ -13,7 +13,7 @@ use crate::sheet::cells::{DecimalMark, shown, shown_list};
 use crate::sheet::header::{BUYER_HEADINGS, Mismatch, folded};
 use crate::sheet::{Row, encoding};
 
-#[derive(Debug, Default, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub(super) struct Hints {
     /// Heading of the column with the id of each order. Default: Order, Order ID or the like.
     #[arg(long, value_name = "HEADING")]
@@ -60,7 +60,7 @@ pub(super) struct Hints {
     pub(super) unpaid: Vec<String>,
     /// The file has no statuses, and all its orders are paid.
     #[arg(long, conflicts_with_all = ["status_column", "paid", "unpaid"])]
-    all_paid: bool,
+    pub(super) all_paid: bool,
     /// The file has no units, and each row is one ticket or item.
     #[arg(long, conflicts_with = "units_column")]
     pub(super) one_unit_per_row: bool,
@@ -144,10 +144,37 @@ pub(super) struct Header {
     /// What is wrong with this row as a header.
     faults: Vec<String>,
     columns: [Option<usize>; 16],
+    /// For each part, the further columns whose headings match.
+    rivals: [Vec<usize>; 16],
+}
+
+impl Part {
+    /// The option that names its column.
+    pub(super) fn option(self) -> String {
+        format!("--{}-column", PARTS[self as usize].0)
+    }
 }
 
 impl Hints {
-    fn named(&self) -> [Option<&str>; 16] {
+    /// The options that name columns, in the order of [`Part`].
+    pub(super) fn columns(&mut self) -> [&mut Option<String>; 12] {
+        [
+            &mut self.id_column,
+            &mut self.status_column,
+            &mut self.buyer_column,
+            &mut self.sku_column,
+            &mut self.units_column,
+            &mut self.seats_column,
+            &mut self.from_column,
+            &mut self.to_column,
+            &mut self.reference_column,
+            &mut self.payment_column,
+            &mut self.date_column,
+            &mut self.metadata_column,
+        ]
+    }
+
+    pub(super) fn named(&self) -> [Option<&str>; 16] {
         let mut named = [None; 16];
         let first = [&self.id_column, &self.status_column, &self.buyer_column, &self.sku_column, &self.units_column, &self.seats_column];
         let rest = [&self.from_column, &self.to_column, &self.reference_column, &self.payment_column, &self.date_column];
@@ -170,6 +197,10 @@ impl Header {
         if is_shopify {
             named[Part::Id as usize].get_or_insert_with(|| "name".to_owned());
         }
+        // Newer exports of Shopify have a `Payment ID` too. The older column gives each order the same payment in all of them.
+        if is_shopify && cells.iter().any(|cell| cell == "paymentreference") {
+            named[Part::Payment as usize].get_or_insert_with(|| "paymentreference".to_owned());
+        }
         let found: [Vec<usize>; 16] = std::array::from_fn(|part| {
             let (_, own, usual) = PARTS[part];
             let fits = |cell: &String| match &named[part] {
@@ -180,16 +211,17 @@ impl Header {
             (0..cells.len()).filter(|at| !cells[*at].is_empty() && fits(&cells[*at])).collect()
         });
         let mut faults = Self::faults(&row, &found, &named, hints);
-        let columns = found.map(|found| found.first().copied());
+        let columns = found.each_ref().map(|found| found.first().copied());
         Self {
             line: row.line,
             width: cells.iter().rposition(|heading| !heading.is_empty()).unwrap_or(0) + 1,
             is_own,
             is_payment_named: hints.payment_column.is_some(),
             other_id: cells.iter().position(|cell| is_shopify && cell == "id"),
-            signs: Signs::of(&cells, &columns, &hints.choices, &mut faults),
+            signs: Signs::of(&row.cells, &columns, columns[Part::Units as usize], &hints.choices, &mut faults),
             faults,
             columns,
+            rivals: found.map(|found| found.into_iter().skip(1).collect()),
             headings: row.cells,
         }
     }
@@ -235,6 +267,11 @@ impl Header {
 
     pub(super) fn column(&self, part: Part) -> Option<usize> {
         self.columns[part as usize]
+    }
+
+    /// All columns whose headings match.
+    pub(super) fn candidates(&self, part: Part) -> Vec<usize> {
+        self.column(part).into_iter().chain(self.rivals[part as usize].iter().copied()).collect()
     }
 
     pub(super) fn heading(&self, part: Part) -> &str {

@@ -103,6 +103,7 @@ impl Job<'_> {
         let mut entered = Entered::passing(Rule::ALL.iter().copied());
         (entered.payment, entered.placed_at) = (entry.payment.clone(), entry.placed_at);
         entered.imported = Some(ImportId::new(self.source, &entry.id));
+        entered.settle_place = entry.settles_place;
         entered.add_units = self.stock == Stock::Left && entry.replaces.is_none();
         let draft = entry.lines.iter().map(line).fold(OrderDraft::new(&entry.buyer), OrderDraft::with_line).confirmed().entered(entered);
         let mut draft = if entry.lines.iter().all(|line| line.seats.is_empty()) { draft } else { draft.house() };

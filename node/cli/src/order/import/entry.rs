@@ -6,6 +6,7 @@ use std::io::{self, BufRead as _, BufReader, BufWriter, Seek as _, Write as _};
 use holdfast_api::{LineInfo, Metadata, Time};
 use serde::{Deserialize, Serialize};
 
+use super::places::Change;
 use super::row::plain_number;
 use crate::sheet::table::in_temporary_file;
 
@@ -46,6 +47,12 @@ pub(super) struct Entry {
     /// What differs from the cluster's order, such as `seats`. The note describes it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) differences: Vec<String>,
+    /// The waiting places of its buyer that it lowers or ends.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) places: Vec<Change>,
+    /// Whether it is sent with `settle_place`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) settles_place: bool,
     /// When this run has entered the order.
     #[serde(skip)]
     pub(super) entered_at: Option<Time>,

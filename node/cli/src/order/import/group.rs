@@ -46,16 +46,10 @@ fn fill(entry: &mut Entry, mut rows: Vec<OrderRow>, header: &Header, hints: &Hin
         entry.action = Action::Outside;
         return Ok(());
     }
-    if let [first, rest @ ..] = &rows[..]
-        && first.is_marked == Some(true)
-        && !hints.one_unit_per_row
-        && rest.iter().all(|row| row.is_marked.is_none())
-        && rest.iter().any(|row| row.kind == Kind::Item && row.is_paid == Ok(Some(true)))
-    {
-        return Err((first.line, "--unpaid-if marks only its first row: mark its other rows too, or write \"no\" there".into()));
-    }
+    confine_marks(&mut rows, header, hints)?;
     if !is_paid(entry, &rows, header)? {
-        entry.action = Action::Unpaid;
+        let is_by_option = rows.iter().any(|row| row.is_marked() && row.status == Ok(Some(true)));
+        entry.settle(Action::Unpaid, if is_by_option { "--unpaid-if leaves it out" } else { "" });
         return Ok(());
     }
     let notes = [(has_removed, "its rows with 0 units are left out"), (has_outside, "--sale or --where leaves out some of its rows")];
@@ -63,6 +57,7 @@ fn fill(entry: &mut Entry, mut rows: Vec<OrderRow>, header: &Header, hints: &Hin
     join(entry, rows, header, hints)?;
     for OrderRow { line, content, .. } in returns {
         content.and_then(|content| content.item.map_or(Ok(()), |item| subtract(entry, &item))).map_err(|fault| (line, fault))?;
+        entry.add_note("its rows with negative units are subtracted");
     }
     if entry.lines.is_empty() {
         entry.action = Action::Unpaid;
@@ -72,8 +67,31 @@ fn fill(entry: &mut Entry, mut rows: Vec<OrderRow>, header: &Header, hints: &Hin
     name_buyer(entry, header, hints).map_err(|fault| (entry.line, fault))
 }
 
+/// Keeps a row that `--unpaid-if` leaves out from taking the other rows of its order with it, which may have no status of their own.
+///
+/// A mark that only the first row has may be one of the whole order, as Shopify's `Cancelled at` is. It then stays that.
+fn confine_marks(rows: &mut [OrderRow], header: &Header, hints: &Hints) -> Result<(), Fault> {
+    let [first, rest @ ..] = &*rows else { return Ok(()) };
+    let is_lone = |number: &usize| first.unpaid[*number] == Some(true) && rest.iter().all(|row| row.unpaid[*number].is_none());
+    let lone: Vec<usize> = (0..first.unpaid.len()).filter(is_lone).collect();
+    if !lone.is_empty() {
+        let is_of_item = first.status == Ok(Some(true)) && lone.iter().all(|number| header.signs.is_of_item(*number));
+        let may_be_paid =
+            |row: &OrderRow| row.is_paid == Ok(Some(true)) && !hints.one_unit_per_row || row.is_paid == Ok(None) && is_of_item;
+        if rest.iter().any(|row| row.kind == Kind::Item && may_be_paid(row)) {
+            return Err((first.line, "--unpaid-if marks only its first row: mark its other rows too, or write \"no\" there".into()));
+        }
+    } else if rows.iter().any(OrderRow::is_marked)
+        && let Some(status) = rows.iter().map(|row| row.status.clone()).find(|status| *status != Ok(None))
+        && rows.iter().all(|row| row.status == Ok(None) || row.status == status)
+    {
+        rows.iter_mut().filter(|row| row.is_paid == Ok(None)).for_each(|row| row.is_paid.clone_from(&status));
+    }
+    Ok(())
+}
+
 fn is_paid(entry: &mut Entry, rows: &[OrderRow], header: &Header) -> Result<bool, Fault> {
-    if rows.iter().any(|row| row.kind == Kind::Details && row.is_marked == Some(true)) {
+    if rows.iter().any(|row| row.kind == Kind::Details && row.is_marked()) {
         return Ok(false);
     }
     // Some shops write the status only in the first row of an order, which may be outside the sale.
@@ -91,12 +109,24 @@ fn is_paid(entry: &mut Entry, rows: &[OrderRow], header: &Header) -> Result<bool
     Ok(true)
 }
 
+/// An item of a paid row.
+struct Taken {
+    line: u64,
+    item: LineInfo,
+    role: Role,
+    cancelled: u32,
+    /// Whether another row has repeated it.
+    is_paired: bool,
+}
+
 /// Fills `entry` from its paid rows.
 fn join(entry: &mut Entry, rows: Vec<OrderRow>, header: &Header, hints: &Hints) -> Result<(), Fault> {
-    let (mut buyer, mut replaces, mut digests, mut unpaired) = (None, None, Vec::new(), Vec::new());
-    for OrderRow { line, content, digest, role, .. } in rows.into_iter().filter(|row| row.is_paid != Ok(Some(false))) {
+    let (mut buyer, mut replaces, mut digests, mut taken) = (None, None, Vec::new(), Vec::new());
+    let (left_out, paid): (Vec<_>, Vec<_>) = rows.into_iter().partition(|row| row.is_paid == Ok(Some(false)));
+    for OrderRow { line, content, digest, role, .. } in paid {
         let at = |fault: String| (line, fault);
-        let Content { buyer: its_buyer, reference, payment, replaces: its_old, placed_at, metadata, item, note } = content.map_err(at)?;
+        let Content { buyer: its_buyer, reference, payment, replaces: its_old, placed_at, metadata, item, cancelled, note } =
+            content.map_err(at)?;
         agree("buyer", &mut buyer, its_buyer).map_err(at)?;
         // Without a reference column, the order's id serves as its reference. Take it from the first row, because later rows may spell the
         // same id differently.
@@ -108,7 +138,8 @@ fn join(entry: &mut Entry, rows: Vec<OrderRow>, header: &Header, hints: &Hints) 
         entry.placed_at = entry.placed_at.into_iter().chain(placed_at).min();
         note.inspect(|note| entry.add_note(note));
         let Some(item) = item else { continue };
-        if is_second_of_pair(&mut unpaired, (&item, role), hints).map_err(at)? {
+        let own = Taken { line, item, role, cancelled, is_paired: false };
+        if is_second_of_pair(&mut taken, &own, hints).map_err(at)? {
             entry.add_note("two of its rows have the same SKU and units, which count once");
             continue;
         }
@@ -116,27 +147,41 @@ fn join(entry: &mut Entry, rows: Vec<OrderRow>, header: &Header, hints: &Hints) 
             return Err(at("the row repeats an earlier one: delete it, or add --same-sku add or --same-sku once".into()));
         }
         digests.push(digest);
-        add(entry, item, hints).map_err(at)?;
+        add(entry, own.item.clone(), hints).map_err(at)?;
+        taken.push(own);
+    }
+    for Taken { line, mut item, cancelled, .. } in taken.into_iter().filter(|taken| taken.cancelled > 0) {
+        if cancelled < item.quantity && !item.seats.is_empty() {
+            return Err((line, "only some of its seats are cancelled: leave just the others in the row, with 0 to subtract".into()));
+        }
+        item.quantity = cancelled;
+        subtract(entry, &item).map_err(|fault| (line, fault))?;
+        entry.add_note("its cancelled units are subtracted");
+    }
+    // The only row with the buyer or the payment may be that of a cancelled item.
+    for content in left_out.into_iter().filter(OrderRow::is_marked).filter_map(|row| row.content.ok()) {
+        (buyer, entry.placed_at) = (buyer.or(content.buyer), entry.placed_at.or(content.placed_at));
+        (entry.payment, entry.reference) = (entry.payment.take().or(content.payment), entry.reference.take().or(content.reference));
+        entry.metadata = entry.metadata.take().or(content.metadata);
     }
     entry.earlier.extend(replaces.map(|id| Earlier { id, payment: None }));
     entry.buyer = buyer.unwrap_or_default();
     Ok(())
 }
 
-/// Whether `item` only repeats one of the `unpaired` earlier rows. Some shops write one row for a product, and another for its variant.
-fn is_second_of_pair(unpaired: &mut Vec<(LineInfo, Role)>, (item, role): (&LineInfo, Role), hints: &Hints) -> Result<bool, String> {
-    match (hints.choices.same_sku, unpaired.iter().position(|(earlier, _)| earlier == item)) {
-        (Some(SameSku::Once), Some(at)) => {
-            unpaired.swap_remove(at);
-            return Ok(true);
+/// Whether `own` only repeats one of the `earlier` rows. Some shops write one row for a product, and another for its variant. Either may
+/// have the cancelled units.
+fn is_second_of_pair(earlier: &mut [Taken], own: &Taken, hints: &Hints) -> Result<bool, String> {
+    match (hints.choices.same_sku, earlier.iter_mut().find(|earlier| !earlier.is_paired && earlier.item == own.item)) {
+        (Some(SameSku::Once), Some(first)) => {
+            (first.is_paired, first.cancelled) = (true, first.cancelled.max(own.cancelled));
+            Ok(true)
         }
-        (None, Some(at)) if unpaired[at].1 != role && !hints.one_unit_per_row => {
-            return Err("an earlier row has the same SKU and units, and may be its parent: add --same-sku once or --same-sku add".into());
+        (None, Some(first)) if first.role != own.role && !hints.one_unit_per_row => {
+            Err("an earlier row has the same SKU and units, and may be its parent: add --same-sku once or --same-sku add".into())
         }
-        (_, Some(_)) => {}
-        (_, None) => unpaired.push((item.clone(), role)),
+        _ => Ok(false),
     }
-    Ok(false)
 }
 
 fn subtract(entry: &mut Entry, back: &LineInfo) -> Result<(), String> {
@@ -149,7 +194,6 @@ fn subtract(entry: &mut Entry, back: &LineInfo) -> Result<(), String> {
         return Err("the row must name the seats of its order that it returns".into());
     }
     entry.lines.retain(|line| line.quantity > 0);
-    entry.add_note("its rows with negative units are subtracted");
     Ok(())
 }
 

@@ -16,6 +16,7 @@ use super::ImportArgs;
 use super::compare::differences;
 use super::entry::{Action, Entry, Spool};
 use super::ledger::Ledger;
+use super::places::{Places, Share};
 use super::present::Present;
 use super::read::Orders;
 use crate::failure::Failure;
@@ -53,6 +54,7 @@ pub(super) struct Judge<'a> {
     args: &'a ImportArgs,
     plan: Plan,
     present: Present,
+    places: Places,
     /// How many more of the known orders have another buyer here than have the same.
     foreign: i64,
     /// The orders of the cluster that the file replaces.
@@ -77,7 +79,9 @@ impl<'a> Judge<'a> {
         args: &'a ImportArgs,
     ) -> io::Result<Self> {
         let plan = Plan { entries: Spool::new()?, replacements: 0, new: 0, wrong: 0, remarks: Vec::new(), sale: None };
-        Ok(Self { client, source, is_own, ledger, args, plan, present: Present::default(), foreign: 0, replaced: HashSet::new() })
+        // The orders that a restore has left out may be offers of the line, which their winners had lowered or changed.
+        let places = Places::new(args.places.unwrap_or(if is_own { Share::End } else { Share::Lower }));
+        Ok(Self { client, source, is_own, ledger, args, plan, present: Present::default(), places, foreign: 0, replaced: HashSet::new() })
     }
 
     pub(super) async fn run(mut self, Orders { changes, mut others, .. }: Orders) -> Result<Plan, Failure> {
@@ -114,6 +118,7 @@ impl<'a> Judge<'a> {
             }
         }
         self.settle_strangers(doubtful, has_known).await?;
+        self.plan.remarks.extend(self.places.remarks());
         self.check_source().map(|()| self.plan)
     }
 
@@ -233,8 +238,9 @@ impl<'a> Judge<'a> {
     async fn take(&mut self, mut entry: Entry) -> Result<(), Failure> {
         if entry.action == Action::New {
             self.ledger.prepare(self.client, &entry.lines).await?;
-            if let Err(fault) = self.ledger.take(&entry.lines, None) {
-                entry.settle(Action::Wrong, fault);
+            match self.ledger.take(&entry.lines, None) {
+                Ok(()) => self.places.take(self.client, self.ledger, &mut entry).await?,
+                Err(fault) => entry.settle(Action::Wrong, fault),
             }
         }
         Ok(self.add(entry)?)

@@ -164,7 +164,7 @@ impl Ledger {
     }
 
     /// The seating of the SKU `name`, or of a sale above it. `None` if the SKU is sold without seats.
-    fn seating(&self, name: &str) -> Option<&Seating> {
+    pub(super) fn seating(&self, name: &str) -> Option<&Seating> {
         self.path(name).find_map(|sku| sku.seating.as_ref())
     }
 

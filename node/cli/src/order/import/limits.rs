@@ -1,5 +1,6 @@
 //! Bounds of `holdfast order import`. For cells and workbooks, it uses the bounds of `holdfast sku import`.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 /// Most orders in one file. This is also the most ids of imported orders that a cluster stores.
@@ -18,6 +19,12 @@ pub(super) const PATIENCE: Duration = Duration::from_mins(1);
 pub(super) const COMPARED_STRANGERS: usize = 64;
 /// How many orders are sampled to check that the payment column contains ids.
 pub(super) const SAMPLED_PAYMENTS: usize = 100;
+/// How many rows are sampled to suggest the columns of a file.
+pub(super) const SAMPLED_ROWS: usize = 1_000;
+/// Most other columns that the advice names beside the one that it suggests.
+pub(super) const SHOWN_RIVALS: usize = 3;
+/// How many digits a telephone number has.
+pub(super) const TELEPHONE_DIGITS: RangeInclusive<usize> = 7..=15;
 /// Most orders without a note or an error that the printed table shows.
 pub(super) const SHOWN_PLAIN: usize = 10;
 /// Most orders with a note that the printed table shows. The same limit applies separately to those that differ, and to wrong ones.

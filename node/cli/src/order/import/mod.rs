@@ -5,9 +5,9 @@
 //!
 //! | step | files |
 //! |---|---|
-//! | a file to rows, with the readers of `sku import` | `sheet`, `columns`, `choices`; `needs` names the missing options |
+//! | a file to rows, with the readers of `sku import` | `sheet`, `columns`, `choices`; `suggest` and `needs` name the missing options |
 //! | rows to orders, starting in `read` | `row`, `signs` and `dates` for one row; `group` for the rows of one order; `entry` |
-//! | orders against the cluster | `judge`, `ledger`; `present` and `compare` for those that it has |
+//! | orders against the cluster | `judge`, `ledger`, `places`; `present` and `compare` for those that it has |
 //! | the changes, and the result | `enter`, `report`; `take_back` undoes them |
 
 mod choices;
@@ -21,12 +21,14 @@ mod judge;
 mod ledger;
 mod limits;
 mod needs;
+mod places;
 mod present;
 mod read;
 mod report;
 mod row;
 mod sheet;
 mod signs;
+mod suggest;
 pub(super) mod take_back;
 #[cfg(test)]
 mod tests;
@@ -43,6 +45,7 @@ use self::columns::Hints;
 use self::entry::Action;
 use self::judge::{Doubles, Judge};
 use self::ledger::{Ledger, Stock};
+use self::places::Share;
 use self::report::Report;
 use self::sheet::Sheet;
 use crate::endpoints::Endpoints;
@@ -88,6 +91,10 @@ pub(super) struct ImportArgs {
     /// Default: nothing is imported.
     #[arg(long, value_name = "WHAT", hide_possible_values = true)]
     doubles: Option<Doubles>,
+    /// For a buyer who waits in the sale's line: `lower` her place by the order's units of the goods that it has chosen, or `end` it
+    /// whole. Default: lower, but end for a file that Holdfast has written.
+    #[arg(long, value_name = "WHAT", hide_possible_values = true)]
+    places: Option<Share>,
     /// Write a row for each order to this CSV or .xlsx file, with its id in Holdfast. The screen shows only some.
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
@@ -134,7 +141,8 @@ impl ImportArgs {
         };
         remarks.extend((adds_units && report.count(Action::Exists) > 0).then(|| LEFT_AGAIN.to_owned()));
         let fault = self.fault(&report, sheet.header.is_own);
-        let needs = if report.count(Action::Wrong) > 0 { self.needs(&sheet, Some(&ledger)) } else { String::new() };
+        let is_misread = report.count(Action::Wrong) > 0 || report.count(Action::Outside) > 0 && !report.has_usable();
+        let needs = if is_misread { self.needs(&sheet, Some(&ledger)) } else { String::new() };
         report.finish(&sheet.method(), &balances, &remarks, is_preview).and(outcome)?;
         fault.map_or(Ok(()), |fault| Err(Failure::Failed(format!("{} {fault}{needs}", self.file.display()))))
     }
@@ -157,7 +165,7 @@ impl ImportArgs {
     /// Why the import failed, as a phrase that follows the file's name, or `None` on success. Holdfast's own export (`is_own`) may have no
     /// orders, because a restore may write an empty file.
     fn fault(&self, report: &Report<'_>, is_own: bool) -> Option<String> {
-        let usable = [Action::New, Action::Entered, Action::Exists].into_iter().any(|action| report.count(action) > 0);
+        let usable = report.has_usable();
         match (report.count(Action::Wrong), report.count(Action::Refused)) {
             _ if report.count(Action::Double) > 0 => Some(format!("has {} {DOUBLES}", counted(report.count(Action::Double), "order"))),
             (0, 0) if report.count(Action::Differs) > 0 => {

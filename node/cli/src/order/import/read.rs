@@ -41,7 +41,7 @@ struct Survey {
 pub(super) fn orders(sheet: &Sheet, hints: &Hints, now: Time) -> Result<Orders, TableError> {
     let header = &sheet.header;
     header.check()?;
-    let mut reader = Reader::new(sheet, hints, now);
+    let mut reader = Reader::new(header, sheet.table.guess(), hints, now);
     let survey = Survey::of(sheet, &mut reader)?;
     let mut orders = Orders { changes: Spool::new()?, others: Spool::new()?, outside: BTreeSet::new() };
     let (mut current, mut waiting) = (None::<(String, Vec<OrderRow>)>, HashMap::<String, Vec<OrderRow>>::new());
@@ -96,6 +96,9 @@ impl Survey {
                 survey.replaced.insert(id.clone(), (links.0.unwrap_or_default(), links.1.unwrap_or_default()));
             }
             let is_next = id != previous;
+            if !is_next {
+                reader.header.signs.survey(row);
+            }
             // An id that reappears after other ids belongs to an order with scattered rows. `seen` has only hashes of ids, but a collision
             // is harmless: an order that is wrongly taken as scattered is still read correctly.
             if (is_next && !seen.insert(reader.hasher.hash_one(&id))) || survey.scattered.contains_key(&id) {
@@ -126,7 +129,7 @@ impl Survey {
 
 /// Returns a row's order id, or `None` for a row of no order, such as a total. Any other row without an id fails the whole file: it may
 /// belong to the order above, which would then be imported incomplete.
-fn id_of(reader: &Reader<'_>, row: &Row<'_>) -> Result<Option<String>, String> {
+pub(super) fn id_of(reader: &Reader<'_>, row: &Row<'_>) -> Result<Option<String>, String> {
     let is_blank = |part| Some(reader.cell(row, part)).is_some_and(|cell| cell.is_empty() || sums::is_label(cell));
     let is_sum = || is_blank(Part::Id) || row.cells.iter().skip(1).all(String::is_empty) && reader.header.column(Part::Id) == Some(0);
     if [Part::Sku, Part::Buyer, Part::Seats].into_iter().all(is_blank) && is_sum() {
@@ -139,13 +142,16 @@ fn id_of(reader: &Reader<'_>, row: &Row<'_>) -> Result<Option<String>, String> {
 /// Checks that the payment column contains ids. A column named `Payment` often has the method, status or amount instead.
 pub(super) fn check_payments(payments: &[(u64, String)], header: &Header) -> Result<(), TableError> {
     let distinct: HashSet<&String> = payments.iter().map(|(_, payment)| payment).collect();
-    let is_id = |payment: &&String| payment.contains(|c: char| c.is_ascii_digit()) && !is_amount(payment);
-    let has_ids = 2 * distinct.iter().filter(|payment| is_id(payment)).count() > payments.len();
+    let has_ids = 2 * distinct.iter().filter(|payment| is_payment_id(payment)).count() > payments.len();
     let Some((line, example)) = payments.first().filter(|_| !has_ids && !header.is_own && !header.is_payment_named) else { return Ok(()) };
     let heading = shown(header.heading(Part::Payment));
     let fault =
         format!("{} under {heading} looks like no id of a payment: name the column with --payment-column, or none with ''", shown(example));
     Err(TableError::Line { line: *line, fault })
+}
+
+pub(super) fn is_payment_id(text: &str) -> bool {
+    text.contains(|c: char| c.is_ascii_digit()) && !is_amount(text)
 }
 
 fn is_amount(text: &str) -> bool {

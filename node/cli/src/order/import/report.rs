@@ -11,6 +11,7 @@ use super::entry::{Action, Entry};
 use super::judge::Plan;
 use super::ledger::Balance;
 use super::limits::{SHOWN_ALIKE, SHOWN_NOTED, SHOWN_PLAIN};
+use super::places::Change;
 use crate::failure::Failure;
 use crate::order::show;
 use crate::output::{self, counted, or_dash};
@@ -29,6 +30,8 @@ pub(super) struct Report<'a> {
     /// How many orders have each note, and each kind of difference.
     notes: BTreeMap<String, usize>,
     differences: BTreeMap<String, u64>,
+    /// The first waiting places that the orders lower or end, and how many there are.
+    places: (Vec<[String; 5]>, usize),
     /// When the first and the last order were entered.
     period: Option<(Time, Time)>,
     sale: Option<String>,
@@ -39,8 +42,8 @@ impl<'a> Report<'a> {
     pub(super) fn begin(target: &'a Target, is_json: bool, plan: &Plan) -> Result<Self, Failure> {
         let export = (is_json || target.is_given()).then(|| target.begin(&HEADINGS, is_json).map(Export::without_progress)).transpose()?;
         let progress = Progress::of_items("importing", Some(plan.entries.count));
-        let (counts, shown, notes, differences) = Default::default();
-        Ok(Self { export, is_json, progress, counts, shown, notes, differences, period: None, sale: plan.sale.clone() })
+        let (counts, shown, notes, differences, places) = Default::default();
+        Ok(Self { export, is_json, progress, counts, shown, notes, differences, places, period: None, sale: plan.sale.clone() })
     }
 
     pub(super) fn add(&mut self, entry: Entry) -> Result<(), Failure> {
@@ -51,6 +54,10 @@ impl<'a> Report<'a> {
         }
         for kind in &entry.differences {
             *self.differences.entry(kind.clone()).or_default() += 1;
+        }
+        for change in entry.places.iter().filter(|_| matches!(entry.action, Action::New | Action::Entered)) {
+            self.places.0.extend((self.places.1 < SHOWN_NOTED).then(|| place_row(&entry, change)));
+            self.places.1 += 1;
         }
         if let Some(at) = entry.entered_at {
             self.period = Some(self.period.map_or((at, at), |(first, last)| (first.min(at), last.max(at))));
@@ -95,6 +102,11 @@ impl<'a> Report<'a> {
         self.counts.get(&action).copied().unwrap_or(0)
     }
 
+    /// Whether any order of the file is or will be in the cluster.
+    pub(super) fn has_usable(&self) -> bool {
+        [Action::New, Action::Entered, Action::Exists].into_iter().any(|action| self.count(action) > 0)
+    }
+
     /// Completes the output file and prints the summary. With JSON, the last line has the counts, the stock and the remarks.
     pub(super) fn finish(mut self, method: &str, stock: &[Balance], remarks: &[String], is_preview: bool) -> Result<(), Failure> {
         self.progress.clear();
@@ -110,9 +122,16 @@ impl<'a> Report<'a> {
         let mut lines = vec![method.to_owned()];
         lines.extend(output::trimmed_table_lines(["LINE", "ID", "ACTION", "ORDER", "BUYER", "ITEMS", "PLACED", "NOTE"], &rows));
         lines.extend((unshown > 0).then(|| format!("and {unshown} more{}", if export.is_none() { ": --out FILE lists all" } else { "" })));
-        output::lines(&[lines, stock_lines(stock), remarks].concat())?;
+        output::lines(&[lines, stock_lines(stock), self.place_lines(), remarks].concat())?;
         export.map_or(Ok(()), |export| export.finish("row"))?;
         output::line(&self.summary(is_preview))
+    }
+
+    fn place_lines(&self) -> Vec<String> {
+        let (rows, count) = &self.places;
+        let table = (*count > 0).then(|| output::table_lines(["WAITING BUYER", "LINE", "TICKET", "PLACE", "BY ORDER"], rows));
+        let more = (*count > rows.len()).then(|| format!("and {} more: the notes in --out FILE mark their orders", count - rows.len()));
+        table.into_iter().flatten().chain(more).collect()
     }
 
     fn summary(&self, is_preview: bool) -> String {
@@ -144,6 +163,11 @@ pub(super) fn stock_lines(stock: &[Balance]) -> Vec<String> {
     let pair = |pair: Option<[u64; 2]>| or_dash(pair.map(|[before, after]| format!("{before} -> {after}")));
     let rows: Vec<_> = stock.iter().map(|it| [it.sku.clone(), it.units.to_string(), pair(it.stock), pair(it.available)]).collect();
     if rows.is_empty() { Vec::new() } else { output::table_lines(["SKU", "UNITS", "STOCK", "AVAILABLE"], &rows) }
+}
+
+fn place_row(entry: &Entry, Change { sku, ticket, units: [before, after] }: &Change) -> [String; 5] {
+    let after = if *after == 0 { "ends".to_owned() } else { after.to_string() };
+    [entry.buyer.clone(), sku.clone(), ticket.to_string(), format!("{before} -> {after}"), entry.id.clone()]
 }
 
 fn items(entry: &Entry) -> String {

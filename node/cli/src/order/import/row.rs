@@ -11,8 +11,8 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::columns::{Header, Hints, Part};
 use super::dates::{DateError, Dates};
-use super::sheet::Sheet;
-use super::signs::{Meaning, Role};
+use super::limits::TELEPHONE_DIGITS;
+use super::signs::{Meaning, Role, is_partial, is_set};
 use crate::output::word;
 use crate::seats::{self, read_names};
 use crate::sheet::cells::{self, FORMULA_ERRORS, flag, is_digits, shown};
@@ -21,17 +21,20 @@ use crate::sheet::header::folded;
 use crate::sheet::{Doubt, Row};
 
 // Known statuses, in lower case without spaces. Ambiguous ones such as `processing` are in neither list.
-const PAID: &str = "paid confirmed completed complete bezahlt";
-const UNPAID: &str = "held released expired cancelled canceled refunded pending pendingpayment unpaid notpaid failed voided draft \
-                      storniert erstattet unbezahlt";
+pub(super) const PAID: &str = "paid confirmed completed complete bezahlt";
+pub(super) const UNPAID: &str = "held released expired cancelled canceled refunded pending pendingpayment unpaid notpaid failed voided \
+                                 draft storniert erstattet unbezahlt";
 /// What databases and programs write for an empty cell.
 const NOTHING: [&str; 5] = ["null", "nan", "n/a", "\\N", "-"];
 const RETIRED: &str = "its SKU was retired, and another may have the name now: if it is the same, empty the cell under \"retired\"";
+const TELEPHONE: &str = "its buyer is a telephone number, and keeps only + and the digits: your shop must name her so too";
 
 /// A row of an order.
 pub(super) struct OrderRow {
     pub(super) line: u64,
     /// Whether the row's status means "paid". `None` if the status cell is empty, and an error if the status is unknown.
+    pub(super) status: Result<Option<bool>, String>,
+    /// The same, but false if `--unpaid-if` leaves the row out.
     pub(super) is_paid: Result<Option<bool>, String>,
     /// The parsed cells. An error is ignored if the row is unpaid.
     pub(super) content: Result<Content, String>,
@@ -39,11 +42,18 @@ pub(super) struct OrderRow {
     pub(super) digest: u64,
     pub(super) kind: Kind,
     pub(super) role: Role,
-    /// Whether `--unpaid-if` leaves it out. `None` if its cell for that is empty.
-    pub(super) is_marked: Option<bool>,
+    /// For each `--unpaid-if`: whether it leaves the row out, or `None` if its cell is empty.
+    pub(super) unpaid: Vec<Option<bool>>,
     pub(super) other_id: Option<String>,
     /// The id of the payment, even if `content` is an error.
     pub(super) payment: Option<String>,
+}
+
+impl OrderRow {
+    /// Whether `--unpaid-if` leaves it out.
+    pub(super) fn is_marked(&self) -> bool {
+        self.unpaid.contains(&Some(true))
+    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -68,6 +78,8 @@ pub(super) struct Content {
     pub(super) metadata: Option<Metadata>,
     /// The order line that the row adds or returns.
     pub(super) item: Option<LineInfo>,
+    /// How many of its units `--subtract` takes away.
+    pub(super) cancelled: u32,
     pub(super) note: Option<String>,
 }
 
@@ -81,9 +93,9 @@ pub(super) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn new(sheet: &'a Sheet, hints: &'a Hints, now: Time) -> Self {
-        let dates = Dates::new(if sheet.header.is_own { Some(TimeZone::UTC) } else { hints.time_zone.clone() }, hints.date_order);
-        Self { header: &sheet.header, hints, guess: sheet.table.guess(), dates, now, hasher: RandomState::new() }
+    pub(super) fn new(header: &'a Header, guess: Option<Guess>, hints: &'a Hints, now: Time) -> Self {
+        let dates = Dates::new(if header.is_own { Some(TimeZone::UTC) } else { hints.time_zone.clone() }, hints.date_order);
+        Self { header, hints, guess, dates, now, hasher: RandomState::new() }
     }
 
     /// The order's id, with numbers normalized. Programs turn `00123` into `123` or `123.0`, and a file that was saved again must not
@@ -95,9 +107,11 @@ impl<'a> Reader<'a> {
     /// Parses a row. Fails only if the dates need an option such as `--time-zone`. Other errors are stored in the result.
     pub(super) fn read(&self, row: &Row<'_>) -> Result<OrderRow, DateError> {
         let cell = [Part::Date, Part::Created].into_iter().map(|part| self.cell(row, part)).find(|cell| !cell.is_empty());
-        let kind = self.kind(row);
+        let (kind, status, unpaid) = (self.kind(row), self.status(row), self.header.signs.unpaid(row));
+        let is_marked = unpaid.contains(&Some(true));
         let content = match cell.map(|cell| self.dates.read(cell)).transpose() {
             Ok(Some(time)) if time > self.now => Err(format!("its time {time} is in the future: check --date-column and --time-zone")),
+            Ok(time) if is_marked && kind != Kind::Return => self.details(row, time),
             Ok(time) => self.content(row, kind, time),
             Err(error @ DateError::Malformed(_)) => Err(error.to_string()),
             Err(error) => return Err(error),
@@ -106,12 +120,13 @@ impl<'a> Reader<'a> {
         let payment = self.visible(row, Part::Payment, "payment").unwrap_or_default();
         Ok(OrderRow {
             line: row.line,
-            is_paid: self.is_paid(row),
+            is_paid: if is_marked { Ok(Some(false)) } else { status.clone() },
+            status,
             content,
             digest: self.hasher.hash_one(&row.cells),
             kind,
             role,
-            is_marked: self.header.signs.is_unpaid(row),
+            unpaid,
             other_id,
             payment,
         })
@@ -139,10 +154,8 @@ impl<'a> Reader<'a> {
         row.cell(self.header.column(part))
     }
 
-    pub(super) fn is_paid(&self, row: &Row<'_>) -> Result<Option<bool>, String> {
-        if self.header.signs.is_unpaid(row) == Some(true) {
-            return Ok(Some(false));
-        }
+    /// Whether the row's status means "paid". `None` if its cell is empty.
+    pub(super) fn status(&self, row: &Row<'_>) -> Result<Option<bool>, String> {
         let cell = self.cell(row, Part::Status);
         if cell.is_empty() {
             return Ok(self.header.column(Part::Status).is_none().then_some(true));
@@ -158,7 +171,7 @@ impl<'a> Reader<'a> {
         } else if is_among(UNPAID) || is_answer("0") {
             Ok(Some(false))
         } else {
-            Err(format!("is the status {} paid? Add --paid {1} or --unpaid {1}", shown(cell), word(cell)))
+            Err(format!("is the status {} paid? Add {}", shown(cell), status_options(cell)))
         }
     }
 
@@ -166,7 +179,6 @@ impl<'a> Reader<'a> {
         if kind != Kind::Outside && !matches!(self.cell(row, Part::Retired), "" | "unknown") {
             return Err(RETIRED.to_owned());
         }
-        let has_id_as_reference = self.header.column(Part::Reference).is_none() && !self.header.is_own;
         let (choices, headings) = (&self.hints.choices, &self.header.headings);
         let mark = |meaning| self.header.signs.marks(row, meaning).first().copied().filter(|_| kind != Kind::Return);
         if let Some(at) = mark(Meaning::Unknown) {
@@ -177,7 +189,19 @@ impl<'a> Reader<'a> {
         if self.header.signs.is_undecided(row) && self.text(row, Part::Sku)?.is_some_and(|sku| choices.takes(&sku)) {
             return Err("its cell for --where is empty: fill it, or leave the row out with --sale".to_owned());
         }
-        let buyer = self.visible(row, Part::Buyer, "buyer")?.filter(|buyer| !choices.guests || buyer != "0");
+        let details = self.details(row, placed_at)?;
+        let item = if matches!(kind, Kind::Item | Kind::Return) { self.item(row, kind == Kind::Return)? } else { None };
+        let units = item.as_ref().map_or(0, |item| item.quantity);
+        let cancelled = if matches!(kind, Kind::Item | Kind::Details) { self.cancelled(row, units)? } else { 0 };
+        let note = mark(Meaning::Paid).map(|at| format!("it counts as paid, but has a value under {}", shown(&headings[at])));
+        Ok(Content { item, cancelled, note: note.or(details.note), ..details })
+    }
+
+    /// What a row says about its whole order.
+    fn details(&self, row: &Row<'_>, placed_at: Option<Time>) -> Result<Content, String> {
+        let has_id_as_reference = self.header.column(Part::Reference).is_none() && !self.header.is_own;
+        let (buyer, choices) = (self.buyer(row)?, &self.hints.choices);
+        let is_shortened = buyer.is_some() && telephone(cells::unguarded(self.cell(row, Part::Buyer))).is_some();
         Ok(Content {
             buyer: buyer.map(|buyer| if choices.lowercase_buyers { buyer.to_ascii_lowercase() } else { buyer }),
             reference: self.text(row, if has_id_as_reference { Part::Id } else { Part::Reference })?,
@@ -185,9 +209,30 @@ impl<'a> Reader<'a> {
             replaces: self.text(row, Part::Replaces)?,
             placed_at,
             metadata: self.metadata(row)?,
-            item: if matches!(kind, Kind::Item | Kind::Return) { self.item(row, kind == Kind::Return)? } else { None },
-            note: mark(Meaning::Paid).map(|at| format!("it counts as paid, but has a value under {}", shown(&headings[at]))),
+            item: None,
+            cancelled: 0,
+            note: is_shortened.then(|| TELEPHONE.to_owned()),
         })
+    }
+
+    pub(super) fn buyer(&self, row: &Row<'_>) -> Result<Option<String>, String> {
+        let buyer = self.visible(row, Part::Buyer, "buyer");
+        let buyer = buyer.or_else(|fault| self.whole(row, Part::Buyer)?.and_then(|text| telephone(&text)).map(Some).ok_or(fault))?;
+        Ok(buyer.filter(|buyer| !self.hints.choices.guests || buyer != "0"))
+    }
+
+    /// The sum of the columns of `--subtract`. Some shops write cancelled units as negative numbers.
+    fn cancelled(&self, row: &Row<'_>, units: u32) -> Result<u32, String> {
+        let mut sum = 0;
+        for at in self.header.signs.subtracted.iter().filter(|at| is_set(row.cell(**at))) {
+            let heading = || shown(&self.header.headings[*at]);
+            let read = cells::units(row.cell(*at), self.hints.decimal_mark).map_err(|error| format!("under {}, {error}", heading()))?;
+            sum = u32::try_from(read.unsigned_abs()).unwrap_or(u32::MAX).saturating_add(sum);
+            if sum > units {
+                return Err(format!("it has {units} units, but {sum} to subtract with those under {}", heading()));
+            }
+        }
+        Ok(sum)
     }
 
     fn item(&self, row: &Row<'_>, is_return: bool) -> Result<Option<LineInfo>, String> {
@@ -197,7 +242,7 @@ impl<'a> Reader<'a> {
             return if seats.is_empty() && units.is_empty() {
                 Ok(None)
             } else {
-                Err("the row has no SKU: --sale leaves such rows out".to_owned())
+                Err("the row has no SKU: see --sku-column, or leave such rows out with --sale".to_owned())
             };
         };
         let quantity = match units {
@@ -218,7 +263,7 @@ impl<'a> Reader<'a> {
         Ok(Some(item))
     }
 
-    fn metadata(&self, row: &Row<'_>) -> Result<Option<Metadata>, String> {
+    pub(super) fn metadata(&self, row: &Row<'_>) -> Result<Option<Metadata>, String> {
         let Some(text) = self.whole(row, Part::Metadata)? else { return Ok(None) };
         let fits = |metadata: &Metadata| serde_json::to_string(metadata).is_ok_and(|text| text.len() <= MAX_METADATA_BYTES);
         let wrong = || format!("{} is no JSON object of up to {MAX_METADATA_BYTES} bytes: see --metadata-column", shown(&text));
@@ -272,6 +317,28 @@ impl<'a> Reader<'a> {
         };
         Ok(Some(if is_ascii || part == Part::Metadata { text } else { text.nfc().collect() }).filter(|text| !text.is_empty()))
     }
+}
+
+/// The options that settle an unknown status. An order with a partial refund still has paid units.
+pub(super) fn status_options(status: &str) -> String {
+    let named = word(status);
+    if is_partial(status) {
+        format!("--paid {named}, after you have lowered the units of partly refunded orders")
+    } else {
+        format!("--paid {named} or --unpaid {named}")
+    }
+}
+
+/// A telephone number with spaces as a buyer's name, which can have none: its `+` and its digits. `None` for any other text.
+pub(super) fn telephone(text: &str) -> Option<String> {
+    // Phones put invisible marks of direction around a number.
+    let is_gap = |c: char| c.is_whitespace() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2010}'..='\u{2013}');
+    if !text.contains(is_gap) || !text.chars().all(|c| c.is_ascii_digit() || is_gap(c) || "+-()./".contains(c)) {
+        return None;
+    }
+    let number: String = text.replace("(0)", "").chars().filter(|c| c.is_ascii_digit() || *c == '+').collect();
+    let digits = number.strip_prefix('+').unwrap_or(&number);
+    (is_digits(digits) && TELEPHONE_DIGITS.contains(&digits.len())).then_some(number)
 }
 
 /// Normalizes a whole number: removes a `#`, leading zeros and thousands separators, and converts full-width digits. `None` if `text` is

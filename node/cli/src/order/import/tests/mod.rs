@@ -1,6 +1,9 @@
 //! Tests that a file of orders is parsed correctly, or that the error names the wrong line. Tests that need a cluster are in
 //! `tests/system/order_import.rs`.
 
+mod advice;
+mod cancels;
+
 use std::fmt::Write as _;
 
 use clap::Parser;
@@ -14,8 +17,8 @@ use super::choices::Scope;
 use super::columns::Hints;
 use super::dates::{DateOrder, Dates, read_zone};
 use super::entry::{Action, Entry};
+use super::read;
 use super::sheet::Sheet;
-use super::{needs, read};
 use crate::order::show;
 use crate::sheet::limits::BLOCK_BYTES;
 use crate::spreadsheet::Target;
@@ -32,7 +35,9 @@ struct Options {
 
 /// `--sale` stands for the SKUs `tee` and `cap`.
 fn prepared(options: &str, bytes: impl AsRef<[u8]>) -> (tempfile::NamedTempFile, Hints) {
-    let (file, mut hints) = (tempfile::NamedTempFile::new().unwrap(), Options::parse_from(format!("x {options}").split_whitespace()).hints);
+    // A `~` stands for a space within a value.
+    let words = ["x"].into_iter().chain(options.split_whitespace()).map(|word| word.replace('~', " "));
+    let (file, mut hints) = (tempfile::NamedTempFile::new().unwrap(), Options::parse_from(words).hints);
     std::fs::write(&file, bytes).unwrap();
     hints.choices.scope = hints.choices.sale.first().map(|_| Scope::new(&["tee".into(), "cap".into()], Vec::new()));
     (file, hints)
@@ -106,9 +111,9 @@ fn an_order_that_looks_cancelled_enters_only_if_asked() {
         let text =
             format!("Order,Status,Buyer,SKU,Qty,Refundable,{heading}\n1,paid,a,tee,1,yes,{no}\n2,paid,b,tee,1,,{yes}\n2,,,cap,1,,\n");
         let unpaid = format!("--unpaid-if {heading}{}", if no == "shipped" { "=Canceled" } else { "" });
-        for (option, second) in
-            [("", "3 2 wrong"), (&unpaid, "3 2 unpaid"), (&format!("--paid-despite {heading}"), "3 2 new b tee:1 cap:1")]
-        {
+        // The status of a ticket says nothing about the next row.
+        let marked = if no == "shipped" { "3 2 wrong" } else { "3 2 unpaid" };
+        for (option, second) in [("", "3 2 wrong"), (&unpaid, marked), (&format!("--paid-despite {heading}"), "3 2 new b tee:1 cap:1")] {
             assert_eq!(outline(option, &text), ["2 1 new a tee:1", second], "{heading}");
         }
     }
@@ -137,21 +142,6 @@ fn returned_units_are_subtracted_and_a_variant_is_not_added_to_its_parent() {
             assert_eq!(outline(option, &text), [read], "{heading}");
         }
     }
-}
-
-#[test]
-fn one_run_finds_all_options_that_a_file_needs() {
-    let text = "Order,Id,Status,Customer,Email,SKU,Qty,Date,Payment,Voided,Price\n1,7,processing,,,tee,1.000,03/04/2026,Card,,5\n\
-                1,7,,,,tee,1.000,,,,0\n1,7,,,,,1,,,,2\n2,8,paid,b,b,tee,1,,Card,yes,5\n";
-    let (file, hints) = prepared("", text);
-    let sheet = Sheet::open(file.path(), &hints).unwrap();
-    let said = format!("{} {:?}", sheet.header.check().unwrap_err(), needs::of(&sheet, &hints, None));
-    let options = "--id-column=Order --buyer-column=Email --paid=processing --guests --decimal-mark=point --date-order=dmy --time-zone=UTC \
-                   --payment-column= --unpaid-if=Voided --same-sku=once --sale=drop";
-    for option in options.split(' ') {
-        assert!(said.contains(option.split('=').next().unwrap()), "{option}: {said}");
-    }
-    assert_eq!(outline(options, text), ["2 1 new guest-1 tee:1", "5 2 unpaid"]);
 }
 
 #[test]

@@ -1,0 +1,124 @@
+//! Foresees what each order does to its buyer's waiting place in a line, so that the preview can name those places.
+
+use std::collections::{BTreeMap, HashMap};
+
+use clap::ValueEnum;
+use holdfast_api::limits::MAX_PAGE;
+use holdfast_api::{LineInfo, PlaceStatus, PlacesQuery, Problem, ProblemType};
+use holdfast_client::{Client, ClientError};
+use holdfast_inventory::Level;
+use serde::{Deserialize, Serialize};
+
+use super::entry::Entry;
+use super::ledger::Ledger;
+
+/// What an order takes of its buyer's waiting place.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum Share {
+    /// Its own units of the goods that the place has chosen.
+    Lower,
+    /// The whole place, whatever goods of that sale the order has.
+    End,
+}
+
+/// A waiting place that an order lowers or ends.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Change {
+    /// The SKU or sale that has the line.
+    pub(super) sku: String,
+    pub(super) ticket: u32,
+    /// The units that it waits for, before and after the order. It ends at 0.
+    pub(super) units: [u32; 2],
+}
+
+pub(super) struct Places {
+    share: Share,
+    /// The cluster's level. `None` if no line was read yet, or the key may not read it.
+    level: Option<Level>,
+    /// The waiting places of each top sale that was read, by buyer.
+    lines: HashMap<String, HashMap<String, Waiting>>,
+    has_lowered: bool,
+    has_changed: bool,
+}
+
+struct Waiting {
+    ticket: u32,
+    units: u32,
+    /// Empty in the line of a single SKU.
+    choices: Vec<String>,
+}
+
+impl Places {
+    pub(super) fn new(share: Share) -> Self {
+        Self { share, level: None, lines: HashMap::new(), has_lowered: false, has_changed: false }
+    }
+
+    /// Records in a new order which places it changes.
+    pub(super) async fn take(&mut self, client: &Client, ledger: &Ledger, entry: &mut Entry) -> Result<(), ClientError> {
+        let mut by_sale = BTreeMap::<&str, Vec<&LineInfo>>::new();
+        for (sale, line) in entry.lines.iter().filter_map(|line| Some((ledger.top(&line.sku)?, line))) {
+            by_sale.entry(sale).or_default().push(line);
+        }
+        for (sale, lines) in by_sale {
+            if !self.lines.contains_key(sale) {
+                self.read(client, sale).await?;
+            }
+            entry.places.extend(self.change(sale, &entry.buyer, &lines));
+        }
+        let [lowers, ends] = [false, true].map(|ends| entry.places.iter().any(|change| (change.units[1] == 0) == ends));
+        let notes = [(lowers, "it lowers its buyer's waiting place"), (ends, "it ends its buyer's waiting place")];
+        notes.into_iter().filter(|(applies, _)| *applies).for_each(|(_, note)| entry.add_note(note));
+        // The field would raise the level, and below it an import ends the place anyway.
+        entry.settles_place = ends && self.share == Share::End && self.reaches(Level::ENTERED_LOWERS_PLACE);
+        (self.has_lowered, self.has_changed) = (self.has_lowered || lowers, self.has_changed || lowers || ends);
+        Ok(())
+    }
+
+    /// What the merchant can do about the changed places.
+    pub(super) fn remarks(&self) -> impl Iterator<Item = String> {
+        let level = Level::ENTERED_LOWERS_PLACE;
+        let older =
+            format!("Below level {level}, an order ends its buyer's whole place. An operator can run `holdfast level raise` first.");
+        let may_be_older = self.has_changed && self.share == Share::Lower && self.level.is_none_or(|known| known < level);
+        let other_way = self.has_lowered.then(|| "If these orders stand for their buyers' whole places, add --places end.".to_owned());
+        other_way.into_iter().chain(may_be_older.then_some(older))
+    }
+
+    fn reaches(&self, rule: Level) -> bool {
+        self.level.is_none_or(|level| level >= rule)
+    }
+
+    fn change(&mut self, sale: &str, buyer: &str, lines: &[&LineInfo]) -> Option<Change> {
+        let (settles, lowers) = (self.reaches(Level::ENTERED_SETTLES_PLACE), self.reaches(Level::ENTERED_LOWERS_PLACE));
+        let place = self.lines.get_mut(sale)?.get_mut(buyer).filter(|place| settles && place.units > 0)?;
+        let chosen = lines.iter().filter(|line| place.choices.is_empty() || place.choices.contains(&line.sku));
+        let left = match chosen.map(|line| line.quantity).sum() {
+            _ if lowers && self.share == Share::End => 0,
+            0 => return None,
+            units if lowers => place.units.saturating_sub(units),
+            _ => 0,
+        };
+        Some(Change { sku: sale.to_owned(), ticket: place.ticket, units: [std::mem::replace(&mut place.units, left), left] })
+    }
+
+    async fn read(&mut self, client: &Client, sale: &str) -> Result<(), ClientError> {
+        let (mut query, mut waiting) = (PlacesQuery::default(), HashMap::new());
+        (query.status, query.from, query.limit) = (Some(PlaceStatus::Waiting), Some(0), Some(MAX_PAGE));
+        while query.from.is_some() {
+            let page = match client.places(sale, &query).await {
+                Err(error) if error.problem().and_then(Problem::kind) == Some(ProblemType::NoLine) => break,
+                page => page?,
+            };
+            for shown in page.places {
+                waiting
+                    .insert(shown.place.buyer, Waiting { ticket: shown.place.ticket, units: shown.place.quantity, choices: shown.choices });
+            }
+            query.from = page.next;
+        }
+        if self.level.is_none() && !waiting.is_empty() {
+            self.level = client.cluster().await.ok().map(|cluster| Level(cluster.level));
+        }
+        self.lines.insert(sale.to_owned(), waiting);
+        Ok(())
+    }
+}
