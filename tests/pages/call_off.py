@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """With a merchant's key and a node down, a call-off breaks off three times, in browsers and a terminal. All then have one list of refunds,
-which equals a count from the feed. HOLDFAST_ORDERS sets the number of orders. Needs chromium and axe-core."""
+which equals a count from the feed. The merchant chooses for items that are retired or over.
+HOLDFAST_ORDERS sets the number of orders. Needs chromium and axe-core."""
 
 import csv
 import io
@@ -16,7 +17,7 @@ from http.client import HTTPConnection
 from typing import Any
 
 from harness import PATIENCE_SECONDS, call, until
-from office import act, confirm_call_off, console, downloaded, says
+from office import act, confirm_call_off, console, downloaded, field, says
 from playwright.sync_api import Page, expect
 from stage import PATIENCE_MS, Stage, serving, staged
 from trade import key_of
@@ -176,7 +177,7 @@ def a_call_off_that_breaks_off_three_times_has_one_list(stage: Stage) -> None:
     due = paid + 1 - 2 * len(range(0, min(ORDERS, 1000), 100))
     for page in (third, second):
         says(page, "The sale is called off")
-        says(page, f"{due:,} refunds for your shop to make")
+        says(page, f"{due:,} refunds of the call-off")
         expect(page.locator("main")).not_to_contain_text("It broke off")
     expect(third.locator("img[src=x]")).to_have_count(0)
     stage.look(third, "call-off-done")
@@ -205,7 +206,60 @@ def reopening_does_what_it_warns_of(stage: Stage) -> None:
     until("the offer", lambda: stage.call("GET", "/v1/skus/gala")["held"] == 15, serving(page))
     page = console(stage, "sales/gala/call-off", key_of(stage, "merchant"))
     act(page, "List earlier refunds")
-    says(page, "for your shop to make")
+    says(page, "of the call-off")
+
+
+def festival(stage: Stage, sale: str) -> None:
+    """Its early birds are retired, Friday was played, and Sunday is on sale. Each has one buyer of its name."""
+    stage.run("sale", "create", sale)
+    for name in ("early", "friday", "sunday"):
+        stage.run("sku", "create", f"{sale}-{name}", "--sale", sale, "--stock", 9)
+        as_shop(stage, "/v1/orders", {"buyer": name, "lines": [line(f"{sale}-{name}", 2)], "confirm": True})
+    stage.run("sku", "close", f"{sale}-early")
+    stage.run("sku", "retire", f"{sale}-early", "--apply")
+    stage.run("sku", "set", f"{sale}-friday", "--closes-at", "2020-01-01T00:00:00Z")
+
+
+def refunded(stage: Stage, sale: str) -> list[str]:
+    return sorted(refund["buyer"] for refund in stage.call("GET", f"/v1/skus/{sale}/refunds")["refunds"] if refund["in_call_off"])
+
+
+def the_merchant_chooses_for_items_that_are_retired_or_over(stage: Stage) -> None:
+    festival(stage, "fest")
+    page = console(stage, "sales/fest/call-off", key_of(stage, "merchant"))
+    rows = page.get_by_role("table", name="Who gets money back").locator("tbody tr")
+    expect(rows).to_contain_text(["retired2you choose", "over since", "on sale2get a refund"])
+    stage.look(page, "call-off-items")
+    act(page, "Call it off")
+    confirm_call_off(page, "fest")
+    says(page, "Choose whether its buyers get their money back")
+    stage.look(page, "call-off-choice")
+    assert "halt" not in stage.call("GET", "/v1/skus/fest")
+    field(page, "fest-early").select_option("refund")
+    field(page, "fest-friday").select_option("spare")
+    confirm_call_off(page, "fest")
+    says(page, "2 refunds of the call-off")
+    says(page, "Retired items stay sold")
+    stage.look(page, "call-off-kept")
+    assert refunded(stage, "fest") == ["early", "sunday"]
+
+    act(page, "Refund some of them")
+    field(page, "fest-friday").select_option("refund")
+    confirm_call_off(page, "fest")
+    says(page, "3 refunds of the call-off")
+
+
+def a_terminal_asks_for_each_of_them(stage: Stage) -> None:
+    festival(stage, "fair")
+    env = stage.environment() | {"HOLDFAST_KEY": key_of(stage, "merchant")}
+    for answers, code, buyers in ((b"yes\n\n", 1, []), (b"yes\nno\n", 0, ["early", "sunday"])):
+        keyboard, terminal = os.openpty()
+        os.write(keyboard, answers)
+        words = [stage.program, "sale", "call-off", "fair", "--apply"]
+        done = subprocess.run(words, env=env, stdin=terminal, stderr=terminal, stdout=subprocess.PIPE, timeout=60, check=False)
+        assert (done.returncode, refunded(stage, "fair")) == (code, buyers), os.read(keyboard, 9999)
+        os.close(keyboard)
+        os.close(terminal)
 
 
 if __name__ == "__main__":
@@ -214,3 +268,4 @@ if __name__ == "__main__":
         running.ask_for_keys()
         set_up(running)
         running.play(a_call_off_that_breaks_off_three_times_has_one_list, reopening_does_what_it_warns_of)
+        running.play(the_merchant_chooses_for_items_that_are_retired_or_over, a_terminal_asks_for_each_of_them)

@@ -321,7 +321,7 @@ def the_show_is_called_off_and_that_goes_on_after_an_interruption(stage: Stage) 
     press(page.get_by_role("button", name="Continue the call-off"))
     confirm_call_off(page, "hamlet")
     says(page, "The sale is called off")
-    says(page, "4 refunds for your shop to make")
+    says(page, "4 refunds of the call-off")
     stage.look(page, "after-refunds")
 
     page.get_by_role("button", name="Download the refunds").focus()

@@ -140,7 +140,7 @@ def a_call_off_asks_for_the_name_and_the_merchant_reads_who_did_what(stage: Stag
     stage.look(page, "season-call-off")
     assert "halt" not in stage.call("GET", "/v1/skus/tosca")
     confirm_call_off(page, "tosca premiere")
-    says(page, "3 refunds for your shop to make")
+    says(page, "3 refunds of the call-off")
     follow(page, "Log")
     says(page, MARKUP)
     stage.look(page, "season-log")

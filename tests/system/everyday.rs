@@ -108,6 +108,46 @@ async fn a_repeated_call_off_lists_all_refunds_spares_retired_goods_and_its_end_
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_call_off_names_the_items_that_are_retired_or_over_and_follows_the_choice() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    let shop = Operator(&cluster, "");
+    for (sale, options, buyers) in [
+        ("a", "", json!(["sun", "fri"])),
+        ("b", " --past refund", json!(["sun", "fri", "early"])),
+        ("c", " --past spare", json!(["sun"])),
+        ("d", " --refund d-early --spare d-fri", json!(["sun", "early"])),
+    ] {
+        shop.run(&format!("sale create {sale}")).await?;
+        for item in ["early", "fri", "sun"] {
+            shop.run(&format!("sku create {sale}-{item} --sale {sale} --stock 9")).await?;
+            shop.run(&format!("buy {sale}-{item}:2 --buyer {item} --confirm")).await?;
+        }
+        shop.run_all(&[&format!("sku close {sale}-early"), &format!("sku retire {sale}-early --apply")]).await?;
+        shop.run(&format!("sku set {sale}-fri --closes-at 2020-01-01T00:00Z")).await?;
+        shop.is_refused(&format!("sale call-off {sale} --spare fri --apply"), "has no item fri").await?;
+        let preview = shop.run(&format!("sale call-off {sale}{options}")).await?;
+        let items: Value = (0..3).map(|at| json!([preview["items"][at]["state"], preview["items"][at]["paid"]])).collect();
+        assert_eq!(items, json!([["retired", 2], ["over", 2], ["open", 2]]));
+        assert_eq!(preview["to_cancel"].as_u64(), buyers.as_array().map(|buyers| buyers.len() as u64));
+
+        for run in ["first", "repeated"] {
+            let said = shop.enter(&format!("sale call-off {sale}{options} --apply")).await?;
+            ensure!(said.code == Some(0) && said.stderr.contains("get no refund") == options.is_empty(), "{run}: {said:?}");
+        }
+        // A later run without the options keeps what was spared.
+        let done = shop.run(&format!("sale call-off {sale} --apply")).await?;
+        let refunded = done["refunds"].as_array().into_iter().flatten().filter(|refund| refund["in_call_off"] == true);
+        assert_eq!((refunded.map(|refund| refund["buyer"].clone()).collect::<Value>(), &done["units_left"]), (buyers, &json!(0)));
+    }
+
+    shop.run_all(&["sale create e", "sku create e-fri --sale e --stock 9", "sku create e-sun --sale e --stock 9"]).await?;
+    shop.run_all(&["buy e-fri --buyer ann --confirm", "buy e-fri --buyer bob", "sku set e-fri --closes-at 2020-01-01T00:00Z"]).await?;
+    shop.is_refused("sale call-off e --past spare --apply", "e-fri stays sold only if it can be retired").await?;
+    ensure!(shop.run("sku show e").await?["halt"].is_null() && shop.enter("order cancel --sale e").await?.stderr.contains("over: e-fri"));
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn without_the_level_only_the_older_command_calls_an_event_off() -> Result<()> {
     let mut cluster = Cluster::shared(crate::options().founded_at(12)).await?;
     Operator(&cluster, "").run_all(&["sku create gig --stock 9 --late-confirm", "buy gig --buyer ann --confirm"]).await?;

@@ -1,7 +1,7 @@
 //! `holdfast sku call-off`: calls a sale off, cancels its orders, and shows the payments that the shop must refund.
 //!
-//! It differs from `order cancel --sku` in two ways, as the console does. It does not cancel the units of the sale's retired SKUs. And its
-//! list of refunds, which comes from the node, includes orders that somebody else has cancelled.
+//! It differs from `order cancel --sku` in two ways, as the console does. The merchant chooses which of the sale's `items` stay sold. And
+//! its list of refunds, which comes from the node, includes orders that somebody else has cancelled.
 
 use std::cell::Cell;
 
@@ -12,8 +12,9 @@ use holdfast_inventory::Level;
 use holdfast_node_export::refunds::{HEADINGS, in_call_off, is_of_earlier_call_off, rows};
 use serde::Serialize;
 
+use super::items::{Choices, Items};
 use super::report::{Action, Entry, Report};
-use super::{Job, broken_off, goods_of};
+use super::{Job, broken_off, contents, goods_of};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::history;
@@ -24,6 +25,7 @@ use crate::progress::Progress;
 use crate::spreadsheet::Target;
 
 const OUT: &str = "Write the refunds to this file. A name that ends with .xlsx gives a workbook. Default: print them";
+const MADE_ALREADY: &str = "If it refunds from webhooks or the feed, it makes those with a payment by itself. Make none twice.";
 
 #[derive(Debug, Args)]
 #[command(mut_arg("out", |out| out.help(OUT)), mut_arg("separator", |separator| separator.requires("out")))]
@@ -37,6 +39,8 @@ pub(crate) struct CallOffArgs {
     #[arg(long)]
     whole_orders: bool,
     #[command(flatten)]
+    choices: Choices,
+    #[command(flatten)]
     target: Target,
     #[command(flatten)]
     pub(crate) endpoints: Endpoints,
@@ -49,6 +53,8 @@ struct Summary<'a> {
     applied: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     call_off: Option<Halt>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    items: Option<&'a Items>,
     to_cancel: u64,
     to_release: u64,
     refused: Vec<Refused<'a>>,
@@ -84,6 +90,15 @@ impl CallOffArgs {
             }
             sku => sku?,
         };
+        let (under, mut retired) = contents(client, &sku).await?;
+        let mut items = Items::read(client, &sku, &under, &retired).await;
+        items.choose(&self.choices, &sku)?;
+        if self.apply && !self.endpoints.json {
+            items.ask()?;
+        }
+        // Goods with paid orders cannot be retired during a call-off.
+        items.retire_spared(client, self.apply).await?;
+        items.warning().filter(|_| self.apply).inspect(|warning| output::warning(&format!("warning: {warning}")));
         if self.apply {
             client.call_off_sku(&sku.sku).await.map_err(|error| not_called_off(&sku.sku, error))?;
             warn_below(
@@ -94,9 +109,13 @@ impl CallOffArgs {
             .await;
         }
         let failed = |failure: Failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure };
-        let goods = goods_of(client, &sku).await.map_err(failed)?;
-        let job =
-            Job { client, sku: &sku.sku, goods: &goods, retired: &[], whole_orders: self.whole_orders, met_old_order: Cell::new(false) };
+        // Goods may have entered the sale during the question.
+        let under = if self.apply { contents(client, &sku).await.map_err(failed)?.0 } else { under };
+        let mut goods = goods_of(&sku, under);
+        goods.retain(|goods| !items.spares(&goods.sku, false));
+        retired.retain(|goods| !items.spares(&goods.sku, true));
+        let (whole_orders, met_old_order) = (self.whole_orders, Cell::new(false));
+        let job = Job { client, sku: &sku.sku, goods: &goods, retired: &retired, whole_orders, met_old_order };
         let mut report = job.plan().await.map_err(failed)?;
         let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
         // List no refunds yet if a failure has left orders to cancel or release: the next run will list them all. Orders whose cancel
@@ -104,17 +123,19 @@ impl CallOffArgs {
         if outcome.is_err() && report.count(Action::Cancel) + report.count(Action::Release) > 0 {
             return outcome;
         }
-        self.show(client, Some(&report)).await.map_err(failed).and(outcome)
+        self.show(client, Some((&report, &items))).await.map_err(failed).and(outcome)
     }
 
     /// `work` is `None` if the sale is gone.
-    async fn show(&self, client: &Client, work: Option<&Report>) -> Result<(), Failure> {
+    async fn show(&self, client: &Client, work: Option<(&Report, &Items)>) -> Result<(), Failure> {
+        let (work, items) = work.unzip();
         let idle = Report { sku: self.sku.clone(), ..Report::default() };
         let report = work.unwrap_or(&idle);
         let refused = report.orders.iter().filter(|entry| entry.action == Action::Refused);
         let mut summary = Summary {
             sku: &report.sku,
             applied: self.apply,
+            items,
             to_cancel: report.count(Action::Cancel),
             to_release: report.count(Action::Release),
             refused: refused.map(|Entry { order, note, .. }| Refused { order, note }).collect(),
@@ -203,14 +224,17 @@ impl Summary<'_> {
             history::begins(self.history_begin),
             (self.others > 0).then_some(others),
             state,
+            (self.in_call_off > 0).then(|| MADE_ALREADY.to_owned()),
             (self.earlier > 0).then(|| {
                 format!("That includes {} of an earlier call-off, with a note. Make none twice.", counted(self.earlier, "refund"))
             }),
             report.is_some_and(|report| report.has_more).then(|| "There are more orders than one run takes.".into()),
+            self.items.filter(|_| !self.applied).and_then(Items::warning),
             (has_work && !self.applied).then(|| format!("{work}. Nothing was changed: repeat with --apply.")),
         ];
         let refused = self.refused.iter().map(|Refused { order, note }| format!("{order} cannot be cancelled: {note}"));
-        refused.chain(remarks.into_iter().flatten()).collect()
+        let items = self.items.filter(|items| !self.applied && has_work || items.spares_any()).map(Items::table).unwrap_or_default();
+        items.into_iter().chain(refused).chain(remarks.into_iter().flatten()).collect()
     }
 }
 

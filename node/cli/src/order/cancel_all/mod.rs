@@ -8,6 +8,7 @@
 //! the cluster's level.
 
 pub(crate) mod call_off;
+mod items;
 mod links;
 mod report;
 #[cfg(test)]
@@ -25,6 +26,7 @@ use holdfast_client::{Client, ClientError};
 use holdfast_node_process::stop;
 use tokio_util::sync::CancellationToken;
 
+use self::items::Items;
 use self::report::{Action, Entry, Report};
 use super::give_back::Return;
 use crate::failure::Failure;
@@ -54,9 +56,12 @@ pub(super) struct AllOrders {
 impl AllOrders {
     pub(super) async fn run(&self, client: &Client, json: bool) -> Result<(), Failure> {
         let sku = client.sku_info(self.sku.as_deref().unwrap_or_default()).await?;
-        let goods = goods_of(client, &sku).await?;
-        let mut retired = if sku.kind == SkuKind::Sale { client.audit_info(&sku.sku).await?.skus } else { Vec::new() };
-        retired.retain(|sku| sku.retired && sku.kind == SkuKind::Goods && sku.confirmed > 0);
+        let (under, retired) = contents(client, &sku).await?;
+        if let Some(names) = Items::read(client, &sku, &under, &[]).await.undecided() {
+            let way = format!("To keep their orders, use `holdfast sku call-off {}`", output::word(&sku.sku));
+            output::warning(&format!("warning: this also cancels the orders of items that are over: {names}. {way}"));
+        }
+        let goods = goods_of(&sku, under);
         if self.apply {
             // End the sale first, or the returned units would be sold again.
             end_sale(client, &sku.sku, &goods).await?;
@@ -76,12 +81,19 @@ impl AllOrders {
     }
 }
 
-/// Returns the SKUs whose units are to be cancelled. If `sku` is a sale, these are its goods that are not retired. Otherwise it is just
-/// `sku`.
-async fn goods_of(client: &Client, sku: &SkuInfo) -> Result<Vec<SkuInfo>, Failure> {
-    let mut goods = if sku.kind == SkuKind::Sale { sku::under(client, &sku.sku).await? } else { vec![sku.clone()] };
-    goods.retain(|sku| sku.kind == SkuKind::Goods);
-    Ok(goods)
+/// The goods and inner sales under a sale, and its retired goods with paid units. Both are empty if `sku` is no sale.
+async fn contents(client: &Client, sku: &SkuInfo) -> Result<(Vec<SkuInfo>, Vec<SkuUnits>), Failure> {
+    if sku.kind != SkuKind::Sale {
+        return Ok(Default::default());
+    }
+    let (under, mut retired) = (sku::under(client, &sku.sku).await?, client.audit_info(&sku.sku).await?.skus);
+    retired.retain(|sku| sku.retired && sku.kind == SkuKind::Goods && sku.confirmed > 0);
+    Ok((under, retired))
+}
+
+/// The goods `under` a sale, or else just `sku`.
+fn goods_of(sku: &SkuInfo, under: Vec<SkuInfo>) -> Vec<SkuInfo> {
+    under.into_iter().chain([sku.clone()]).filter(|sku| sku.kind == SkuKind::Goods).collect()
 }
 
 /// Calls the sale off. If the cluster's level is too low for that, it closes the sale and turns late confirms off instead. Closing alone
@@ -166,7 +178,9 @@ impl Job<'_> {
             {
                 continue;
             }
-            for entry in report.orders.iter_mut().filter(|entry| entry.returns.len() > 1 && units(entry) > 0) {
+            // An order without other goods of this sale is listed only if its retired SKU is one of them.
+            let has_others = |entry: &Entry| entry.returns.len() > 1 || entry.keeps.iter().any(|line| entry.retired.contains(&line.sku));
+            for entry in report.orders.iter_mut().filter(|entry| has_others(entry) && units(entry) > 0) {
                 (entry.action, entry.note) =
                     (Action::Refused, format!("its retired {name} may be of another sale: cancel its units by its id"));
             }
@@ -249,7 +263,8 @@ impl Job<'_> {
     /// whose history is lost.
     async fn check_nothing_is_left(&self) -> Result<(), Failure> {
         let audit = self.client.audit_info(self.sku).await.map_err(|error| broken_off(self.sku, &error.into()))?;
-        let spared = audit.skus.iter().filter(|sku| sku.retired && sku.kind == SkuKind::Goods && self.retired.is_empty());
+        let is_spared = |sku: &&SkuUnits| sku.retired && sku.kind == SkuKind::Goods && self.retired.iter().all(|own| own.sku != sku.sku);
+        let spared = audit.skus.iter().filter(is_spared);
         let left = match (audit.held + audit.confirmed).saturating_sub(spared.map(|sku| sku.confirmed).sum()) {
             0 => return Ok(()),
             left => counted(left, "unit"),

@@ -44,6 +44,7 @@ const FILES: &[(&str, &str)] = files![
     "office/call-off.js",
     "office/cart.js",
     "office/counter.js",
+    "office/items.js",
     "office/plan.js",
     "office/refunds.js",
     "office/refusals.js",

@@ -2,6 +2,7 @@
 
 import type { Api, Counts, Sent } from "../types.js";
 
+export type Audit = Sent<Api.Audit>;
 export type Board = Omit<Sent<Api.LineBoard>, "changes"> & { changes?: Counts };
 export type Caller = Sent<Api.CallerInfo>;
 export type Entry = Sent<Api.ItemEntry>;

@@ -11,17 +11,19 @@ import { fill, h, patch } from "../ui/dom.js";
 import { Wrong, explained, textField } from "../ui/forms.js";
 import { card, notice } from "../ui/parts.js";
 import { counted, number, quoted } from "../ui/words.js";
+import { doubtful, fateFields, itemTable, readItems, retire } from "./items.js";
 import { readRefunds, refundParts } from "./refunds.js";
 import { returnAll } from "./returns.js";
 
 /** @import { Act, Row, Tab } from "../types.js" */
 /** @import { Child } from "../ui/dom.js" */
+/** @import { Item } from "./items.js" */
 /** @import { Progress } from "./returns.js" */
 
 const STEPS = [
   "Orders, joins and payments will be refused.",
   "Unpaid orders will be given back whole.",
-  "Paid orders will be cancelled. Buyers keep what they have of other sales, and of retired items.",
+  "Paid orders will be cancelled. Buyers keep what they have of other sales. You choose for items that are retired or over.",
   "You get the list of refunds. Holdfast moves no money and tells no buyer: your shop does both.",
 ];
 const BROKE_OFF = "It broke off, and the sale stays closed. Continuing cancels nothing twice.";
@@ -38,6 +40,7 @@ export async function callOffTab(first) {
   const { sku } = first;
   const items = catalog();
   await items.read(sku);
+  let goods = await readItems(sku);
   const [top, state, list] = [h("div", "unless-empty"), h("div", "stack unless-empty"), h("div", { id: "refunds", class: "stack" })];
   let [row, isCancelling, listedStage] = [first, false, ""];
   /** An open sale may have refunds of an earlier call-off. Its list reads all its orders, so it is made only on request. */
@@ -80,6 +83,7 @@ export async function callOffTab(first) {
   function listRefunds() {
     listedStage = stageOf(row);
     return run(list, "The refunds cannot be listed now. This page keeps trying.", async (progress) => {
+      goods = await readItems(sku).catch(tryLater);
       const refunds = row.stopped || row.halt || isAsked ? await readRefunds(sku, progress).catch(tryLater) : undefined;
       finishedAt = refunds?.unitsLeft === 0 ? refunds.callOff?.index : undefined;
       if (finishedAt) fill(state);
@@ -92,12 +96,13 @@ export async function callOffTab(first) {
     }).then(draw);
   }
 
-  async function cancelAll() {
+  /** @param {string[]} refunded the retired items whose buyers are refunded too */
+  async function cancelAll(refunded) {
     [isCancelling, listedStage] = [true, ""];
     fill(list);
     draw();
     await run(state, BROKE_OFF, async (progress) => {
-      const refusals = [...(await returnAll(sku, progress))];
+      const refusals = [...(await returnAll(sku, refunded, progress))];
       const named = refusals.slice(0, ROWS_ON_A_PAGE).map(([id, why]) => h("li", {}, orderLink(id), ` ${why}`));
       const text = `${counted(refusals.length, "order")} could not be cancelled here. Try it on the order’s own page.`;
       return named.length > 0 && warn(h("p", {}, text), h("ul", {}, named));
@@ -108,19 +113,25 @@ export async function callOffTab(first) {
   /** @returns {Act} */
   function act() {
     const hint = `To confirm, type ${quoted(nameOf(row))}${row.title ? ` or ${quoted(sku)}` : ""}.`;
-    const name = textField("Name of the sale", { hint });
+    const [name, fates, asked] = [textField("Name of the sale", { hint }), fateFields(goods), doubtful(goods)];
+    const unless = fates.elements.length > 0 ? ", except those that you keep below" : "";
     return {
       question: `Call off ${quoted(nameOf(row))}?`,
       effect:
-        `The sale will end, and its units will be taken back: ${number(row.confirmed)} sold and ${number(row.held)} held. ` +
+        `The sale will end, and its units will be taken back: ${number(row.confirmed)} sold and ${number(row.held)} held${unless}. ` +
         `This cannot be undone. Your shop must refund the buyers.${raisesLevel()}`,
-      fields: [name.element],
+      fields: [...fates.elements, name.element],
       confirm: "Cancel all its orders",
       isGrave: true,
       run: async () => {
+        const spared = fates.spared();
         if (![sku, nameOf(row)].map(spelling).includes(spelling(name.text()))) throw name.wrong("This is not its name. Nothing was done.");
+        goods = await readItems(sku);
+        const isNew = (/** @type {Item} */ item) => !asked.some((known) => known.sku === item.sku);
+        if (doubtful(goods).some(isNew)) throw new Wrong("Its items have changed. Nothing was done: go back, and start again.");
+        await retire(spared);
         await insist(() => call(skuPath(sku, "/call-off"), { method: "POST" })).catch(needsLevel(MEANWHILE));
-        cancelAll();
+        cancelAll(asked.filter((item) => item.isRetired && !spared.includes(item)).map((item) => item.sku));
         return "";
       },
     };
@@ -132,7 +143,14 @@ export async function callOffTab(first) {
     const start = offer(isCalledOff ? "Continue the call-off" : "Call it off", "", act);
     const steps = h("ol", "steps", ...STEPS.map((step) => h("li", {}, step)));
     const again = h("p", "soft", "If it is interrupted, continue here, in any browser and at any node.");
-    patch(top, (hasWork || isCancelling) && card("Call the sale off", steps, !isCancelling && h("div", "top", again, start)));
+    const kept = goods.filter(({ isRetired }) => isRetired);
+    const revise = h("div", {}, offer("Refund some of them", "", act));
+    patch(
+      top,
+      hasWork || isCancelling
+        ? card("Call the sale off", steps, !isCancelling && [itemTable(goods), h("div", "top", again, start)])
+        : kept.length > 0 && card("Retired items stay sold", itemTable(kept, "get no refund"), revise),
+    );
   }
 
   /** A long list takes a while, so it is not read again while somebody else is still cancelling. @param {Row} present */

@@ -21,6 +21,9 @@ import { moment } from "../ui/zones.js";
  */
 
 const NOT_KEPT = "are no longer kept, so they are not listed or cancelled here. If this sale had any, find and refund them in your shop.";
+const MADE_ALREADY =
+  "If your shop refunds from webhooks or the feed, it makes those with a payment by itself. Check before you make one by hand.";
+const FINISHED = "The sale is called off. No order has units of it any more, except of retired items.";
 const OTHERS = "These are not known to belong to a call-off. Check whether your shop has refunded them already.";
 
 /** @param {string} sku @param {Progress} progress */
@@ -56,12 +59,13 @@ export function refundParts(sku, { callOff, unitsLeft, ours, others, hasGaps, ke
   const otherwise = counted(others.count, callOff || ours.count > 0 ? "other cancellation" : "cancellation");
   const none = keptFrom || hasGaps ? "None of the listed orders needs a refund." : "No paid order has been cancelled.";
   return [
-    callOff && unitsLeft === 0 && notice("good", h("p", { role: "status" }, "The sale is called off. No order has units of it any more.")),
+    callOff && unitsLeft === 0 && notice("good", h("p", { role: "status" }, FINISHED)),
     ...warnings.map((text) => notice("warn", h("p", {}, text))),
     ours.count + others.count > 0
       ? h("div", "top", h("button", { type: "button", onclick }, "Download the refunds"), saved)
       : h("p", "soft", none),
-    ours.count > 0 && card(`${counted(ours.count, "refund")} for your shop to make`, refundTable("Refunds", ours, items)),
+    ours.count > 0 &&
+      card(`${counted(ours.count, "refund")} of the call-off`, h("p", "soft", MADE_ALREADY), refundTable("Refunds", ours, items)),
     others.count > 0 && card(otherwise, h("p", "soft", OTHERS), refundTable(otherwise, others, items)),
   ];
 }

@@ -5,21 +5,17 @@
 import { call, insist, isFailure, newKey, withQuery } from "../api.js";
 import { CALLS_AT_ONCE, CALL_OFF_ROUNDS, LARGEST_PAGE } from "../limits.js";
 import { needsAnyAge } from "../orders/unanswered.js";
-import { listSkus, readSku } from "../sales/changes.js";
 import { inTurns } from "../sales/job.js";
 import { counted } from "../ui/words.js";
+import { readItems } from "./items.js";
 
 /** @import { Line, Order, OrderList } from "../types.js" */
+/** @import { Item } from "./items.js" */
 /** Shows how far the work is, and throws to end it. @typedef {(text: string, done?: number, all?: number) => void} Progress */
 
 /** Other refusals, such as that of a key, would be the same for every order. */
 const OF_ONE_ORDER = ["unknown-order", "order-dropped", "order-state", "hold-expired", "more-than-left", "order-erased", "order-replaced"];
-
-/** @param {string} name */
-async function readItems(name) {
-  const sku = await insist(() => readSku(name));
-  return (sku.kind ? await listSkus(name) : [sku]).filter(({ kind }) => !kind);
-}
+const NAMESAKE = "A retired item of it may be of another sale.";
 
 /** Orders of all statuses: with a list for each, one that changes meanwhile could be in neither. @param {string} sku */
 async function* pagesOfOrders(sku) {
@@ -27,7 +23,7 @@ async function* pagesOfOrders(sku) {
     const path = withQuery("/v1/orders", { sku, cursor, limit: LARGEST_PAGE });
     /** @type {OrderList} */
     const page = await insist(() => call(path));
-    yield page.orders;
+    yield page;
     cursor = page.next;
   }
 }
@@ -48,13 +44,34 @@ async function returnUnits(order, ours, any_age) {
 }
 
 /**
- * Each round lists the orders anew, and so finds those that were changed or replaced meanwhile.
- * @param {string} sku @param {Progress} progress @returns {Promise<Map<string, string>>} the refusals of the last round, by order
+ * The names of these retired items that a retired item of another sale may have too. A name is safe if all orders could be read, and have
+ * no more units of it than this sale has sold.
+ * @param {string} sku @param {Item[]} retired
  */
-export async function returnAll(sku, progress) {
-  const items = await readItems(sku);
-  const [names, units] = [new Set(items.map((item) => item.sku)), items.reduce((sum, { held, confirmed }) => sum + held + confirmed, 0)];
-  const oursOf = (/** @type {Order} */ { lines, retired }) => lines.filter((line) => names.has(line.sku) && !retired?.includes(line.sku));
+async function namesakes(sku, retired) {
+  const left = new Map(retired.map((item) => [item.sku, item.paid]));
+  for await (const page of retired.length > 0 ? pagesOfOrders(sku) : []) {
+    if (page.gaps?.length || page.history_begin) return [...left.keys()];
+    for (const order of page.orders.filter(({ status }) => status === "confirmed")) {
+      const lines = order.lines.filter((line) => left.has(line.sku) && order.retired?.includes(line.sku));
+      for (const line of lines) left.set(line.sku, (left.get(line.sku) ?? 0) - line.quantity);
+    }
+  }
+  return [...left].filter(([, units]) => units < 0).map(([name]) => name);
+}
+
+/**
+ * Each round lists the orders anew, and so finds those that were changed or replaced meanwhile.
+ * @param {string} sku @param {string[]} refunded the retired items whose buyers are refunded too @param {Progress} progress
+ * @returns {Promise<Map<string, string>>} the refusals of the last round, by order
+ */
+export async function returnAll(sku, refunded, progress) {
+  const items = (await readItems(sku)).filter((item) => !item.isRetired || refunded.includes(item.sku));
+  const [present, retired] = [false, true].map((isSo) => items.filter(({ isRetired }) => isRetired === isSo));
+  const [names, retiredNames] = [present, retired].map((some) => new Set(some.map((item) => item.sku)));
+  const [units, unsafe] = [items.reduce((sum, { held, paid }) => sum + held + paid, 0), await namesakes(sku, retired)];
+  const oursOf = (/** @type {Order} */ order) =>
+    order.lines.filter((line) => (order.retired?.includes(line.sku) ? retiredNames : names).has(line.sku));
   const isOpen = (/** @type {Order} */ order) => ["held", "confirmed"].includes(order.status ?? "") && oursOf(order).length > 0;
   const [refusals, done] = [/** @type {Map<string, string>} */ (new Map()), { orders: 0, units: 0 }];
   const show = () => progress(`Cancelling: ${counted(done.orders, "order")} so far. Keep this page open.`, done.units, units || 1);
@@ -62,6 +79,7 @@ export async function returnAll(sku, progress) {
   /** @param {Order} order */
   async function returnOne(order) {
     show();
+    if (order.lines.length > 1 && order.retired?.some((name) => unsafe.includes(name))) return void refusals.set(order.id, NAMESAKE);
     try {
       await returnUnits(order, oursOf(order));
       done.orders++;
@@ -75,7 +93,7 @@ export async function returnAll(sku, progress) {
   for (let round = 0, hasFound = true; hasFound && round < CALL_OFF_ROUNDS; round++) {
     hasFound = false;
     refusals.clear();
-    for await (const orders of pagesOfOrders(sku)) {
+    for await (const { orders } of pagesOfOrders(sku)) {
       show();
       hasFound ||= orders.some(isOpen);
       await inTurns(orders.filter(isOpen), CALLS_AT_ONCE, returnOne);
