@@ -60,6 +60,8 @@ pub(crate) const DEV_ADVANCE_TIMEOUT: Duration = Duration::from_mins(1);
 pub(crate) const DEV_KEY_LIFE: Duration = Duration::from_hours(23);
 /// Stock of the demo SKU.
 pub(crate) const DEV_STOCK: u64 = 10_000;
+/// Largest file of `dev --shop-settings`.
+pub(crate) const DEV_MAX_SETTINGS_BYTES: usize = 16 << 20;
 /// Time from the creation of a draw of `dev --demo` to the draw.
 pub(crate) const DEMO_DRAW_AFTER: Duration = Duration::from_secs(45);
 /// A later visitor of the demo gets a new draw.

@@ -1,5 +1,7 @@
 //! `holdfast dev` as users run it.
 
+use std::net::SocketAddr;
+
 use anyhow::{Context, Result, ensure};
 use holdfast_client::api::paths;
 use holdfast_tests::command_line::{self, holdfast};
@@ -9,6 +11,7 @@ use holdfast_tests::process::{Process, Signal, send};
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{limits, ports, program, wait};
 use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::Command;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -74,6 +77,48 @@ async fn the_demo_sells_with_a_node_down_and_sells_nothing_twice_after_a_restart
         ensure!(dev.interrupt().await?.is_some(), "Ctrl-C must end `dev`");
     }
     ensure!(left[0] == left[1] + 2, "the theatre had {left:?} seats");
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_shop_page_and_a_shop_share_one_address_and_keep_their_key() -> Result<()> {
+    let turn = Turn::share().await?;
+    let (room, listener) = (tempfile::tempdir()?, tokio::net::TcpListener::bind("127.0.0.1:0").await?);
+    let (address, settings) = (listener.local_addr()?.to_string(), room.path().join("settings.json"));
+    // A shop that answers with the head of each request.
+    let shop = tokio::spawn(async move {
+        while let Ok((mut stream, _)) = listener.accept().await {
+            let mut head = [0; 4096];
+            let length = stream.read(&mut head).await?;
+            let body = json!(String::from_utf8_lossy(&head[..length]).to_lowercase()).to_string();
+            stream
+                .write_all(format!("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{body}", body.len()).as_bytes())
+                .await?;
+        }
+        anyhow::Ok(())
+    });
+    let mut keys = Vec::new();
+    for run in ["first", "second"] {
+        std::fs::write(&settings, r#"{"price":"€1"}"#)?;
+        let options = ["--shop", &address, "--shop-settings", &settings.to_string_lossy(), "--keys"];
+        let mut dev = Dev::start_with(&turn, program!(), &room.path().join("cluster"), ports::free_base(3)?, &options).await?;
+        let front: SocketAddr = dev.said("buy").await?.split('/').nth(2).context("no address")?.parse()?;
+        std::fs::write(&settings, r#"{"price":"€2"}"#)?;
+        ensure!(http::call(front, &Call::get("/shop/page/settings.json")).await?.expect(200)?["price"] == "€2");
+        ensure!(http::call(front, &Call::get("/shop/demo")).await?.header("content-type").is_some_and(|kind| kind.contains("html")));
+        let seen = http::call(front, &Call::get("/checkout?order=7").header("cookie", "s=1")).await?.expect(200)?.to_string();
+        ensure!(["get /checkout?order=7 ", "cookie: s=1", &format!("host: {front}")].iter().all(|part| seen.contains(part)), "{seen}");
+
+        let key = std::fs::read_to_string(dev.data().join("shop.key"))?;
+        let order = json!({ "buyer": "ann", "lines": [{ "sku": "demo", "quantity": 1 }] });
+        let order = || Call::post(paths::ORDERS, &order).header("idempotency-key", run);
+        ensure!(http::call(front, &order()).await?.status == 401 && !dev.printed().contains(key.trim()));
+        http::call(front, &order().header("authorization", format!("Bearer {}", key.trim()))).await?.expect(201)?;
+        keys.push(key);
+        ensure!(dev.interrupt().await? == Some(0), "Ctrl-C must end `dev` with exit code 0");
+    }
+    shop.abort();
+    ensure!(keys[0] == keys[1], "the shop's key has changed");
     Ok(())
 }
 

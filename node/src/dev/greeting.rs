@@ -4,13 +4,22 @@ use holdfast_api::paths;
 use holdfast_node_cli::endpoints::DEV_API;
 use holdfast_node_cli::output::word;
 
+use super::kit::{OPERATOR_KEY, SHOP_KEY};
 use super::layout::Layout;
 
 /// A sale that is slow enough to watch, and in which a SKU sells out.
 const RUSH: &str = "bench mix --skus 3 --stock 1500 --rate 500 --seconds 30";
 
+/// What the options have added to the cluster.
+#[derive(Clone, Copy, Default)]
+pub(super) struct More<'a> {
+    /// The address of the shop page with the user's own shop.
+    pub(super) shop: Option<&'a str>,
+    pub(super) has_keys: bool,
+}
+
 /// The lines that end the greeting. `program` is how the user called this one: it may not be on the path.
-pub(super) fn what_next(layout: &Layout, program: &str, sku: &str) -> Vec<String> {
+pub(super) fn what_next(layout: &Layout, program: &str, sku: &str, more: More<'_>) -> Vec<String> {
     let members = layout.members();
     let Some(first) = members.first() else { return Vec::new() };
     let mut lines = vec![String::new()];
@@ -18,8 +27,14 @@ pub(super) fn what_next(layout: &Layout, program: &str, sku: &str) -> Vec<String
     if api != DEV_API {
         lines.push(format!("first  export HOLDFAST_API={api} HOLDFAST_ADMIN={admin}"));
     }
+    if more.has_keys {
+        let key = |file: &str| format!("HOLDFAST_KEY=$(cat {})", word(&layout.dir().join(file).to_string_lossy()));
+        lines.push(format!("first  export {}   # yours, also for the console", key(OPERATOR_KEY)));
+        lines.push(format!("shop   export {}   # only where your shop starts", key(SHOP_KEY)));
+    }
     lines.push(format!("watch  http://{}{}", first.admin, paths::CONSOLE));
-    lines.push(format!("buy    http://{}{}", first.api, paths::fill(paths::SHOP, sku)));
+    let host = more.shop.map_or_else(|| format!("http://{}", first.api), str::to_owned);
+    lines.push(format!("buy    {host}{}", paths::fill(paths::SHOP, sku)));
     lines.push(format!("rush   {} {RUSH}", word(program)));
     // Fewer than three nodes cannot spare one.
     if let [_, second, _, ..] = members {
@@ -34,7 +49,7 @@ mod tests {
     use super::*;
 
     fn greeting(nodes: u64, base_port: Option<u16>) -> String {
-        what_next(&Layout::prepare(None, Some(nodes), base_port).unwrap(), "my build/holdfast", "demo").join("\n")
+        what_next(&Layout::prepare(None, Some(nodes), base_port).unwrap(), "my build/holdfast", "demo", More::default()).join("\n")
     }
 
     #[test]

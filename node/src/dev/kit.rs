@@ -1,4 +1,4 @@
-//! What `dev` adds for the tests of a shop: a clock, webhooks, keys, and a description of the cluster for a program.
+//! What `dev` adds for the tests of a shop: a clock, webhooks, keys, its own address, and a description of the cluster for a program.
 
 use std::fs;
 
@@ -15,8 +15,13 @@ use tokio::net::{TcpListener, UnixStream};
 use tokio_util::sync::CancellationToken;
 
 use super::layout::{Layout, write_private};
+use super::shop::Front;
 use super::{Services, clock};
 use crate::limits::DEV_PATIENCE;
+
+/// The files of `--keys`, beside the logs.
+pub(super) const SHOP_KEY: &str = "shop.key";
+pub(super) const OPERATOR_KEY: &str = "operator.key";
 
 /// The options for tests.
 #[derive(Debug, Args)]
@@ -27,8 +32,9 @@ pub(super) struct KitArgs {
     /// Post every event to this address, signed with the secret in the file `webhook.secret` beside the logs.
     #[arg(long, value_name = "URL")]
     webhook: Option<String>,
-    /// Require keys, and add those of a shop and an operator to the JSON. Not with --data or --demo.
-    #[arg(long, requires = "json", conflicts_with_all = ["data", "demo"])]
+    /// Require keys. Those of a shop and an operator are in the JSON, and in `shop.key` and `operator.key` beside the logs.
+    /// Not with --demo.
+    #[arg(long, conflicts_with = "demo")]
     keys: bool,
     /// Stop when standard input closes, so that the cluster does not outlive the program that started it.
     #[arg(long)]
@@ -39,6 +45,7 @@ pub(super) struct KitArgs {
 pub(super) struct Kit {
     /// The endpoint's listener, and a socket to each node.
     pub(super) clock: Option<(TcpListener, Vec<UnixStream>)>,
+    pub(super) front: Option<Front>,
     /// The sender and its secret.
     webhook: Option<(Forwarder, String)>,
     keys: bool,
@@ -48,7 +55,7 @@ impl Kit {
     /// Checks the options, so that a mistake is reported before a node starts.
     pub(super) fn prepare(args: &KitArgs, layout: &Layout) -> Result<Self, Failure> {
         let webhook = args.webhook.as_deref().map(|url| forwarder(url, layout)).transpose()?;
-        Ok(Self { clock: None, webhook, keys: args.keys })
+        Ok(Self { clock: None, front: None, webhook, keys: args.keys })
     }
 
     /// Starts the parts in `services`, and returns the description of the cluster.
@@ -58,12 +65,20 @@ impl Kit {
         let config = ClientConfig { attempt_timeout: DEV_PATIENCE, ..ClientConfig::default() };
         let client = Client::new(config.and_admin(admin).and_credential(operator_key.clone()))?;
         if self.keys {
-            let shop = NewKey::new("shop", AccessRole::Shop);
             let mode = PatchAccess { mode: Some(AccessMode::Keys), ..PatchAccess::default() };
             // Together, because each call waits for seconds until all nodes have the new policy.
-            let (given, _) = tokio::try_join!(Box::pin(client.create_key_info(&shop)), Box::pin(client.patch_access_info(&mode)))?;
-            described["shop_key"] = given.key.reveal().into();
-            described["operator_key"] = operator_key.as_ref().map(Credential::reveal).into();
+            let required = async { Ok(client.patch_access_info(&mode).await?) };
+            let (shop_key, _) = tokio::try_join!(Box::pin(shop_key(&client, layout)), Box::pin(required))?;
+            described["shop_key"] = shop_key.into();
+            if let Some(key) = operator_key.as_ref().map(Credential::reveal) {
+                write_private(&layout.dir().join(OPERATOR_KEY), &format!("{key}\n"))?;
+                described["operator_key"] = key.into();
+            }
+        }
+        if let Some(front) = self.front {
+            let (address, server) = front.open(layout);
+            described["shop"] = address.into();
+            services.spawn(async move { Ok(server.await?) });
         }
         if let Some((listener, nodes)) = self.clock {
             let url = format!("http://127.0.0.1:{}{}", layout.base_port(), clock::PATH);
@@ -81,6 +96,16 @@ impl Kit {
         }
         Ok(described)
     }
+}
+
+/// A cluster shows a key only once, so one with `--data` finds it in its file.
+async fn shop_key(client: &Client, layout: &Layout) -> Result<String, Failure> {
+    let file = layout.dir().join(SHOP_KEY);
+    if !file.exists() {
+        let given = client.create_key_info(&NewKey::new("shop", AccessRole::Shop)).await?;
+        write_private(&file, &format!("{}\n", given.key.reveal()))?;
+    }
+    Ok(fs::read_to_string(&file)?.trim().to_owned())
 }
 
 fn forwarder(url: &str, layout: &Layout) -> Result<(Forwarder, String), Failure> {

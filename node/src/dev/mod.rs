@@ -12,7 +12,9 @@ mod kit;
 mod layout;
 mod past;
 mod ports;
+mod proxy;
 mod ready;
+mod shop;
 mod showcase;
 
 use std::collections::BTreeSet;
@@ -33,10 +35,11 @@ use tokio_util::sync::CancellationToken;
 use self::child::{Children, Ended, Started};
 use self::kit::{Kit, KitArgs};
 use self::layout::Layout;
+use self::shop::{Front, ShopArgs};
 use self::showcase::Showcase;
 use crate::limits::DEV_PATIENCE;
 
-/// The tasks beside the nodes: the demo, the test clock and the sender of webhooks. Dropping it ends them.
+/// The tasks beside the nodes: the demo or the shop page, the test clock and the sender of webhooks. Dropping it ends them.
 type Services = JoinSet<Result<(), Failure>>;
 
 /// Run a cluster on this machine to try Holdfast out.
@@ -63,6 +66,8 @@ pub(crate) struct DevArgs {
     /// Print only one line of JSON, with the addresses, when the cluster is ready.
     #[arg(long)]
     pub(crate) json: bool,
+    #[command(flatten)]
+    shop: ShopArgs,
     #[command(flatten)]
     kit: KitArgs,
 }
@@ -96,6 +101,9 @@ pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
     let mut kit = Kit::prepare(&args.kit, &layout)?;
     if args.kit.test_clock {
         kit.clock = Some((listen()?, Vec::new()));
+    }
+    if args.shop.is_wanted(layout.base_port())? {
+        kit.front = Some(Front { listener: listen()?, args: args.shop });
     }
     if !args.json {
         print_nodes(&layout)?;
@@ -192,7 +200,8 @@ async fn open(layout: &Layout, started: Started, showcase: Option<Showcase>, kit
         output::line(&format!("Ctrl-C stops the cluster; its data stays in {}", layout.dir().display()))?;
     }
     let program = std::env::args_os().next().unwrap_or_else(|| "holdfast".into());
-    output::lines(&greeting::what_next(layout, &program.to_string_lossy(), &sku.sku))?;
+    let more = greeting::More { shop: described["shop"].as_str(), has_keys: described["shop_key"].is_string() };
+    output::lines(&greeting::what_next(layout, &program.to_string_lossy(), &sku.sku, more))?;
     start_page.map_or(Ok(()), |address| output::line(&format!("\nOpen the demo at {address}")))?;
     Ok(serving)
 }

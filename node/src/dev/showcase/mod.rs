@@ -9,10 +9,8 @@
 //! | `sales`, `theatre` | what is on sale |
 //! | `festival` | a sale with invented buyers, for its report |
 //! | `site`, `pages` | the pages of the stand-in |
-//! | `proxy` | its way to the nodes |
 
 mod festival;
-mod proxy;
 mod rush;
 mod sales;
 mod site;

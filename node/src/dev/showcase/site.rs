@@ -13,8 +13,8 @@ use holdfast_node_server::config::Member;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
-use super::proxy::Proxy;
 use super::sales::Sales;
+use crate::dev::proxy::Proxy;
 
 const HTML: &str = "text/html; charset=utf-8";
 const SVG: &str = "image/svg+xml";

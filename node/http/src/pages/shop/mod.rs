@@ -29,7 +29,7 @@ static LINE: LazyLock<Compressed> = LazyLock::new(|| Compressed::new(concat!(inc
 pub(super) fn find(path: &str, request: &HeaderMap) -> Option<Response> {
     let sku = path.strip_suffix('/').unwrap_or(path);
     let (kind, content) = match path {
-        // Empty settings. A shop that configures the page serves this path from its own proxy.
+        // Empty settings. A shop that configures the page serves this path from its own proxy, or with `holdfast dev --shop`.
         "page/settings.json" => return Some(file("application/json", "{}", POLICY, CACHED)),
         "page/texts.js" => (SCRIPT, &TEXTS),
         "page/line.js" => (SCRIPT, &LINE),
