@@ -1,15 +1,18 @@
 //! Parsers for argument values that several commands share.
 
+use std::any::TypeId;
+use std::fmt::Display;
 use std::num::TryFromIntError;
 use std::time::Duration;
 
+use clap::Arg;
 use holdfast_client::api::limits::MAX_STOCK;
-use holdfast_client::api::{Time, TimeError};
+use holdfast_client::api::{AccessRole, LateConfirm, LineOrder, OrderStatus, PlaceStatus, Rule, Time, TimeError};
 use holdfast_client::{BadKey, IdempotencyKey};
 use jiff::SpanRelativeTo;
 use jiff::fmt::friendly::SpanParser;
 use serde::de::IntoDeserializer as _;
-use serde::de::{DeserializeOwned, value};
+use serde::de::{self, DeserializeOwned, value};
 use thiserror::Error;
 
 /// Why an argument is not `SKU:UNITS`.
@@ -118,6 +121,41 @@ pub(crate) fn read_stock(text: &str) -> Result<OrNone<u64>, UnitsError> {
 /// Parses a variant of one of the API's enums. The error lists the valid values.
 pub(crate) fn read_word<T: DeserializeOwned>(text: &str) -> Result<T, value::Error> {
     T::deserialize(text.into_deserializer())
+}
+
+/// The words that an argument takes, if it is parsed into one of the API's enums.
+pub fn words(arg: &Arg) -> Option<Vec<&'static str>> {
+    fn of<T: DeserializeOwned + 'static>(arg: &Arg) -> Option<Vec<&'static str>> {
+        (arg.get_value_parser().type_id() == TypeId::of::<T>()).then(|| T::deserialize(Variants).err()).flatten().map(|words| words.0)
+    }
+    let all = [of::<AccessRole>, of::<LateConfirm>, of::<LineOrder>, of::<OrderStatus>, of::<PlaceStatus>, of::<Rule>];
+    all.into_iter().find_map(|of| of(arg))
+}
+
+/// Fails with the words of the enum that is read from it, except the one that stands for values of later releases.
+struct Variants;
+
+impl de::Error for NotOneOf {
+    fn custom<T: Display>(_: T) -> Self {
+        Self(Vec::new())
+    }
+}
+
+impl<'de> de::Deserializer<'de> for Variants {
+    type Error = NotOneOf;
+
+    fn deserialize_any<V: de::Visitor<'de>>(self, _: V) -> Result<V::Value, NotOneOf> {
+        Err(NotOneOf(Vec::new()))
+    }
+
+    fn deserialize_enum<V: de::Visitor<'de>>(self, _: &str, words: &'static [&'static str], _: V) -> Result<V::Value, NotOneOf> {
+        Err(NotOneOf(words.iter().copied().filter(|word| *word != "unknown").collect()))
+    }
+
+    serde::forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit unit_struct newtype_struct seq tuple
+        tuple_struct map struct identifier ignored_any
+    }
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ mod reference;
 mod shell_help;
 #[cfg(test)]
 mod tests;
+mod typed;
 
 use std::borrow::Cow;
 use std::ffi::OsString;
@@ -113,7 +114,9 @@ fn run(disk: Disk, slow_build: Option<&str>) -> ExitCode {
 
 impl Cli {
     fn from_args(args: impl IntoIterator<Item = OsString>) -> Result<Self, clap::Error> {
-        Self::from_arg_matches(&help::grouped(Self::command()).try_get_matches_from(arguments::prepared(args))?)
+        let mut root = help::grouped(typed::with_sale_commands(Self::command()));
+        let args = typed::arguments(&root, arguments::prepared(args));
+        Self::from_arg_matches(&root.try_get_matches_from_mut(&args).map_err(|error| typed::with_tips(error, &root, &args))?)
     }
 }
 

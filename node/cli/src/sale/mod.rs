@@ -19,8 +19,8 @@ use crate::values::{OrNone, read_limit, read_stock, read_time};
 
 /// Sell many SKUs as one: sizes or ticket kinds with one limit per buyer, one capacity and one opening.
 ///
-/// A sale is a SKU with other SKUs under it. So `holdfast sku close`, `open`, `pause`, `postpone`, `call-off`, `adjust`,
-/// `audit` and `remove` take its name too.
+/// A sale is a SKU with other SKUs under it. So `holdfast sale close`, `open`, `pause`, `resume`, `postpone`, `call-off`, `adjust`,
+/// `audit` and `remove` are the commands of `holdfast sku`.
 #[derive(Debug, Args)]
 pub(crate) struct SaleArgs {
     #[command(subcommand)]
