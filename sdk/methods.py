@@ -27,6 +27,7 @@ GENERATED = {
     "exportStock": "exports.stock",
     "exportReport": "exports.report",
     "exportRefunds": "exports.refunds",
+    "exportRefundRecords": "exports.refundRecords",
     "exportPlaces": "exports.places",
     "readOverview": "cluster.overview",
     "readSettings": "cluster.settings",
@@ -47,6 +48,7 @@ BY_HAND = {
     "releaseOrder": "orders.releaseUnits",
     "cancelOrder": "orders.cancelUnits",
     "extendOrder": "orders.extend",
+    "honourOrder": "orders.honour",
     "confirmOrders": "orders.confirm",
     "readOrderHistory": "orders.history",
     "readBoard": "lines.board",
@@ -58,6 +60,7 @@ BY_HAND = {
     "readPlace": "places.get",
     "leaveLine": "places.leave",
     "lowerPlace": "places.lower",
+    "changeChoices": "places.choose",
     "listPlaces": "places.page",
     "removePlace": "places.remove",
     "createSku": "skus.create",
@@ -75,6 +78,7 @@ BY_HAND = {
     "removePlan": "plans.remove",
     "readMap": "skus.map",
     "listRefunds": "skus.refundsPage",
+    "listRefundRecords": "refunds.page",
 }
 
 METHODS = BY_HAND | GENERATED

@@ -72,6 +72,10 @@ export class Caller {
     this.#trust = !options.fetch && (this.#api.hasTls || this.#admin.hasTls) ? trust() : undefined;
   }
 
+  get hasApi(): boolean {
+    return !this.#api.isEmpty;
+  }
+
   get hasAdmin(): boolean {
     return !this.#admin.isEmpty;
   }

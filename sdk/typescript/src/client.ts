@@ -6,8 +6,10 @@ import { bearer } from "./key.js";
 import { Lines, Places } from "./lines.js";
 import { type CallOptions, type HoldfastOptions, only } from "./options.js";
 import { Orders } from "./orders.js";
+import { Payments, type PaymentsOptions } from "./payments.js";
 import { Cluster, Exports } from "./plain.js";
 import { Plans } from "./plans.js";
+import { Refunds } from "./refunds.js";
 import { Skus } from "./skus.js";
 import type { EraseBuyer, Erasure, FollowEventsQuery, Holdings, ServerTime } from "./types.js";
 
@@ -26,6 +28,7 @@ export class Holdfast {
   readonly plans: Plans;
   readonly lines: Lines;
   readonly places: Places;
+  readonly refunds: Refunds;
   readonly exports: Exports;
   readonly cluster: Cluster;
   readonly #caller: Caller;
@@ -38,8 +41,14 @@ export class Holdfast {
     this.plans = new Plans(this.#caller);
     this.lines = new Lines(this.#caller);
     this.places = new Places(this.#caller);
+    this.refunds = new Refunds(this.#caller);
     this.exports = new Exports(this.#caller);
     this.cluster = new Cluster(this.#caller);
+  }
+
+  /** A shop's code for money: it confirms payments, and calls `refund` for each refund that falls due. */
+  payments(options: PaymentsOptions): Payments {
+    return new Payments(this.#caller, this.orders, options);
   }
 
   /** The change feed, for `for await`. Without `buyer` it has all events, and needs the admin listener. */

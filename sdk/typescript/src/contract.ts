@@ -15,7 +15,8 @@ export interface Shapes {
   confirmOrder: { query: undefined; body: types.ConfirmOrder; answer: types.Order };
   releaseOrder: { query: undefined; body: types.ReturnUnits; answer: types.Order };
   cancelOrder: { query: undefined; body: types.CancelOrder; answer: types.Order };
-  extendOrder: { query: undefined; body: undefined; answer: types.Order };
+  extendOrder: { query: undefined; body: types.ExtendOrder; answer: types.Order };
+  honourOrder: { query: undefined; body: types.HonourOrder; answer: types.Order };
   confirmOrders: { query: undefined; body: types.Confirms; answer: types.BatchAnswer };
   readOrderHistory: { query: undefined; body: undefined; answer: types.OrderHistory };
   readBoard: { query: undefined; body: undefined; answer: types.LineBoard };
@@ -27,6 +28,7 @@ export interface Shapes {
   readPlace: { query: types.ReadPlaceQuery; body: undefined; answer: types.LinePlace };
   leaveLine: { query: undefined; body: undefined; answer: types.LinePlace };
   lowerPlace: { query: undefined; body: types.LowerPlace; answer: types.LinePlace };
+  changeChoices: { query: undefined; body: types.ChangeChoices; answer: types.LinePlace };
   listPlaces: { query: types.ListPlacesQuery; body: undefined; answer: types.PlacePage };
   removePlace: { query: types.RemovePlaceQuery; body: undefined; answer: types.LinePlace };
   createSku: { query: undefined; body: types.CreateSku; answer: types.Sku };
@@ -36,7 +38,7 @@ export interface Shapes {
   removeSku: { query: undefined; body: undefined; answer: undefined };
   adjustStock: { query: undefined; body: types.AdjustStock; answer: types.Sku };
   closeSku: { query: undefined; body: undefined; answer: types.Sku };
-  openSku: { query: undefined; body: undefined; answer: types.Sku };
+  openSku: { query: undefined; body: types.OpenSku; answer: types.Sku };
   retireSku: { query: undefined; body: types.RetireSku; answer: types.Retirement };
   eraseBuyer: { query: undefined; body: types.EraseBuyer; answer: types.Erasure };
   addPlan: { query: undefined; body: types.NewPlan; answer: types.PlanSummary };
@@ -44,6 +46,7 @@ export interface Shapes {
   removePlan: { query: types.RemovePlanQuery; body: undefined; answer: undefined };
   readMap: { query: types.ReadMapQuery; body: undefined; answer: types.SeatMap };
   listRefunds: { query: types.ListRefundsQuery; body: undefined; answer: types.RefundList };
+  listRefundRecords: { query: types.ListRefundRecordsQuery; body: undefined; answer: types.RefundRecords };
   pauseSku: { query: undefined; body: undefined; answer: types.Sku };
   resumeSku: { query: undefined; body: undefined; answer: types.Sku };
   postponeSku: { query: undefined; body: types.Postpone; answer: types.Sku };
@@ -64,6 +67,7 @@ export interface Shapes {
   exportStock: { query: types.ExportStockQuery; body: undefined; answer: types.ExportPage };
   exportReport: { query: types.ExportReportQuery; body: undefined; answer: types.ExportPage };
   exportRefunds: { query: types.ExportRefundsQuery; body: undefined; answer: types.ExportPage };
+  exportRefundRecords: { query: types.ExportRefundRecordsQuery; body: undefined; answer: types.ExportPage };
   exportPlaces: { query: types.ExportPlacesQuery; body: undefined; answer: types.ExportPage };
   readOverview: { query: types.ReadOverviewQuery; body: undefined; answer: types.OverviewWithHealth };
   readSettings: { query: undefined; body: undefined; answer: types.ClusterSettings };
@@ -121,6 +125,10 @@ export const OPERATIONS = {
     method: "POST", path: "/v1/orders/{id}/extend", admin: false, bounded: true,
     fields: ["id", "status", "buyer", "lines", "created_at", "node", "index"],
   },
+  honourOrder: {
+    method: "POST", path: "/v1/orders/{id}/honour", admin: false, bounded: true,
+    fields: ["id", "status", "buyer", "lines", "created_at", "node", "index"],
+  },
   confirmOrders: {
     method: "POST", path: "/v1/orders/confirms", admin: false, bounded: true,
     fields: ["results"],
@@ -163,6 +171,10 @@ export const OPERATIONS = {
   },
   lowerPlace: {
     method: "PATCH", path: "/v1/places/{place}", admin: false, bounded: true,
+    fields: ["id", "status", "sku", "buyer", "quantity", "confirm", "ticket", "receipt", "index"],
+  },
+  changeChoices: {
+    method: "POST", path: "/v1/places/{place}/choices", admin: false, bounded: true,
     fields: ["id", "status", "sku", "buyer", "quantity", "confirm", "ticket", "receipt", "index"],
   },
   listPlaces: {
@@ -232,6 +244,10 @@ export const OPERATIONS = {
   listRefunds: {
     method: "GET", path: "/v1/skus/{sku}/refunds", admin: true, bounded: false,
     fields: ["refunds", "units_left"],
+  },
+  listRefundRecords: {
+    method: "GET", path: "/v1/refunds", admin: false, bounded: false,
+    fields: ["refunds", "first_index", "next_index"],
   },
   pauseSku: {
     method: "POST", path: "/v1/skus/{sku}/pause", admin: true, bounded: false,
@@ -311,6 +327,10 @@ export const OPERATIONS = {
   },
   exportRefunds: {
     method: "GET", path: "/v1/exports/refunds", admin: true, bounded: false,
+    fields: ["csv", "rows"],
+  },
+  exportRefundRecords: {
+    method: "GET", path: "/v1/exports/refund-records", admin: true, bounded: false,
     fields: ["csv", "rows"],
   },
   exportPlaces: {

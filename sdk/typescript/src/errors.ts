@@ -1,7 +1,7 @@
 // The errors. The class says whether the request had an effect.
 
 import type { PROBLEMS } from "./contract.js";
-import type { Problem } from "./types.js";
+import type { Order, Problem, RefundRecord } from "./types.js";
 
 const URN = "urn:holdfast:problem:";
 
@@ -20,14 +20,17 @@ export class RefusedError extends HoldfastError {
   override name = "RefusedError";
   /** Such as `sold-out`. Undefined if a proxy answered. */
   readonly code: ProblemType | undefined;
-  /** Whether the payment of this confirm must go back to the buyer. No other error calls for a refund. */
+  /** Whether the payment of this confirm must go back to the buyer. Only for a shop that follows no records of refunds. */
   readonly refundRequired: boolean;
+  /** The record of the refund that this confirm has made due. The feed has it too, unless it is `only_here`. */
+  declare readonly refund?: RefundRecord;
 
   /** @param problem What the node answered, with the fields of its type. */
   constructor(readonly problem: Problem) {
     super(describe(problem));
     this.code = codeOf(problem);
     this.refundRequired = problem.refund_required === true;
+    if (problem.refund) this.refund = problem.refund;
   }
 }
 
@@ -77,6 +80,16 @@ export class ProtocolError extends HoldfastError {
   }
 }
 
+/** A node before 0.8.0 has ignored `until`. It has made the one plain extension instead, unless that was used up. */
+export class ShortHoldError extends HoldfastError {
+  override name = "ShortHoldError";
+
+  /** @param order The order as it is now. */
+  constructor(readonly order: Order) {
+    super(`The hold lasts only until ${order.expires_at}, because the node is too old for until. End the checkout by then.`);
+  }
+}
+
 /** The call itself is wrong. Nothing was sent. */
 export class UsageError extends HoldfastError {
   override name = "UsageError";
@@ -103,6 +116,7 @@ const CLASSES = {
   UnavailableError,
   OutcomeUnknownError,
   ProtocolError,
+  ShortHoldError,
   UsageError,
   ClusterChangedError,
   WebhookError,

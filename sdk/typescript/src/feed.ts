@@ -8,7 +8,7 @@ import { type Pace, sleep } from "./pace.js";
 import { prepare, type Request } from "./request.js";
 import { MessageReader } from "./sse.js";
 import { isObject, parse, type Stream } from "./transport.js";
-import type { FeedEvent, FollowEventsQuery, SaleEvent } from "./types.js";
+import type { EventRefundDue, FeedEvent, FollowEventsQuery, RefundRecord, SaleEvent } from "./types.js";
 
 const EVENT_ID = /^\d+-\d+$/;
 const CAUGHT_UP = "caught-up";
@@ -34,11 +34,13 @@ export class Feed implements AsyncIterable<FeedEvent> {
   #beforeLastId: string | undefined;
   #clusterId: string | undefined;
 
-  constructor(caller: Caller, query: FollowEventsQuery, options: FeedOptions) {
+  constructor(caller: Caller, query: FollowEventsQuery, options: FeedOptions, prefersAdmin = caller.hasAdmin) {
     const { after, clusterId, silenceMs, signal } = only(options, "after", "clusterId", "silenceMs", "signal");
     if (after !== undefined && !EVENT_ID.test(after)) throw new UsageError('after must be the id of an event, like "17-0".');
     this.#caller = caller;
     this.#request = prepare("followEvents", { query, headers: { accept: "text/event-stream" } }, { signal });
+    // The api listener has the refunds too, but no other events.
+    if (query.refunds && !prefersAdmin) this.#request.admin = false;
     this.#silenceMs = whole("silenceMs", silenceMs ?? FEED_SILENCE_MS, 1);
     this.#lastId = after;
     this.#clusterId = clusterId;
@@ -125,6 +127,11 @@ export class Feed implements AsyncIterable<FeedEvent> {
 /** The event with its exact type, if it is a pause, a postponement, a call-off or the end of one. `FeedEvent` does not list those. */
 export function asSaleEvent(event: FeedEvent | SaleEvent): SaleEvent | undefined {
   return event.type.startsWith("sale-") ? (event as SaleEvent) : undefined;
+}
+
+/** The record of the event `refund-due`, from the feed or a webhook. `FeedEvent` does not list that event. */
+export function refundOf(event: FeedEvent | SaleEvent | EventRefundDue): RefundRecord | undefined {
+  return event.type === "refund-due" ? event.refund : undefined;
 }
 
 export function asEvent(value: unknown): FeedEvent {

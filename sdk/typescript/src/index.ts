@@ -4,6 +4,7 @@
 // an error of its own; `Retry-After` is obeyed; a node that hangs is avoided. No call reads the wall clock.
 //
 // client, orders, lines, skus, plans, feed  the calls
+// refunds, payments                         the records of refunds, and the rule by which a shop pays them
 // request, caller, batch, fate, pace        one call over many attempts
 // joiner, joined                            the attempts of concurrent calls in one request
 // transport, dispatch, trust                one attempt: through `fetch`, or more cheaply in Node
@@ -22,18 +23,21 @@ export {
   type ProblemType,
   ProtocolError,
   RefusedError,
+  ShortHoldError,
   UnavailableError,
   UsageError,
   WebhookError,
 } from "./errors.js";
-export { asSaleEvent, type Feed, type FeedOptions } from "./feed.js";
+export { asSaleEvent, type Feed, type FeedOptions, refundOf } from "./feed.js";
 export type { Lines, Places, WaitOptions } from "./lines.js";
 export type { CallOptions, HoldfastOptions, KeyedOptions } from "./options.js";
-export type { BatchOrder, CancelOptions, Orders, PlacedOrder } from "./orders.js";
+export type { BatchOrder, CancelOptions, ExtendOptions, Orders, PlacedOrder } from "./orders.js";
+export type { FollowOptions, Payments, PaymentsOptions, Review } from "./payments.js";
 export type { Cluster, Exports } from "./plain.js";
 export { blockedSeats, freeSeats, type Plans } from "./plans.js";
 export { solvePuzzle } from "./puzzle.js";
-export type { Skus } from "./skus.js";
+export type { Refunds } from "./refunds.js";
+export type { OpenOptions, Skus } from "./skus.js";
 export { type BuyerClaims, signBuyerToken } from "./tokens.js";
 export type * from "./types.js";
 export { verifyWebhook, type Webhook, type WebhookHeaders } from "./webhooks.js";

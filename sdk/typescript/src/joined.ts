@@ -15,7 +15,8 @@ export interface Kind {
 
 /** An order with any other field goes alone, also with a wrong one, for which a node would refuse the whole request. */
 const JOINED_FIELDS = new Set(["buyer", "lines", "confirm", "hold_ttl_ms", "reference", "metadata", "presale"]);
-const ONLY_PAYMENT = /^\{"payment":"(?:[^"\\]|\\.)*"\}$/;
+/** The same for a confirm: its fields with values of the right types. */
+const PLAIN_CONFIRM = /^\{(?:(?:"payment":"(?:[^"\\]|\\.)*"|"if_units":\d{1,9}|"reseat":(?:true|false))[,}])+$/;
 
 export const CREATES: Kind = {
   item({ body = "", subject, idempotencyKey }) {
@@ -31,7 +32,7 @@ export const CONFIRMS: Kind = {
     if (String(subject.id).length > MAX_JOINED_ID_LENGTH) return undefined;
     const id = `{"id":${JSON.stringify(subject.id)}`;
     if (body === "{}") return `${id}}`;
-    return ONLY_PAYMENT.test(body) ? `${id},${body.slice(1)}` : undefined;
+    return PLAIN_CONFIRM.test(body) ? `${id},${body.slice(1)}` : undefined;
   },
   operation: "confirmOrders",
   opening: '{"confirms":[',

@@ -108,6 +108,11 @@ export class Places {
     return this.#caller.call("lowerPlace", { id, body: { quantity } }, options);
   }
 
+  /** Lets a waiting place take other goods too, and keeps its turn. Pass all its choices: only one that is finally sold out can go. */
+  choose(id: string, choices: string[], options?: CallOptions): Promise<LinePlace> {
+    return this.#caller.call("changeChoices", { id, body: { choices } }, options);
+  }
+
   /** A buyer's latest place in the line of a SKU, if there is one. */
   async find(sku: string, buyer: string, options?: CallOptions): Promise<LinePlace | undefined> {
     return (await this.page(sku, { buyer }, options)).places.at(-1);

@@ -2,17 +2,28 @@
 
 import { placeAll } from "./batch.js";
 import type { Caller } from "./caller.js";
-import { type HoldfastError, UsageError } from "./errors.js";
+import { type HoldfastError, ShortHoldError, UsageError } from "./errors.js";
 import { CONFIRMS, CREATES } from "./joined.js";
 import { Joiner } from "./joiner.js";
 import { MAX_BATCH_ORDERS } from "./limits.js";
 import { type CallOptions, type KeyedOptions, only, visible, whole } from "./options.js";
 import { walk } from "./pages.js";
 import * as plain from "./plain.js";
-import { keyed, keyOrRandom, orderIdentity, prepare } from "./request.js";
+import { keyed, keyOrRandom, orderIdentity, prepare, unixMs } from "./request.js";
 import { traced } from "./trace.js";
 import { isObject } from "./transport.js";
-import type { CancelOrder, ConfirmOrder, CreateOrder, ListOrdersQuery, Order, OrderHistory, OrderList, ReturnLine } from "./types.js";
+import type {
+  CancelOrder,
+  ConfirmOrder,
+  CreateOrder,
+  HonourOrder,
+  ListOrdersQuery,
+  Order,
+  OrderHistory,
+  OrderList,
+  ReturnLine,
+  Time,
+} from "./types.js";
 
 /** An accepted order. It is durable on a majority of nodes. */
 export interface PlacedOrder extends Order {
@@ -31,6 +42,11 @@ export interface CancelOptions extends CallOptions {
   anyAge?: boolean;
   /** `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. */
   restock?: boolean;
+}
+
+export interface ExtendOptions extends CallOptions {
+  /** For shops: the hold lasts at least until this time, such as the end of the checkout. A time that is too late is refused. */
+  until?: Time | Date;
 }
 
 /** After an `OutcomeUnknownError`, make the same call again: none of them happens twice. */
@@ -99,16 +115,34 @@ export class Orders extends plain.Orders {
     return walk(query.cursor ?? undefined, read, (page) => page.orders);
   }
 
-  /** Sells a held order. It keeps its first payment. Refund a payment if, and only if, a `RefusedError` has `refundRequired`. */
+  /**
+   * Sells a held order, which keeps its first payment. `if_units` is the number of units that were paid for. With `reseat` a late payment
+   * accepts other seats. A node before 0.8.0 refuses both as `malformed`. `Payments.confirm` also takes care of a refused payment.
+   */
   async confirm(id: string, body?: ConfirmOrder, options?: CallOptions): Promise<Order> {
     // A payment that is undefined by mistake would let a second payment pass.
     if (isObject(body) && "payment" in body) visible("payment", body.payment);
-    return (await this.#caller.reply(prepare("confirmOrder", { id, body }, options), this.#confirms)).body as Order;
+    checkUnits(body);
+    const request = prepare("confirmOrder", { id, body }, options);
+    // An open attempt with other conditions can still spend this payment, so a refusal must wait for it too.
+    request.identity = `confirm ${request.target} ${body?.payment ?? ""}`;
+    return (await this.#caller.reply(request, this.#confirms)).body as Order;
   }
 
-  /** Adds the hold time of its SKUs to a hold, once. */
-  extend(id: string, options?: CallOptions): Promise<Order> {
-    return this.#caller.call("extendOrder", { id }, options);
+  /** For staff: confirms an expired order of any age for a payment that Holdfast has not refused. */
+  async honour(id: string, body: HonourOrder, options?: CallOptions): Promise<Order> {
+    // A cluster without keys takes the calls of staff only there.
+    return (await this.#caller.reply({ ...prepare("honourOrder", { id, body }, options), admin: this.#caller.hasAdmin })).body as Order;
+  }
+
+  /** Adds the hold time of its SKUs to a hold, once. With `until` the hold lasts at least so long, or it throws. */
+  async extend(id: string, options: ExtendOptions = {}): Promise<Order> {
+    const { until, signal } = only(options, "until", "signal");
+    if (!("until" in options)) return this.#caller.call("extendOrder", { id }, { signal });
+    const untilMs = unixMs("until", until);
+    const order = await this.#caller.call("extendOrder", { id, body: { until: new Date(untilMs) } }, { signal });
+    if (!(Date.parse(order.expires_at ?? "") >= untilMs)) throw new ShortHoldError(order);
+    return order;
   }
 
   /** Gives up a held order. Its units go back on sale, unless the answer has `replaced_by`: that order goes on. */
@@ -147,8 +181,12 @@ function checkReplaces(order: CreateOrder): void {
   if (!isObject(order)) return;
   // An id that is undefined by mistake would give the buyer both orders.
   if ("replaces" in order) visible("replaces", order.replaces);
-  // A condition that is undefined by mistake would let a stale form bring refunded units back.
-  if ("if_units" in order) whole("if_units", order.if_units ?? Number.NaN, 0, Number.MAX_SAFE_INTEGER);
+  checkUnits(order);
+}
+
+/** A condition that is undefined by mistake would let a stale form or a payment for other units pass. */
+function checkUnits(body: CreateOrder | ConfirmOrder | undefined): void {
+  if (body && typeof body === "object" && "if_units" in body) whole("if_units", body.if_units ?? Number.NaN, 0, Number.MAX_SAFE_INTEGER);
 }
 
 /** An order's own line may have a journey. An order has each SKU once, so a return names none. */

@@ -178,6 +178,17 @@ export class Exports {
     return this.#caller.call("exportRefunds", { query }, options);
   }
 
+  /** Exports the records of refunds as CSV, a page at a time. It needs the admin listener. */
+  refundRecords(query: types.ExportRefundRecordsQuery = {}, options?: CallOptions): AsyncGenerator<types.ExportPage, void> {
+    const read = (cursor: string | undefined) => this.refundRecordsPage({ ...query, cursor }, options);
+    return walk(query.cursor ?? undefined, read, (page) => [page]);
+  }
+
+  /** One page of `refundRecords`. */
+  async refundRecordsPage(query: types.ExportRefundRecordsQuery = {}, options?: CallOptions): Promise<types.ExportPage> {
+    return this.#caller.call("exportRefundRecords", { query }, options);
+  }
+
   /** Exports the places of a line as CSV, a page at a time. It needs the admin listener. */
   places(query: types.ExportPlacesQuery, options?: CallOptions): AsyncGenerator<types.ExportPage, void> {
     const read = (cursor: string | undefined) => this.placesPage({ ...query, cursor }, options);

@@ -35,6 +35,7 @@ export interface Request {
   signal: AbortSignal | undefined;
 }
 
+const ZONED_TIME = /^\d{4}-\d\d-\d\d[T ][\d:.]+(Z|[+-]\d\d:\d\d)$/i;
 const ABOUT_BUYERS: readonly (keyof Shapes)[] = ["listOrders", "listPlaces", "followEvents"];
 
 export function prepare<Name extends keyof Shapes>(name: Name, parts: Parts<Name>, options: CallOptions = {}): Request {
@@ -79,6 +80,13 @@ export function keyOrRandom(key: string | undefined): string {
 /** Each buyer has keys of their own, and a key is the same in a batch. */
 export function orderIdentity(buyer: string, key: string): string {
   return `order ${buyer} ${key}`;
+}
+
+/** A text without a time zone is refused, because JavaScript would read it in that of this machine. */
+export function unixMs(name: string, time: unknown): number {
+  const ms = isDate(time) ? time.getTime() : typeof time === "string" && ZONED_TIME.test(time) ? Date.parse(time) : Number.NaN;
+  if (Number.isNaN(ms)) throw new UsageError(`${name} must be a Date, or a time such as 2040-11-20T11:30:00Z.`);
+  return ms;
 }
 
 function filled(path: string, id: string | undefined): string {

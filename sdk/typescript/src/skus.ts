@@ -2,10 +2,11 @@
 
 import type { Caller } from "./caller.js";
 import { UsageError } from "./errors.js";
-import { type CallOptions, type KeyedOptions, whole } from "./options.js";
+import { type CallOptions, type KeyedOptions, only, whole } from "./options.js";
 import { finished, walk } from "./pages.js";
 import * as plain from "./plain.js";
 import { keyOrRandom, keyed } from "./request.js";
+import { recordsBegin } from "./refunds.js";
 import { isObject } from "./transport.js";
 import type {
   AdjustStock,
@@ -25,6 +26,11 @@ import type {
   Sku,
   SkuList,
 } from "./types.js";
+
+export interface OpenOptions extends CallOptions {
+  /** Ends nothing but a close, as after a stock count. */
+  onlyClose?: boolean;
+}
 
 /**
  * All but `availability` and `map` need the admin listener. Their changes have no deadline, so a refusal after an unanswered attempt is an
@@ -90,9 +96,14 @@ export class Skus extends plain.Skus {
     return this.#caller.call("closeSku", { id: sku }, options);
   }
 
-  /** Resumes the sale at once. This also ends a pause or a call-off, unless the sale was closed during that. */
-  open(sku: string, options?: CallOptions): Promise<Sku> {
-    return this.#caller.call("openSku", { id: sku, idempotencyKey: keyOrRandom(undefined) }, options);
+  /** Resumes the sale at once. Without `onlyClose` this also ends a pause or a call-off, unless the sale was closed during that. */
+  async open(sku: string, options: OpenOptions = {}): Promise<Sku> {
+    const { onlyClose = false, signal } = only(options, "onlyClose", "signal");
+    if (typeof onlyClose !== "boolean") throw new UsageError("onlyClose must be true or false.");
+    // A node before 0.8.0 would ignore the body, and end the halt. A cluster that has records of refunds has no such node.
+    if (onlyClose && (await this.get(sku, { signal })).halt) await recordsBegin(this.#caller, true, signal);
+    const body = onlyClose ? { only_close: true } : undefined;
+    return this.#caller.call("openSku", { id: sku, body, idempotencyKey: keyOrRandom(undefined) }, { signal });
   }
 
   /** One page of the cancels of paid units, also of a list that is incomplete. */

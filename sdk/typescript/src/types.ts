@@ -214,6 +214,15 @@ export interface CapacityUse {
   warning?: string | null;
 }
 
+/** Body of `POST /v1/places/{place}/choices`. */
+export interface ChangeChoices {
+  /**
+   * All goods that the place is to wait for: its choices so far in their order, followed by new ones. A choice can be left out only if
+   * it is finally sold out. The place keeps its turn.
+   */
+  choices: string[];
+}
+
 /** A change of one member. */
 export type ChangeKind = "join" | "promote" | "demote" | "drain" | "remove";
 
@@ -261,6 +270,8 @@ export interface ClusterHealth {
   history_begin?: HistoryBegin | null;
   /** The latest erasure of a buyer, if there was one. */
   last_erasure?: LastErasure | null;
+  /** The latest outage, if it ended within the last day. */
+  last_outage?: Outage | null;
   /** What backups and webhook senders have reported, by kind and name. Empty below level 13. */
   monitors?: Monitor[];
   /** Cluster time at the answer. Absent from an older build. */
@@ -340,10 +351,17 @@ export interface CommitBucket {
 /** Body of `POST /v1/orders/{id}/confirm`, which may also have none. */
 export interface ConfirmOrder {
   /**
+   * The number of units that were paid for. If a held or expired order has another number, the confirm asks for a refund, and the
+   * order stays as it is.
+   */
+  if_units?: number | null;
+  /**
    * The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
    * `refund_required`.
    */
   payment?: string | null;
+  /** If the hold has expired and its seats are taken, accept the best other seats side by side. Not for a buyer who named her seats. */
+  reseat?: boolean;
 }
 
 /** Body of `POST /v1/orders/confirms`. */
@@ -541,6 +559,11 @@ export interface Entered {
   payment?: string | null;
   /** When it was first placed, which must be in the past. It is only shown: lists and retention go by `created_at`. */
   placed_at?: Time | Date | null;
+  /**
+   * If the buyer waits in a line for goods of the same sale, the order ends her place. Default: it lowers the place by its own units
+   * of the goods that she waits for.
+   */
+  settle_place?: boolean;
 }
 
 /** Body of `POST /v1/erasures`. The name is in the body, because proxies log paths. */
@@ -840,6 +863,29 @@ export interface EventPlaceServed {
   retired?: boolean;
 }
 
+/** The shop owes a buyer money. Only with `refunds=true`. */
+export interface EventRefundDue {
+  /** The record. */
+  refund: RefundRecord;
+  type: "refund-due";
+  /** Log index. */
+  index: number;
+  /** Position within the log entry. */
+  position: number;
+  /** Cluster time of the event. */
+  at: Time;
+  /**
+   * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
+   * marked.
+   */
+  imported?: boolean;
+  /**
+   * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
+   * order has its own field `retired`.
+   */
+  retired?: boolean;
+}
+
 /** A sale was called off, which ends its pause. The cancels of its orders follow as their own events. Only with `sales=true`. */
 export interface EventSaleCalledOff {
   /** The name of the SKU or sale. The event also applies to everything under it. */
@@ -1083,6 +1129,20 @@ export interface ExportPlacesQuery {
   cursor?: string;
 }
 
+/** Query of `GET /v1/exports/refund-records`. */
+export interface ExportRefundRecordsQuery {
+  /** Only refunds that became due at this time or later. */
+  since?: Time | Date;
+  /** Only refunds that became due before this time. */
+  until?: Time | Date;
+  /** Only refunds for this SKU, or for any goods under this sale. */
+  sku?: string;
+  /** Between the cells. Default: `comma`. */
+  separator?: "comma" | "semicolon" | "tab";
+  /** Start of the page: `next` of the previous page. Opaque. */
+  cursor?: string;
+}
+
 /** Query of `GET /v1/exports/refunds`. */
 export interface ExportRefundsQuery {
   /** The sale, or single goods. */
@@ -1111,6 +1171,15 @@ export interface ExportStockQuery {
   separator?: "comma" | "semicolon" | "tab";
   /** Start of the page: `next` of the previous page. Opaque. */
   cursor?: string;
+}
+
+/** Body of `POST /v1/orders/{id}/extend`, which may also have none. */
+export interface ExtendOrder {
+  /**
+   * For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
+   * chain, plus one extension. Default: one extension, once. A node before 0.8.0 ignores it, so check `expires_at`.
+   */
+  until?: Time | Date | null;
 }
 
 /** Anything that the change feed sends. */
@@ -1157,6 +1226,11 @@ export interface FollowEventsQuery {
    * without data. Default: `true`.
    */
   follow?: boolean;
+  /**
+   * `true` adds the events `refund-due`. Not with `buyer`. The api listener then needs a key, and sends only these events and gaps.
+   * Default: `false`.
+   */
+  refunds?: boolean;
 }
 
 /**
@@ -1288,6 +1362,16 @@ export interface Holdings {
   presale?: string | null;
 }
 
+/** Body of `POST /v1/orders/{id}/honour`. */
+export interface HonourOrder {
+  /** The id of the payment, exactly as the shop would send it: 1–255 visible ASCII characters. */
+  payment: string;
+  /** The rules of the sale that it may override. A closed sale needs none. */
+  pass?: Rule[];
+  /** If the order's seats are taken, give it the best other seats side by side. */
+  reseat?: boolean;
+}
+
 /** Where an imported order comes from. The cluster keeps only a keyed hash of it, until the order's SKUs are retired. */
 export interface ImportId {
   /** The name of the other shop: 1–200 characters. */
@@ -1365,11 +1449,15 @@ export interface JoinLine {
 export interface KeyedConfirm {
   /** The id of the order. */
   id: string;
+  /** The number of units that were paid for, as in a single confirm. */
+  if_units?: number | null;
   /**
    * The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
    * `refund_required`.
    */
   payment?: string | null;
+  /** Accept other seats after an expiry, as in a single confirm. */
+  reseat?: boolean;
 }
 
 /** One order of a batch, with its own key. */
@@ -1495,6 +1583,8 @@ export interface LineBoard {
   changes?: Record<string, unknown> | null;
   /** In the line of a sale: all its goods, in order of creation. */
   choices?: ChoiceBoard[];
+  /** How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a draw by its merchant. */
+  choices_changed?: number | null;
   /** Set while the sale is paused or called off. */
   halt?: Halt | null;
   /** The merchant's notice to the buyers; absent if there is none. */
@@ -1637,6 +1727,22 @@ export interface ListPlacesQuery {
   limit?: number;
 }
 
+/** Query of `GET /v1/refunds`. */
+export interface ListRefundRecordsQuery {
+  /** Only refunds that became due at this time or later. */
+  since?: Time | Date;
+  /** Only refunds that became due before this time. */
+  until?: Time | Date;
+  /** Only refunds from this log index on. */
+  from?: number;
+  /** Only refunds of this order, and of the other orders in its chain of replacements. */
+  order?: string;
+  /** Only refunds for this SKU, or for any goods under this sale. */
+  sku?: string;
+  /** Start of the page: `next` of the previous page. Opaque. */
+  cursor?: string;
+}
+
 /** Query of `GET /v1/skus/{sku}/refunds`. */
 export interface ListRefundsQuery {
   /** Start of the page: `next` of the previous page. Opaque. */
@@ -1727,6 +1833,16 @@ export interface MemberLag {
   node: number;
   /** Age of the oldest log entry that it lacks, in milliseconds; 0 if it lacks none. */
   ms: number;
+}
+
+/** A time of a sale that fell into an outage. */
+export interface MissedTime {
+  /** The SKU that has the time. */
+  sku: string;
+  /** `opening`, `closing` or `draw`. A presale's count too. */
+  kind: string;
+  /** When it was due. */
+  at: Time;
 }
 
 /** Where orders of a SKU take their units from. */
@@ -1857,6 +1973,12 @@ export interface NodeFacts {
   tls_only?: boolean;
 }
 
+/** Body of `POST /v1/skus/{sku}/open`, which may also have none. */
+export interface OpenSku {
+  /** End only a close, and leave any pause or call-off. Default: also end a pause or a call-off, unless the SKU was closed during it. */
+  only_close?: boolean;
+}
+
 /** An order, as it was at log index `index`. */
 export interface Order {
   /** The order's id: an opaque token. */
@@ -1890,6 +2012,8 @@ export interface Order {
   placed_at?: Time | null;
   /** The shop's own number of the order. */
   reference?: string | null;
+  /** In the answer to a cancel or a confirm: the refund that it has made due. */
+  refund?: RefundRecord | null;
   /** The id of the order that has replaced this one, which is released or cancelled since. */
   replaced_by?: string | null;
   /** The id of the order that this one has replaced. The payment stays with that one. */
@@ -1946,6 +2070,26 @@ export interface OrderList {
 
 /** Status of an order: `held → confirmed | released | expired`, `confirmed → cancelled`. */
 export type OrderStatus = "held" | "confirmed" | "released" | "expired" | "cancelled";
+
+/** A time in which the cluster could take no request. Outages that are at most ten minutes apart are reported as one. */
+export interface Outage {
+  /** How many outages this covers. */
+  count: number;
+  /** When the first began. */
+  began_at: Time;
+  /** When the last ended. */
+  ended_at: Time;
+  /** How long the cluster was away in all. */
+  away_ms: number;
+  /** The holds whose clocks stood still. */
+  holds: number;
+  /** The first openings, closings and draws that fell into it. None of them was moved. */
+  missed: MissedTime[];
+  /** How many such times there were. */
+  missed_count: number;
+  /** All of this as a sentence. Its words may change. */
+  sentence: string;
+}
 
 /** Answer to `GET /v1/overview`. It is the node's own view, and may be old while `cluster.leader` is `null`. */
 export interface OverviewWithHealth {
@@ -2196,9 +2340,10 @@ export interface Problem {
   pointer?: string | null;
   /** `rate-limited`: work that takes this order past the limit, if the operator allows that. */
   puzzle?: Puzzle | null;
+  refund?: RefundRecord;
   /**
-   * `hold-expired`, and `order-state` and `unknown-order` of a confirm: whether the shop must refund the payment. No other answer
-   * calls for a refund.
+   * `hold-expired`, and `order-state`, `order-stale` and `unknown-order` of a confirm: whether a shop that reads no `refund` must
+   * refund the payment.
    */
   refund_required?: boolean | null;
   /** Id of this problem. For internal errors, the node's log has an entry with it. */
@@ -2340,6 +2485,11 @@ export interface Refund {
   in_call_off: boolean;
   /** Cluster time of the cancel. Absent if history is lost: then the order may or may not be cancelled. */
   cancelled_at?: Time | null;
+  /**
+   * The id of the [record](crate::RefundRecord) that pays it. Rows with the same id are one refund. Absent for a cancel before level
+   * 15.
+   */
+  id?: string | null;
   /** Log index of the cancel. Absent if `cancelled_at` is. */
   index?: number | null;
   /** What a person must know to make the refund. Its words may change. */
@@ -2364,6 +2514,63 @@ export interface RefundList {
   units_left: number;
   /** The present call-off of the SKU or of a sale above it; of several, the first. */
   call_off?: Halt | null;
+  /** The accepted gaps in history that may have taken refunds of this page. */
+  gaps?: HistoryGap[];
+  /** On the last page: where history begins, if an operator has dropped its oldest part. */
+  history_begin?: HistoryBegin | null;
+  /** Cursor of the next page. Absent on the last page. */
+  next?: string | null;
+}
+
+/** Why a refund is due. Later releases may add values. */
+export type RefundReason =
+  | "late_payment"
+  | "second_payment"
+  | "mismatched_payment"
+  | "cancel"
+  | "partial_return"
+  | "call_off"
+  | "unknown";
+
+/**
+ * Money that the shop owes a buyer. Refund each record once, by its `id`. One with `check` needs a person instead, and one without
+ * `payments` moves no money.
+ */
+export interface RefundRecord {
+  /** Your idempotency key at the payment provider. A cause that is repeated after a restore has the same id. */
+  id: string;
+  /** The order that was cancelled, or that the payment was made for. */
+  order: string;
+  /** Why the refund is due. */
+  reason: RefundReason;
+  /** The payments to refund from, newest first. For a cancel they are those of the order and of the orders that it has replaced. */
+  payments: string[];
+  /** Whether the whole payment is due, because it has bought nothing. Otherwise the price of `lines` is due. */
+  whole_payment: boolean;
+  /** The units to refund. Empty with `whole_payment`. */
+  lines: Line[];
+  /** Cluster time at which it became due. */
+  at: Time;
+  /** The log index at which it became due. */
+  index: number;
+  /** What Holdfast cannot know, and a person must check. Its words may change. */
+  check?: string | null;
+  /** The ids of earlier records without a payment, for which this one pays. */
+  earlier?: string[];
+  /** Set if history lacks the record, so that only this response has it: the order does not exist, or has too many refused payments. */
+  only_here?: boolean;
+  /** The SKUs of `lines` that were retired or removed by now, so that their names may belong to other SKUs. */
+  retired?: string[];
+}
+
+/** A page of refunds, newest first. It is linearizable. */
+export interface RefundRecords {
+  /** The refunds of this page. A page may be empty although a next one exists. */
+  refunds: RefundRecord[];
+  /** The first log index that can have a record. Earlier cancels and refused payments have none. */
+  first_index: number;
+  /** The first log index that was still to come. A shop that switches to records can do so at this position. */
+  next_index: number;
   /** The accepted gaps in history that may have taken refunds of this page. */
   gaps?: HistoryGap[];
   /** On the last page: where history begins, if an operator has dropped its oldest part. */

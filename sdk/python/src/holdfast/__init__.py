@@ -13,6 +13,7 @@ all threads, event loops and forked processes.
     _async_io, _sync_io                       what differs between the two clients
     _async_http, _sync_http                   their default transports: aiohttp and http.client
     _tokens, _webhooks, _puzzle, _seats       what needs no node
+    _payments                                 the position of a shop in the refunds, and the cases for its staff
     _drand                                    the round of drand that decides a draw
     _monotonic, testing, pytest_plugin        real time under a fake clock; a cluster for a shop's tests
     _sync, models, params, _contract          generated, as are _arguments and _async/plain
@@ -21,36 +22,45 @@ all threads, event loops and forked processes.
 from . import models, params
 from ._async.client import AsyncHoldfast
 from ._async.feed import AsyncFeed
+from ._async.payments import AsyncPayments
 from ._errors import (
     ClusterChangedError,
     HoldfastError,
     OutcomeUnknownError,
     ProtocolError,
     RefusedError,
+    ShortHoldError,
     UnavailableError,
     UsageError,
     WebhookError,
 )
+from ._feed import refund_of
 from ._orders import BatchOrder, PlacedOrder
+from ._payments import Review
 from ._puzzle import solve_puzzle
 from ._seats import blocked_seats, free_seats
 from ._sync.client import Holdfast
 from ._sync.feed import Feed
+from ._sync.payments import Payments
 from ._tokens import sign_buyer_token
 from ._webhooks import Webhook, verify_webhook
 
 __all__ = [
     "AsyncFeed",
     "AsyncHoldfast",
+    "AsyncPayments",
     "BatchOrder",
     "ClusterChangedError",
     "Feed",
     "Holdfast",
     "HoldfastError",
     "OutcomeUnknownError",
+    "Payments",
     "PlacedOrder",
     "ProtocolError",
     "RefusedError",
+    "Review",
+    "ShortHoldError",
     "UnavailableError",
     "UsageError",
     "Webhook",
@@ -59,6 +69,7 @@ __all__ = [
     "free_seats",
     "models",
     "params",
+    "refund_of",
     "sign_buyer_token",
     "solve_puzzle",
     "verify_webhook",

@@ -120,7 +120,8 @@ def order_call(buyer: str, key: str, order: Mapping[str, object]) -> Call[Placed
     return Call(CREATES, key, order_identity(buyer, key), write_json(order), order, monotonic())
 
 
-def confirm_call(order_id: str, payment: str | None) -> Call[Order]:
+def confirm_call(order_id: str, payment: str | None, body: Mapping[str, object]) -> Call[Order]:
+    # An open attempt with other conditions can still spend this payment, so the identity has none of them.
     identity = f"confirm {segment('id', order_id)} {payment or ''}"
-    body = b'{"payment":%b}' % quoted(payment).encode() if payment else b""
-    return Call(CONFIRMS, order_id, identity, body, {"id": order_id, "payment": payment}, monotonic())
+    text = b'{"payment":%b}' % quoted(payment).encode() if payment and len(body) == 1 else write_json(body) if body else b""
+    return Call(CONFIRMS, order_id, identity, text, {"id": order_id, "payment": payment}, monotonic())

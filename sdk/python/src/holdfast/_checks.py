@@ -1,6 +1,8 @@
 """Checks of arguments."""
 
 import re
+from contextlib import suppress
+from datetime import datetime
 
 from ._errors import UsageError
 from ._limits import MAX_SETTING
@@ -25,6 +27,14 @@ def visible(name: str, value: object) -> str:
     if isinstance(value, str) and VISIBLE.fullmatch(value):
         return value
     raise UsageError(f"{name} must be a text of 1 to 255 visible ASCII characters.")
+
+
+def unix_ms(name: str, time: object) -> int:
+    with suppress(ValueError):
+        time = datetime.fromisoformat(time.upper()) if isinstance(time, str) else time
+    if not isinstance(time, datetime) or time.utcoffset() is None:
+        raise UsageError(f"{name} must be a time with a time zone, such as 2040-11-20T11:30:00Z.")
+    return 1000 * int(time.replace(microsecond=0).timestamp()) + time.microsecond // 1000
 
 
 def bearer(key: object) -> str:

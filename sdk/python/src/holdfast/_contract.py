@@ -52,6 +52,10 @@ EXTEND_ORDER = Operation(
     "extendOrder", "POST", "/v1/orders/{id}/extend", models.Order,
     is_admin=False, is_bounded=True,
 )
+HONOUR_ORDER = Operation(
+    "honourOrder", "POST", "/v1/orders/{id}/honour", models.Order,
+    is_admin=False, is_bounded=True,
+)
 CONFIRM_ORDERS = Operation(
     "confirmOrders", "POST", "/v1/orders/confirms", Model,
     is_admin=False, is_bounded=True,
@@ -94,6 +98,10 @@ LEAVE_LINE = Operation(
 )
 LOWER_PLACE = Operation(
     "lowerPlace", "PATCH", "/v1/places/{place}", models.LinePlace,
+    is_admin=False, is_bounded=True,
+)
+CHANGE_CHOICES = Operation(
+    "changeChoices", "POST", "/v1/places/{place}/choices", models.LinePlace,
     is_admin=False, is_bounded=True,
 )
 LIST_PLACES = Operation(
@@ -163,6 +171,10 @@ READ_MAP = Operation(
 LIST_REFUNDS = Operation(
     "listRefunds", "GET", "/v1/skus/{sku}/refunds", models.RefundList,
     is_admin=True, is_bounded=False,
+)
+LIST_REFUND_RECORDS = Operation(
+    "listRefundRecords", "GET", "/v1/refunds", models.RefundRecords,
+    is_admin=False, is_bounded=False,
 )
 PAUSE_SKU = Operation(
     "pauseSku", "POST", "/v1/skus/{sku}/pause", models.Sku,
@@ -242,6 +254,10 @@ EXPORT_REPORT = Operation(
 )
 EXPORT_REFUNDS = Operation(
     "exportRefunds", "GET", "/v1/exports/refunds", models.ExportPage,
+    is_admin=True, is_bounded=False,
+)
+EXPORT_REFUND_RECORDS = Operation(
+    "exportRefundRecords", "GET", "/v1/exports/refund-records", models.ExportPage,
     is_admin=True, is_bounded=False,
 )
 EXPORT_PLACES = Operation(
@@ -363,4 +379,5 @@ EVENTS: dict[str, type[models.FeedEvent]] = {
     "sale-postponed": models.EventSalePostponed,
     "sale-called-off": models.EventSaleCalledOff,
     "sale-reopened": models.EventSaleReopened,
+    "refund-due": models.EventRefundDue,
 }

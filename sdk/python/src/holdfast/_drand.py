@@ -1,10 +1,8 @@
 """Rounds of drand's network quicknet as the beacon of a draw. A node checks the number of a round, but takes `drand` as free text."""
 
 import re
-from contextlib import suppress
-from datetime import datetime
 
-from ._errors import UsageError
+from ._checks import unix_ms
 from .params import SetLine
 
 SHORTHAND = "drand"
@@ -23,15 +21,7 @@ def needs_round(line: SetLine) -> bool:
 
 def with_round(line: SetLine) -> SetLine:
     """With that format. The word becomes the first round that is at least ten minutes after the draw."""
-    wait_ms = _unix_ms(line.get("draw_at")) + MARGIN_MS - FIRST_ROUND_MS
+    wait_ms = unix_ms("draw_at", line.get("draw_at")) + MARGIN_MS - FIRST_ROUND_MS
     number = 1 + max(0, (wait_ms + PERIOD_MS - 1) // PERIOD_MS)
     beacon = line.get("beacon")
     return {**line, "beacon": f"drand:quicknet:{number}" if beacon == SHORTHAND else beacon, "beacon_format": "hex:96"}
-
-
-def _unix_ms(time: object) -> int:
-    with suppress(ValueError):
-        time = datetime.fromisoformat(time.upper()) if isinstance(time, str) else time
-    if not isinstance(time, datetime) or time.utcoffset() is None:
-        raise UsageError("draw_at must be a time with a time zone, such as 2040-11-20T11:30:00Z.")
-    return 1000 * int(time.replace(microsecond=0).timestamp()) + time.microsecond // 1000

@@ -1,6 +1,6 @@
 """The errors. The class says whether the request had an effect. All can be pickled, as queues of tasks need."""
 
-from .models import Problem
+from .models import Order, Problem
 
 URN = "urn:holdfast:problem:"
 
@@ -23,7 +23,9 @@ class RefusedError(HoldfastError):
         self.code = code_of(problem)
         """Such as `sold-out`. None if a proxy answered."""
         self.refund_required = problem.refund_required is True
-        """Whether the payment of this confirm must go back to the buyer. No other error calls for a refund."""
+        """Whether the payment of this confirm must go back to the buyer. Only for a shop that follows no records of refunds."""
+        self.refund = problem.refund
+        """The record of the refund that this confirm has made due. The feed has it too, unless it is `only_here`."""
 
     def __str__(self) -> str:
         return describe(self.problem)
@@ -63,6 +65,18 @@ class ProtocolError(HoldfastError):
 
     def __str__(self) -> str:
         return f"The answer breaks the contract: {super().__str__()}"
+
+
+class ShortHoldError(HoldfastError):
+    """A node before 0.8.0 has ignored `until`. It has made the one plain extension instead, unless that was used up."""
+
+    def __init__(self, order: Order) -> None:
+        super().__init__(order)
+        self.order = order
+        """The order as it is now."""
+
+    def __str__(self) -> str:
+        return f"The hold lasts only until {self.order.expires_at}, because the node is too old for until. End the checkout by then."
 
 
 class UsageError(HoldfastError, ValueError):

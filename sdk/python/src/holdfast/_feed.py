@@ -8,7 +8,7 @@ from ._contract import EVENTS
 from ._errors import ProtocolError
 from ._limits import MAX_EVENT_BYTES
 from ._reply import parse
-from .models import EventUnknown, FeedEvent
+from .models import EventRefundDue, EventUnknown, FeedEvent, RefundRecord
 
 # The log index, and the position within its entry.
 EventId = tuple[int, int]
@@ -24,6 +24,11 @@ def as_event(raw: Any) -> FeedEvent:
         return EVENTS.get(raw["type"], EventUnknown).from_json(raw)
     except (LookupError, TypeError, ValueError) as error:
         raise ProtocolError(f"an event cannot be read: {error}") from None
+
+
+def refund_of(event: FeedEvent) -> RefundRecord | None:
+    """The record of the event `refund-due`, from the feed or a webhook. `FeedEvent` has that event only as an EventUnknown."""
+    return event.refund if isinstance(event, EventRefundDue) else None
 
 
 class EventReader:

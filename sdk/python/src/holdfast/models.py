@@ -337,6 +337,43 @@ OrderStatus: TypeAlias = Literal["held", "confirmed", "released", "expired", "ca
 """Status of an order: `held → confirmed | released | expired`, `confirmed → cancelled`."""
 
 
+RefundReason: TypeAlias = (
+    Literal["late_payment", "second_payment", "mismatched_payment", "cancel", "partial_return", "call_off", "unknown"]
+)
+"""Why a refund is due. Later releases may add values."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class RefundRecord(Model):
+    """Money that the shop owes a buyer. Refund each record once, by its `id`. One with `check` needs a person instead, and one without
+    `payments` moves no money."""
+
+    id: str
+    """Your idempotency key at the payment provider. A cause that is repeated after a restore has the same id."""
+    order: str
+    """The order that was cancelled, or that the payment was made for."""
+    reason: RefundReason
+    """Why the refund is due."""
+    payments: list[str]
+    """The payments to refund from, newest first. For a cancel they are those of the order and of the orders that it has replaced."""
+    whole_payment: bool
+    """Whether the whole payment is due, because it has bought nothing. Otherwise the price of `lines` is due."""
+    lines: list[Line]
+    """The units to refund. Empty with `whole_payment`."""
+    at: datetime
+    """Cluster time at which it became due."""
+    index: int
+    """The log index at which it became due."""
+    check: str | None = None
+    """What Holdfast cannot know, and a person must check. Its words may change."""
+    earlier: list[str] = field(default_factory=list)
+    """The ids of earlier records without a payment, for which this one pays."""
+    only_here: bool | None = None
+    """Set if history lacks the record, so that only this response has it: the order does not exist, or has too many refused payments."""
+    retired: list[str] = field(default_factory=list)
+    """The SKUs of `lines` that were retired or removed by now, so that their names may belong to other SKUs."""
+
+
 @dataclass(frozen=True, kw_only=True)
 class Order(Model):
     """An order, as it was at log index `index`."""
@@ -370,6 +407,8 @@ class Order(Model):
     """When an entered order was first placed, if staff have said so."""
     reference: str | None = None
     """The shop's own number of the order."""
+    refund: RefundRecord | None = None
+    """In the answer to a cancel or a confirm: the refund that it has made due."""
     replaced_by: str | None = None
     """The id of the order that has replaced this one, which is released or cancelled since."""
     replaces: str | None = None
@@ -426,9 +465,10 @@ class Problem(Model):
     succeed with that field. `seat-taken`, `unknown-seat`, `unknown-stop`, `no-plan`: the seat or stop in the request."""
     puzzle: Puzzle | None = None
     """`rate-limited`: work that takes this order past the limit, if the operator allows that."""
+    refund: RefundRecord | None = None
     refund_required: bool | None = None
-    """`hold-expired`, and `order-state` and `unknown-order` of a confirm: whether the shop must refund the payment. No other answer
-    calls for a refund."""
+    """`hold-expired`, and `order-state`, `order-stale` and `unknown-order` of a confirm: whether a shop that reads no `refund` must
+    refund the payment."""
     request_id: str | None = None
     """Id of this problem. For internal errors, the node's log has an entry with it."""
     retry_after_ms: int | None = None
@@ -1190,6 +1230,9 @@ class LineBoard(Model):
     and may gain others. Absent before the draw closes, and below level 14."""
     choices: list[ChoiceBoard] = field(default_factory=list)
     """In the line of a sale: all its goods, in order of creation."""
+    choices_changed: int | None = None
+    """How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a draw by its
+    merchant."""
     halt: Halt | None = None
     """Set while the sale is paused or called off."""
     notice: LineNotice | None = None
@@ -1456,6 +1499,40 @@ class Monitor(Model):
 
 
 @dataclass(frozen=True, kw_only=True)
+class MissedTime(Model):
+    """A time of a sale that fell into an outage."""
+
+    sku: str
+    """The SKU that has the time."""
+    kind: str
+    """`opening`, `closing` or `draw`. A presale's count too."""
+    at: datetime
+    """When it was due."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Outage(Model):
+    """A time in which the cluster could take no request. Outages that are at most ten minutes apart are reported as one."""
+
+    count: int
+    """How many outages this covers."""
+    began_at: datetime
+    """When the first began."""
+    ended_at: datetime
+    """When the last ended."""
+    away_ms: int
+    """How long the cluster was away in all."""
+    holds: int
+    """The holds whose clocks stood still."""
+    missed: list[MissedTime]
+    """The first openings, closings and draws that fell into it. None of them was moved."""
+    missed_count: int
+    """How many such times there were."""
+    sentence: str
+    """All of this as a sentence. Its words may change."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class ClusterHealth(Model):
     """Answer to `GET /v1/cluster/health`. The answering node asks every member, and needs no leader."""
 
@@ -1474,6 +1551,8 @@ class ClusterHealth(Model):
     """Where history begins, if an operator has dropped its oldest part."""
     last_erasure: LastErasure | None = None
     """The latest erasure of a buyer, if there was one."""
+    last_outage: Outage | None = None
+    """The latest outage, if it ended within the last day."""
     monitors: list[Monitor] = field(default_factory=list)
     """What backups and webhook senders have reported, by kind and name. Empty below level 13."""
     now: datetime | None = None
@@ -1934,6 +2013,9 @@ class Refund(Model):
     """Whether the cancel came during a call-off of the SKU or of a sale above it, also one that has ended."""
     cancelled_at: datetime | None = None
     """Cluster time of the cancel. Absent if history is lost: then the order may or may not be cancelled."""
+    id: str | None = None
+    """The id of the [record](crate::RefundRecord) that pays it. Rows with the same id are one refund. Absent for a cancel before level
+    15."""
     index: int | None = None
     """Log index of the cancel. Absent if `cancelled_at` is."""
     note: str | None = None
@@ -1960,6 +2042,24 @@ class RefundList(Model):
     """The units that held and confirmed orders still have, without those of retired goods. A call-off is finished when it is 0."""
     call_off: Halt | None = None
     """The present call-off of the SKU or of a sale above it; of several, the first."""
+    gaps: list[HistoryGap] = field(default_factory=list)
+    """The accepted gaps in history that may have taken refunds of this page."""
+    history_begin: HistoryBegin | None = None
+    """On the last page: where history begins, if an operator has dropped its oldest part."""
+    next: str | None = None
+    """Cursor of the next page. Absent on the last page."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class RefundRecords(Model):
+    """A page of refunds, newest first. It is linearizable."""
+
+    refunds: list[RefundRecord]
+    """The refunds of this page. A page may be empty although a next one exists."""
+    first_index: int
+    """The first log index that can have a record. Earlier cancels and refused payments have none."""
+    next_index: int
+    """The first log index that was still to come. A shop that switches to records can do so at this position."""
     gaps: list[HistoryGap] = field(default_factory=list)
     """The accepted gaps in history that may have taken refunds of this page."""
     history_begin: HistoryBegin | None = None
@@ -2538,6 +2638,27 @@ class TakenBack(Model):
     removed: list[Line]
     """The units that leave the stock of goods and sales, and the seats that are blocked again. Empty if the order was taken back
     before."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class EventRefundDue(EventUnknown):
+    """The shop owes a buyer money. Only with `refunds=true`."""
+
+    refund: RefundRecord
+    """The record."""
+    type: Literal["refund-due"]  # type: ignore[assignment]
+    index: int
+    """Log index."""
+    position: int
+    """Position within the log entry."""
+    at: datetime
+    """Cluster time of the event."""
+    imported: bool | None = None
+    """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
+    marked."""
+    retired: bool | None = None
+    """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
+    order has its own field `retired`."""
 
 
 ProblemType: TypeAlias = Literal[

@@ -64,12 +64,25 @@ class CancelOrder(TypedDict):
     """`false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`."""
 
 
+class ChangeChoices(TypedDict):
+    """Body of `POST /v1/places/{place}/choices`."""
+
+    choices: Sequence[str]
+    """All goods that the place is to wait for: its choices so far in their order, followed by new ones. A choice can be left out only
+    if it is finally sold out. The place keeps its turn."""
+
+
 class ConfirmOrder(TypedDict):
     """Body of `POST /v1/orders/{id}/confirm`, which may also have none."""
 
+    if_units: NotRequired[int | None]
+    """The number of units that were paid for. If a held or expired order has another number, the confirm asks for a refund, and the
+    order stays as it is."""
     payment: NotRequired[str | None]
     """The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
     `refund_required`."""
+    reseat: NotRequired[bool]
+    """If the hold has expired and its seats are taken, accept the best other seats side by side. Not for a buyer who named her seats."""
 
 
 class KeyedConfirm(TypedDict):
@@ -77,9 +90,13 @@ class KeyedConfirm(TypedDict):
 
     id: str
     """The id of the order."""
+    if_units: NotRequired[int | None]
+    """The number of units that were paid for, as in a single confirm."""
     payment: NotRequired[str | None]
     """The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
     `refund_required`."""
+    reseat: NotRequired[bool]
+    """Accept other seats after an expiry, as in a single confirm."""
 
 
 class Confirms(TypedDict):
@@ -134,6 +151,9 @@ class Entered(TypedDict):
     """The id of its payment: 1–255 visible ASCII characters."""
     placed_at: NotRequired[datetime | str | None]
     """When it was first placed, which must be in the past. It is only shown: lists and retention go by `created_at`."""
+    settle_place: NotRequired[bool]
+    """If the buyer waits in a line for goods of the same sale, the order ends her place. Default: it lowers the place by its own units
+    of the goods that she waits for."""
 
 
 class CreateOrder(TypedDict):
@@ -321,6 +341,21 @@ class ExportPlacesQuery(TypedDict):
     """Start of the page: `next` of the previous page. Opaque."""
 
 
+class ExportRefundRecordsQuery(TypedDict):
+    """Query of `GET /v1/exports/refund-records`."""
+
+    since: NotRequired[datetime | str]
+    """Only refunds that became due at this time or later."""
+    until: NotRequired[datetime | str]
+    """Only refunds that became due before this time."""
+    sku: NotRequired[str]
+    """Only refunds for this SKU, or for any goods under this sale."""
+    separator: NotRequired[Literal["comma", "semicolon", "tab"]]
+    """Between the cells. Default: `comma`."""
+    cursor: NotRequired[str]
+    """Start of the page: `next` of the previous page. Opaque."""
+
+
 class ExportRefundsQuery(TypedDict):
     """Query of `GET /v1/exports/refunds`."""
 
@@ -354,6 +389,14 @@ class ExportStockQuery(TypedDict):
     """Start of the page: `next` of the previous page. Opaque."""
 
 
+class ExtendOrder(TypedDict):
+    """Body of `POST /v1/orders/{id}/extend`, which may also have none."""
+
+    until: NotRequired[datetime | str | None]
+    """For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
+    chain, plus one extension. Default: one extension, once. A node before 0.8.0 ignores it, so check `expires_at`."""
+
+
 class FollowEventsQuery(TypedDict):
     """Query of `GET /v1/events`."""
 
@@ -368,6 +411,20 @@ class FollowEventsQuery(TypedDict):
     follow: NotRequired[bool]
     """`false` ends the feed after everything that happened before the request. Its last message is then `caught-up`, with an id and
     without data. Default: `true`."""
+    refunds: NotRequired[bool]
+    """`true` adds the events `refund-due`. Not with `buyer`. The api listener then needs a key, and sends only these events and gaps.
+    Default: `false`."""
+
+
+class HonourOrder(TypedDict):
+    """Body of `POST /v1/orders/{id}/honour`."""
+
+    payment: str
+    """The id of the payment, exactly as the shop would send it: 1–255 visible ASCII characters."""
+    pass_: NotRequired[Sequence[Rule]]
+    """The rules of the sale that it may override. A closed sale needs none."""
+    reseat: NotRequired[bool]
+    """If the order's seats are taken, give it the best other seats side by side."""
 
 
 class ImportLookup(TypedDict):
@@ -449,6 +506,23 @@ class ListPlacesQuery(TypedDict):
     """Maximum number of places on the page: 1–1,000. Default: 100."""
 
 
+class ListRefundRecordsQuery(TypedDict):
+    """Query of `GET /v1/refunds`."""
+
+    since: NotRequired[datetime | str]
+    """Only refunds that became due at this time or later."""
+    until: NotRequired[datetime | str]
+    """Only refunds that became due before this time."""
+    from_: NotRequired[int]
+    """Only refunds from this log index on."""
+    order: NotRequired[str]
+    """Only refunds of this order, and of the other orders in its chain of replacements."""
+    sku: NotRequired[str]
+    """Only refunds for this SKU, or for any goods under this sale."""
+    cursor: NotRequired[str]
+    """Start of the page: `next` of the previous page. Opaque."""
+
+
 class ListRefundsQuery(TypedDict):
     """Query of `GET /v1/skus/{sku}/refunds`."""
 
@@ -511,6 +585,13 @@ class NewPlan(TypedDict):
     """The rows, best first, with at most 65,536 seats together."""
     labels: NotRequired[Sequence[PlanLabel | _PlanLabel | Any]]
     """Texts that pages show with it."""
+
+
+class OpenSku(TypedDict):
+    """Body of `POST /v1/skus/{sku}/open`, which may also have none."""
+
+    only_close: NotRequired[bool]
+    """End only a close, and leave any pause or call-off. Default: also end a pause or a call-off, unless the SKU was closed during it."""
 
 
 class PatchSku(TypedDict):

@@ -1,6 +1,7 @@
 """The client."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from datetime import datetime
 from types import EllipsisType
 from typing import Self, Unpack
 
@@ -8,19 +9,22 @@ import httpx
 
 from .. import _async_io, models, params
 from .._checks import bearer, within
-from .._contract import ERASE_BUYER, FOLLOW_EVENTS, READ_HOLDINGS, READ_TIME
+from .._contract import ERASE_BUYER, READ_HOLDINGS, READ_TIME
 from .._errors import UsageError
 from .._flow import Flow, Traffic
 from .._limits import FEED_SILENCE_SECONDS, MAX_PUZZLE_BITS
 from .._nodes import Nodes, Trust
+from .._payments import Review
 from .caller import AsyncCaller
-from .feed import AsyncFeed
+from .feed import AsyncFeed, feed_request
 from .key import AsyncKey
 from .lines import AsyncLines, AsyncPlaces
 from .orders import AsyncOrders
+from .payments import AsyncPayments
 from .plain import AsyncCluster, AsyncExports
 from .plans import AsyncPlans
 from .pool import AsyncPools
+from .refunds import AsyncRefunds
 from .sender import AsyncSender
 from .skus import AsyncSkus
 
@@ -77,8 +81,22 @@ class AsyncHoldfast:
         self.plans = AsyncPlans(self._caller)
         self.lines = AsyncLines(self._caller)
         self.places = AsyncPlaces(self._caller)
+        self.refunds = AsyncRefunds(self._caller)
         self.exports = AsyncExports(self._caller)
         self.cluster = AsyncCluster(self._caller)
+
+    def payments(
+        self, *, since: datetime | str, refund: Callable[[models.RefundRecord], object], review: Callable[[Review], object]
+    ) -> AsyncPayments:
+        """A shop's code for money: it confirms payments, and calls `refund` for each refund that falls due.
+
+        Args:
+            since: "start" for a shop that has never refunded by the old rule. Otherwise the time of its switch: a constant, which all its
+                processes have before that time comes.
+            refund: Pays the money back: the whole payment, or else the price of `lines`. It can get a record again, so pay each `id` once.
+            review: Passes a case on to your staff. It can get an `id` again.
+        """
+        return AsyncPayments(self._caller, since, refund, review)
 
     def events(
         self,
@@ -95,9 +113,10 @@ class AsyncHoldfast:
             cluster_id: A stored `cluster_id`: the feed of any other cluster raises ClusterChangedError.
             silence: A node that sends nothing for so many seconds is left.
         """
-        request = FOLLOW_EVENTS.request(query=query)
-        request.headers["accept"] = "text/event-stream"
-        request.silence = within("silence", silence, 0.001)
+        request = feed_request(query, within("silence", silence, 0.001))
+        # The api listener has the refunds too, but no other events.
+        if query.get("refunds") and not self._caller.sender.admin.urls:
+            request.is_admin = False
         return AsyncFeed(self._caller, request, after, cluster_id)
 
     async def holdings(self, sku: str, *, token: str | EllipsisType = ...) -> models.Holdings:

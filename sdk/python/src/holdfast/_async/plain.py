@@ -145,6 +145,15 @@ class AsyncExports:
         """One page of `refunds`."""
         return await self._caller.call(_contract.EXPORT_REFUNDS.request(query=query))
 
+    async def refund_records(self, **query: Unpack[params.ExportRefundRecordsQuery]) -> AsyncIterator[models.ExportPage]:
+        """Exports the records of refunds as CSV, a page at a time. It needs the admin listener."""
+        async for page in walk(self._caller, lambda query: _contract.EXPORT_REFUND_RECORDS.request(query=query), query, "cursor"):
+            yield page
+
+    async def refund_records_page(self, **query: Unpack[params.ExportRefundRecordsQuery]) -> models.ExportPage:
+        """One page of `refund_records`."""
+        return await self._caller.call(_contract.EXPORT_REFUND_RECORDS.request(query=query))
+
     async def places(self, **query: Unpack[params.ExportPlacesQuery]) -> AsyncIterator[models.ExportPage]:
         """Exports the places of a line as CSV, a page at a time. It needs the admin listener."""
         async for page in walk(self._caller, lambda query: _contract.EXPORT_PLACES.request(query=query), query, "cursor"):

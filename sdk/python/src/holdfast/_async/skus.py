@@ -9,6 +9,7 @@ from .._errors import UsageError
 from .._request import key_or_random
 from . import plain
 from .pages import check_finished, walk
+from .refunds import records_begin
 
 
 class AsyncSkus(plain.AsyncSkus):
@@ -63,9 +64,15 @@ class AsyncSkus(plain.AsyncSkus):
         """Stops the sale at once."""
         return await self._caller.call(_contract.CLOSE_SKU.request(sku))
 
-    async def open(self, sku: str) -> models.Sku:
-        """Resumes the sale at once. This also ends a pause or a call-off, unless the sale was closed during that."""
-        return await self._caller.call(_contract.OPEN_SKU.request(sku, key=key_or_random(None)))
+    async def open(self, sku: str, *, only_close: bool = False) -> models.Sku:
+        """Resumes the sale at once. Without `only_close` this also ends a pause or a call-off, unless the sale was closed during that."""
+        if not isinstance(only_close, bool):
+            raise UsageError("only_close must be True or False.")
+        # A node before 0.8.0 would ignore the body, and end the halt. A cluster that has records of refunds has no such node.
+        if only_close and (await self.get(sku)).halt:
+            await records_begin(self._caller, is_admin=True)
+        body = {"only_close": True} if only_close else None
+        return await self._caller.call(_contract.OPEN_SKU.request(sku, body=body, key=key_or_random(None)))
 
     async def refunds_page(self, sku: str, **query: Unpack[params.ListRefundsQuery]) -> models.RefundList:
         """One page of the cancels of paid units, also of a list that is incomplete."""

@@ -2,7 +2,8 @@
 # ruff: noqa: I001, RUF100, UP028
 """The client."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from datetime import datetime
 from types import EllipsisType
 from typing import Self, Unpack
 
@@ -10,19 +11,22 @@ import httpx
 
 from .. import _sync_io, models, params
 from .._checks import bearer, within
-from .._contract import ERASE_BUYER, FOLLOW_EVENTS, READ_HOLDINGS, READ_TIME
+from .._contract import ERASE_BUYER, READ_HOLDINGS, READ_TIME
 from .._errors import UsageError
 from .._flow import Flow, Traffic
 from .._limits import FEED_SILENCE_SECONDS, MAX_PUZZLE_BITS
 from .._nodes import Nodes, Trust
+from .._payments import Review
 from .caller import Caller
-from .feed import Feed
+from .feed import Feed, feed_request
 from .key import Key
 from .lines import Lines, Places
 from .orders import Orders
+from .payments import Payments
 from .plain import Cluster, Exports
 from .plans import Plans
 from .pool import Pools
+from .refunds import Refunds
 from .sender import Sender
 from .skus import Skus
 
@@ -79,8 +83,22 @@ class Holdfast:
         self.plans = Plans(self._caller)
         self.lines = Lines(self._caller)
         self.places = Places(self._caller)
+        self.refunds = Refunds(self._caller)
         self.exports = Exports(self._caller)
         self.cluster = Cluster(self._caller)
+
+    def payments(
+        self, *, since: datetime | str, refund: Callable[[models.RefundRecord], object], review: Callable[[Review], object]
+    ) -> Payments:
+        """A shop's code for money: it confirms payments, and calls `refund` for each refund that falls due.
+
+        Args:
+            since: "start" for a shop that has never refunded by the old rule. Otherwise the time of its switch: a constant, which all its
+                processes have before that time comes.
+            refund: Pays the money back: the whole payment, or else the price of `lines`. It can get a record again, so pay each `id` once.
+            review: Passes a case on to your staff. It can get an `id` again.
+        """
+        return Payments(self._caller, since, refund, review)
 
     def events(
         self,
@@ -97,9 +115,10 @@ class Holdfast:
             cluster_id: A stored `cluster_id`: the feed of any other cluster raises ClusterChangedError.
             silence: A node that sends nothing for so many seconds is left.
         """
-        request = FOLLOW_EVENTS.request(query=query)
-        request.headers["accept"] = "text/event-stream"
-        request.silence = within("silence", silence, 0.001)
+        request = feed_request(query, within("silence", silence, 0.001))
+        # The api listener has the refunds too, but no other events.
+        if query.get("refunds") and not self._caller.sender.admin.urls:
+            request.is_admin = False
         return Feed(self._caller, request, after, cluster_id)
 
     def holdings(self, sku: str, *, token: str | EllipsisType = ...) -> models.Holdings:

@@ -6,6 +6,7 @@ from collections.abc import Generator, Callable, Mapping
 from contextlib import closing
 
 from .. import _sync_io
+from .._contract import FOLLOW_EVENTS
 from .._errors import ClusterChangedError, ProtocolError, UnavailableError, UsageError
 from .._feed import EventReader, parse_id
 from .._limits import LONGEST_PAUSE_SECONDS
@@ -22,7 +23,8 @@ class Feed:
     """With `follow=False` it ends when it has caught up. Otherwise leave the loop.
 
     It raises if no node serves it for `retry_for`, and a new loop over the same feed goes on where the last one ended. An event of a type
-    that this release does not know is an EventUnknown. The members of `models.SaleEvent` are subclasses of that.
+    that this release does not know is an EventUnknown. The members of `models.SaleEvent`, and `models.EventRefundDue`, are
+    subclasses of that.
     """
 
     def __init__(self, caller: Caller, request: Request[Model], after: str | None, cluster_id: str | None) -> None:
@@ -98,3 +100,10 @@ class Feed:
         if cluster_id and self._cluster_id and cluster_id != self._cluster_id:
             raise ClusterChangedError(cluster_id)
         self._cluster_id = self._cluster_id or cluster_id
+
+
+def feed_request(query: Mapping[str, object], silence: float) -> Request[Model]:
+    request = FOLLOW_EVENTS.request(query=query)
+    request.headers["accept"] = "text/event-stream"
+    request.silence = silence
+    return request

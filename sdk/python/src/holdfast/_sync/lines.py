@@ -3,7 +3,7 @@
 """The calls of lines, and of places in them."""
 
 import math
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Unpack
 
 from .. import _sync_io, _contract, models, params
@@ -88,6 +88,10 @@ class Places:
     def lower(self, place_id: str, quantity: int) -> models.LinePlace:
         """Lowers the quantity of a waiting place, which keeps its turn."""
         return self._caller.call(_contract.LOWER_PLACE.request(place_id, body={"quantity": quantity}))
+
+    def choose(self, place_id: str, choices: Sequence[str]) -> models.LinePlace:
+        """Lets a waiting place take other goods too, and keeps its turn. Pass all its choices: only one that is finally sold out can go."""
+        return self._caller.call(_contract.CHANGE_CHOICES.request(place_id, body={"choices": choices}))
 
     def find(self, sku: str, buyer: str) -> models.LinePlace | None:
         """A buyer's latest place in the line of a SKU, if there is one."""

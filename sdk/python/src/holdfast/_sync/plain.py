@@ -147,6 +147,15 @@ class Exports:
         """One page of `refunds`."""
         return self._caller.call(_contract.EXPORT_REFUNDS.request(query=query))
 
+    def refund_records(self, **query: Unpack[params.ExportRefundRecordsQuery]) -> Iterator[models.ExportPage]:
+        """Exports the records of refunds as CSV, a page at a time. It needs the admin listener."""
+        for page in walk(self._caller, lambda query: _contract.EXPORT_REFUND_RECORDS.request(query=query), query, "cursor"):
+            yield page
+
+    def refund_records_page(self, **query: Unpack[params.ExportRefundRecordsQuery]) -> models.ExportPage:
+        """One page of `refund_records`."""
+        return self._caller.call(_contract.EXPORT_REFUND_RECORDS.request(query=query))
+
     def places(self, **query: Unpack[params.ExportPlacesQuery]) -> Iterator[models.ExportPage]:
         """Exports the places of a line as CSV, a page at a time. It needs the admin listener."""
         for page in walk(self._caller, lambda query: _contract.EXPORT_PLACES.request(query=query), query, "cursor"):

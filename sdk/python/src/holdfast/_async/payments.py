@@ -1,0 +1,142 @@
+"""A shop's rule for money: each payment buys its order, or gets a record of a refund, which the shop pays once by its id.
+
+A shop that had the old rule switches at a cluster time. Stamps never go back, so a time names one position of the feed. Unlike a log
+index, every process of the shop can know it before it is reached, so that no refund falls under both rules or under neither.
+"""
+
+from collections.abc import Callable
+from contextlib import aclosing
+from datetime import datetime
+
+from .. import _async_io, models, params
+from .._checks import unix_ms
+from .._contract import READ_TIME
+from .._errors import HoldfastError, RefusedError, UsageError
+from .._feed import refund_of
+from .._limits import FEED_SILENCE_SECONDS
+from .._payments import Position, Review, is_restore, review_of_gap, review_of_restore
+from .caller import AsyncCaller
+from .feed import AsyncFeed, feed_request
+from .orders import AsyncOrders
+from .refunds import records_begin
+
+
+class AsyncPayments:
+    """Call `confirm` for each payment notice, and keep either `follow` running or pass each webhook to `handle`. A cancel needs no code."""
+
+    def __init__(
+        self, caller: AsyncCaller, since: datetime | str, refund: Callable[[models.RefundRecord], object], review: Callable[[Review], object]
+    ) -> None:
+        if not callable(refund) or not callable(review):
+            raise UsageError("refund and review must be functions.")
+        self._caller = caller
+        self._orders = AsyncOrders(caller)
+        self._since_ms = 0 if since == "start" else max(0, unix_ms('Unless it is "start", since', since))
+        self._refund = refund
+        self._review = review
+
+    async def confirm(self, order_id: str, *, payment: str, if_units: int, reseat: bool = False) -> models.Order | None:
+        """Returns the confirmed order, or None if the payment gets no goods now and its money is taken care of.
+
+        After an error, let the notice come again. It raises a RefusedError with `refund_required` only for a refund that falls under the
+        old rule.
+        """
+        body: params.ConfirmOrder = {"payment": payment, "if_units": if_units}
+        if reseat is not False:
+            body["reseat"] = reseat
+        try:
+            order = await self._orders.confirm(order_id, **body)
+        except RefusedError as error:
+            if not self._is_ours(error.refund) and error.problem.refund_required is not False:
+                raise
+            await self._pay_unlisted(error.refund)
+            return None
+        await self._pay_unlisted(order.refund)
+        return order
+
+    async def follow(self, *, position: str | None, save: Callable[[str], object], follow: bool = True) -> None:
+        """Handles each record from `position` on, one after another. After a restore it calls `review`, and goes on.
+
+        It raises if a function of yours raises, or if no node serves the feed for `retry_for`. Then call it again with the stored position.
+
+        Args:
+            position: What `save` got last. None at the first start.
+            save: Stores the position. It is called after `refund` or `review` has succeeded.
+            follow: False ends when it has caught up.
+        """
+        if not callable(save):
+            raise UsageError("save must be a function.")
+        at = Position.parse(position, self._since_ms)
+        while True:
+            is_admin, first = await self._begin()
+            request = feed_request({"refunds": True, "follow": follow, "from_": None if at.last_id else first}, FEED_SILENCE_SECONDS)
+            request.is_admin = is_admin
+            feed = AsyncFeed(self._caller, request, at.last_id, at.cluster_id)
+            try:
+                return await self._read(feed, at, save)
+            except HoldfastError as error:
+                if not feed.last_id or not is_restore(error):
+                    raise
+            # The restored history has the same records up to its end. Its new ones are later than all that were handled, unless a clock
+            # is wrong.
+            time = READ_TIME.request()
+            time.is_admin = is_admin
+            done_ms = at.done_ms if (await self._caller.call(time)).now_ms >= at.done_ms else at.since_ms
+            await _async_io.result(self._review(review_of_restore(Position(at.since_ms, done_ms, feed.cluster_id, feed.last_id))))
+            at = Position(at.since_ms, done_ms)
+
+    async def handle(self, event: models.FeedEvent) -> None:
+        """Handles the event of a webhook, as `follow` would. It ignores all types but `refund-due` and `history-gap`."""
+        await self._handle(event, self._since_ms)
+
+    async def uses_old_rule(self, cancel: models.Order | models.FeedEvent) -> bool:
+        """For a shop that switches: whether its old code must refund this cancel. Pass the response of the cancel, or its event."""
+        if isinstance(cancel, models.Order):
+            return not self._is_ours(cancel.refund)
+        # The upgrade of the cluster may have ended after the time of the switch.
+        return unix_ms("at", cancel.at) < self._since_ms or cancel.index < (await self._begin())[1]
+
+    async def _read(self, feed: AsyncFeed, at: Position, save: Callable[[str], object]) -> None:
+        async def store() -> None:
+            at.cluster_id, at.last_id = feed.cluster_id, feed.last_id
+            await _async_io.result(save(str(at)))
+
+        async with aclosing(feed.__aiter__()) as events:
+            async for event in events:
+                if await self._handle(event, at.done_ms):
+                    at.done_ms = unix_ms("at", event.at) if refund_of(event) else at.done_ms
+                    await store()
+        await store()
+
+    def _is_ours(self, record: models.RefundRecord | None) -> bool:
+        return record is not None and unix_ms("at", record.at) >= self._since_ms
+
+    async def _pay_unlisted(self, record: models.RefundRecord | None) -> None:
+        if record and record.only_here and self._is_ours(record):
+            await self._pay(record)
+
+    async def _pay(self, record: models.RefundRecord) -> None:
+        if record.check:
+            await _async_io.result(self._review(Review(id=record.id, text=record.check, record=record)))
+        elif record.payments:
+            await _async_io.result(self._refund(record))
+
+    async def _handle(self, event: models.FeedEvent, from_ms: int) -> bool:
+        """Returns whether the event is a record or a gap from `from_ms` on."""
+        if (record := refund_of(event)) and unix_ms("at", event.at) >= from_ms:
+            await self._pay(record)
+            return True
+        if isinstance(event, models.GapEvent) and unix_ms("at", event.gap.dropped_before or event.at) >= from_ms:
+            await _async_io.result(self._review(review_of_gap(event.gap)))
+            return True
+        return False
+
+    async def _begin(self) -> tuple[bool, int]:
+        """Whether to use the admin listener, and where records begin. The api listener sends less, but only to a key."""
+        try:
+            if self._caller.sender.api.urls:
+                return False, await records_begin(self._caller, is_admin=False)
+        except RefusedError as error:
+            if error.code != "forbidden" or not self._caller.sender.admin.urls:
+                raise
+        return True, await records_begin(self._caller, is_admin=True)

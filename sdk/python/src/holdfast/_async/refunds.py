@@ -1,0 +1,46 @@
+"""The list of the records of refunds."""
+
+from collections.abc import AsyncIterator, Mapping
+from typing import Unpack
+
+from .. import _contract, models, params
+from .._errors import UsageError
+from .._request import Request
+from .caller import AsyncCaller
+from .pages import walk
+
+# A page from this time on is empty, and so is cheap.
+FAR_AHEAD = "2200-01-01T00:00:00Z"
+
+
+class AsyncRefunds:
+    """For looking refunds up. To pay them, use `payments`. A client without a key needs the admin listener."""
+
+    def __init__(self, caller: AsyncCaller) -> None:
+        self._caller = caller
+
+    async def page(self, **query: Unpack[params.ListRefundRecordsQuery]) -> models.RefundRecords:
+        """One page of records, newest first. It also tells of lost or dropped history."""
+        return await self._caller.call(self._request(query))
+
+    async def list(self, **query: Unpack[params.ListRefundRecordsQuery]) -> AsyncIterator[models.RefundRecord]:
+        """The records of all pages. Raises if history is lost."""
+        async for page in walk(self._caller, self._request, query, "cursor"):
+            if page.gaps:
+                raise UsageError("The list of refunds is incomplete. A part of history is lost. page reads it as it is.")
+            for record in page.refunds:
+                yield record
+
+    def _request(self, query: Mapping[str, object]) -> Request[models.RefundRecords]:
+        return _listing(query, bool(self._caller.sender.admin.urls))
+
+
+async def records_begin(caller: AsyncCaller, *, is_admin: bool) -> int:
+    """The first log index that can have a record. It makes the cluster begin to write records, and is refused while a node is too old."""
+    return (await caller.call(_listing({"since": FAR_AHEAD}, is_admin))).first_index
+
+
+def _listing(query: Mapping[str, object], is_admin: bool) -> Request[models.RefundRecords]:
+    request = _contract.LIST_REFUND_RECORDS.request(query=query)
+    request.is_admin = is_admin
+    return request

@@ -1,0 +1,177 @@
+// A shop's rule for money: each payment buys its order, or gets a record of a refund, which the shop pays once by its id.
+//
+// A shop that had the old rule switches at a cluster time. Stamps never go back, so a time names one position of the feed. Unlike a log
+// index, every process of the shop can know it before it is reached, so that no refund falls under both rules or under neither.
+
+import type { Caller } from "./caller.js";
+import { ClusterChangedError, RefusedError, UsageError } from "./errors.js";
+import { Feed, refundOf } from "./feed.js";
+import { type CallOptions, only } from "./options.js";
+import type { Orders } from "./orders.js";
+import { recordsBegin } from "./refunds.js";
+import { prepare, unixMs } from "./request.js";
+import type { ConfirmOrder, FeedEvent, Order, RefundRecord, ServerTime, Time } from "./types.js";
+
+/** The time of the switch, that of the last record, the cluster, and the id of the last event. Python's SDK writes the same. */
+const POSITION = /^(\d+)\/(\d+)\/(\w*)\/(\d+-\d+)$/;
+
+export interface PaymentsOptions {
+  /**
+   * `"start"` for a shop that has never refunded by the old rule. Otherwise the time of its switch: a constant, which all its processes
+   * have before that time comes.
+   */
+  since: "start" | Date | (Time & {});
+  /** Pays the money back: the whole payment, or else the price of `lines`. It can get a record again, so pay each `id` only once. */
+  refund: (record: RefundRecord) => unknown;
+  /** Passes a case on to your staff. It can get an `id` again. */
+  review: (review: Review) => unknown;
+}
+
+/** A case that needs a person: a record with `check`, a gap in history, or a restore. */
+export interface Review {
+  id: string;
+  /** What to check. Its words may change. */
+  text: string;
+  record?: RefundRecord;
+}
+
+export interface FollowOptions extends CallOptions {
+  /** What `save` got last. Undefined or null at the first start. */
+  position: string | undefined | null;
+  /** Stores the position. It is called after `refund` or `review` has succeeded. */
+  save: (position: string) => unknown;
+  /** `false` ends when it has caught up. */
+  follow?: boolean;
+}
+
+/** Call `confirm` for each payment notice, and keep either `follow` running or pass each webhook to `handle`. A cancel needs no code. */
+export class Payments {
+  readonly #caller: Caller;
+  readonly #orders: Orders;
+  readonly #sinceMs: number;
+  readonly #refund: PaymentsOptions["refund"];
+  readonly #review: PaymentsOptions["review"];
+
+  constructor(caller: Caller, orders: Orders, options: PaymentsOptions) {
+    const { since, refund, review } = only(options, "since", "refund", "review");
+    if (typeof refund !== "function" || typeof review !== "function") throw new UsageError("refund and review must be functions.");
+    this.#caller = caller;
+    this.#orders = orders;
+    this.#sinceMs = since === "start" ? 0 : Math.max(0, unixMs('Unless it is "start", since', since));
+    this.#refund = refund;
+    this.#review = review;
+  }
+
+  /**
+   * Returns the confirmed order, or undefined if the payment gets no goods now and its money is taken care of. After an error, let the
+   * notice come again. It throws a `RefusedError` with `refundRequired` only for a refund that falls under the old rule.
+   */
+  async confirm(id: string, body: ConfirmOrder & { payment: string; if_units: number }, options?: CallOptions): Promise<Order | undefined> {
+    try {
+      // `Orders.confirm` refuses these two if they are undefined.
+      const order = await this.#orders.confirm(id, { ...body, payment: body?.payment, if_units: body?.if_units }, options);
+      await this.#payUnlisted(order.refund);
+      return order;
+    } catch (error) {
+      if (!(error instanceof RefusedError)) throw error;
+      if (!this.#isOurs(error.refund) && error.problem.refund_required !== false) throw error;
+      await this.#payUnlisted(error.refund);
+      return undefined;
+    }
+  }
+
+  /**
+   * Handles each record from `position` on, one after another. It throws if a function of yours throws, or if no node serves the feed for
+   * `retryForMs`. Then call it again with the stored position. After a restore it calls `review`, and goes on.
+   */
+  async follow(options: FollowOptions): Promise<void> {
+    const { position, save, follow, signal } = only(options, "position", "save", "follow", "signal");
+    if (!("position" in options) || typeof save !== "function") throw new UsageError("Pass the stored position, and the function save.");
+    let { doneMs, clusterId, after } = this.#parse(position);
+    for (;;) {
+      const [admin, from] = await this.#begin(signal);
+      const feed = new Feed(this.#caller, { refunds: true, follow, from: after ? undefined : from }, { after, clusterId, signal }, admin);
+      const store = () => save(`${this.#sinceMs}/${doneMs}/${feed.clusterId ?? ""}/${feed.lastId}`);
+      try {
+        for await (const event of feed) {
+          if (!(await this.#handle(event, doneMs))) continue;
+          if (refundOf(event)) doneMs = Date.parse(event.at);
+          await store();
+        }
+        return void (await store());
+      } catch (error) {
+        if (!feed.lastId || !isRestore(error)) throw error;
+      }
+      // The restored history has the same records up to its end. Its new ones are later than all that were handled, unless a clock is wrong.
+      const now = (await this.#caller.reply({ ...prepare("readTime", {}, { signal }), admin })).body as ServerTime;
+      if (now.now_ms < doneMs) doneMs = this.#sinceMs;
+      const text =
+        `The cluster was restored. Refunds go on from ${new Date(doneMs).toISOString()}. ` +
+        "Compare the list of refunds with your own: an order that you have refunded may be valid again.";
+      await this.#review({ id: `restore-${feed.clusterId}-${feed.lastId}`, text });
+      [clusterId, after] = [undefined, undefined];
+    }
+  }
+
+  /** Handles the event of a webhook, as `follow` would. It ignores all types but `refund-due` and `history-gap`. */
+  async handle(event: FeedEvent): Promise<void> {
+    await this.#handle(event, this.#sinceMs);
+  }
+
+  /** For a shop that switches: whether its old code must refund this cancel. Pass the response of the cancel, or its event. */
+  async usesOldRule(cancel: Order | FeedEvent, options: CallOptions = {}): Promise<boolean> {
+    if (!("type" in cancel)) return !this.#isOurs(cancel.refund);
+    // The upgrade of the cluster may have ended after the time of the switch.
+    return Date.parse(cancel.at) < this.#sinceMs || cancel.index < (await this.#begin(only(options, "signal").signal))[1];
+  }
+
+  #isOurs(record: RefundRecord | null | undefined): record is RefundRecord {
+    return !!record && Date.parse(record.at) >= this.#sinceMs;
+  }
+
+  async #payUnlisted(record: RefundRecord | null | undefined): Promise<void> {
+    if (this.#isOurs(record) && record.only_here) await this.#pay(record);
+  }
+
+  async #pay(record: RefundRecord): Promise<void> {
+    if (record.check) await this.#review({ id: record.id, text: record.check, record });
+    else if (record.payments.length > 0) await this.#refund(record);
+  }
+
+  /** Returns whether the event is a record or a gap from `fromMs` on. */
+  async #handle(event: FeedEvent, fromMs: number): Promise<boolean> {
+    const [record, gap] = [refundOf(event), event.type === "history-gap" ? event.gap : undefined];
+    if (!(record || gap) || Date.parse(gap?.dropped_before ?? event.at) < fromMs) return false;
+    if (record) await this.#pay(record);
+    if (!gap) return true;
+    const text = `History lacks the log entries ${gap.from} to ${gap.through}. Look in your shop for refunds that fell due in them.`;
+    await this.#review({ id: `gap-${gap.from}-${gap.through}`, text });
+    return true;
+  }
+
+  /** Whether to use the admin listener, and where records begin. The api listener sends less, but only to a key. */
+  async #begin(signal: AbortSignal | undefined): Promise<[boolean, number]> {
+    try {
+      if (this.#caller.hasApi) return [false, await recordsBegin(this.#caller, false, signal)];
+    } catch (error) {
+      if (!(error instanceof RefusedError && error.code === "forbidden" && this.#caller.hasAdmin)) throw error;
+    }
+    return [true, await recordsBegin(this.#caller, true, signal)];
+  }
+
+  #parse(position: FollowOptions["position"]): { doneMs: number; clusterId?: string; after?: string } {
+    if (position === undefined || position === null) return { doneMs: this.#sinceMs };
+    const [, sinceMs, doneMs, clusterId, after] = POSITION.exec(position) ?? [];
+    if (!after) throw new UsageError("position must be a text that save has got.");
+    if (Number(sinceMs) !== this.#sinceMs) {
+      const stored = sinceMs === "0" ? '"start"' : new Date(Number(sinceMs)).toISOString();
+      throw new UsageError(`This position was stored with since ${stored}. Keep that value, or refunds are lost or paid twice.`);
+    }
+    return { doneMs: Number(doneMs), clusterId: clusterId || undefined, after };
+  }
+}
+
+/** A restored cluster that has not reached the position yet refuses it, before it says which cluster it is. */
+function isRestore(error: unknown): boolean {
+  return error instanceof ClusterChangedError || (error instanceof RefusedError && error.problem.pointer === "header/last-event-id");
+}

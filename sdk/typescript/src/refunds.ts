@@ -1,0 +1,43 @@
+// The list of the records of refunds.
+
+import type { Caller } from "./caller.js";
+import { UsageError } from "./errors.js";
+import type { CallOptions } from "./options.js";
+import { walk } from "./pages.js";
+import { prepare } from "./request.js";
+import type { ListRefundRecordsQuery, RefundRecord, RefundRecords } from "./types.js";
+
+/** A page from this time on is empty, and so is cheap. */
+const FAR_AHEAD = "2200-01-01T00:00:00Z";
+
+/** For looking refunds up. To pay them, use `Payments`. A client without a key needs the admin listener. */
+export class Refunds {
+  readonly #caller: Caller;
+
+  constructor(caller: Caller) {
+    this.#caller = caller;
+  }
+
+  /** One page of records, newest first. It also tells of lost or dropped history. */
+  page(query: ListRefundRecordsQuery = {}, options?: CallOptions): Promise<RefundRecords> {
+    return read(this.#caller, this.#caller.hasAdmin, query, options);
+  }
+
+  /** The records of all pages, for `for await`. Throws if history is lost. */
+  list(query: ListRefundRecordsQuery = {}, options?: CallOptions): AsyncGenerator<RefundRecord, void> {
+    const page = (cursor: string | undefined) => this.page({ ...query, cursor }, options);
+    return walk(query.cursor ?? undefined, page, ({ gaps, refunds }) => {
+      if (gaps?.length) throw new UsageError("The list of refunds is incomplete. A part of history is lost. page reads it as it is.");
+      return refunds;
+    });
+  }
+}
+
+/** The first log index that can have a record. It makes the cluster begin to write records, and is refused while a node is too old. */
+export async function recordsBegin(caller: Caller, admin: boolean, signal: AbortSignal | undefined): Promise<number> {
+  return (await read(caller, admin, { since: FAR_AHEAD }, { signal })).first_index;
+}
+
+async function read(caller: Caller, admin: boolean, query: ListRefundRecordsQuery, options?: CallOptions): Promise<RefundRecords> {
+  return (await caller.reply({ ...prepare("listRefundRecords", { query }, options), admin })).body as RefundRecords;
+}
