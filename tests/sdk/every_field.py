@@ -34,6 +34,9 @@ VALUES: Fields = {
     "sku": "demo",
     # `demo` is called off and still has orders, so the SDKs refuse its export.
     "exportRefunds.sku": "cap",
+    "listRefundRecords.order": "ORDER",
+    **{f"{name}.cursor": "1-0" for name in ("listRefundRecords", "exportRefundRecords")},
+    "extendOrder.until": NOW,
     "placed_at": NOW - DAY,
     "closes_at": NOW + 2 * DAY,
     "replaces": "ORDER",
@@ -73,6 +76,9 @@ ARGUMENTS = {
     "cancelOrder": "it.lines ?? [], { anyAge: it.any_age, restock: it.restock ?? undefined }",
     "drawLine": "it.beacon",
     "lowerPlace": "it.quantity",
+    "changeChoices": "it.choices",
+    "extendOrder": "{ until: it.until ?? undefined }",
+    "openSku": "{ onlyClose: it.only_close }",
     "removePlace": "it.buyer",
     "patchSku": "1, it",
 }

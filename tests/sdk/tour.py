@@ -4,11 +4,22 @@ import json
 import os
 import threading
 from collections.abc import Callable
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from itertools import islice
 from unittest import TestCase
 
-from holdfast import Holdfast, RefusedError, UnavailableError, blocked_seats, free_seats, models, params, sign_buyer_token, verify_webhook
+from holdfast import (
+    Holdfast,
+    RefusedError,
+    UnavailableError,
+    blocked_seats,
+    free_seats,
+    models,
+    params,
+    refund_of,
+    sign_buyer_token,
+    verify_webhook,
+)
 
 API, ADMIN, KEY = (os.environ[f"HOLDFAST_{name}"] for name in ("API", "ADMIN", "KEY"))
 SKU = "py / größe 5%?"
@@ -130,6 +141,9 @@ def line_with_choices(small_order: str) -> None:
     assert refusal(lambda: lines.join(SALE, buyer="py-astray", choices=["demo"])) == "not-a-choice"
     loses, wins = lines.join(SALE, buyer="py-loses", choices=[SMALL]), lines.join(SALE, buyer="py-wins", choices=[SMALL, LARGE])
     assert (places.wait(wins.id).goods, places.wait(loses.id).final) == (LARGE, True)
+    flexible = lines.join(SALE, buyer="py-flexible", choices=[SMALL])
+    places.choose(flexible.id, [SMALL, LARGE])
+    assert places.wait(flexible.id).goods == LARGE
     threading.Timer(0.5, orders.cancel, [small_order]).start()
     assert places.wait(loses.id, past_final=True).goods == SMALL
 
@@ -213,6 +227,41 @@ def back_office() -> None:
     operator.orders.cancel(order.id)
     assert [refund.payments for refund in skus.refunds(show)] == [["p-5"]]
     assert "p-5" in "".join(page.csv for page in operator.exports.refunds(sku=show))
+    skus.close(show)
+    assert skus.open(show, only_close=True).halt
+
+
+def money() -> None:
+    hats = orders.create(buyer="py-payer", lines=[{"sku": operator.skus.create(sku="py-hat", stock=9).sku, "quantity": 2}])
+    until = hats.created_at + timedelta(minutes=11)
+    assert orders.extend(hats.id, until=until).expires_at == until
+    assert refusal(lambda: orders.extend(hats.id, until="2099-01-01T00:00:00Z")) == "malformed"
+    paid_back: list[models.RefundRecord] = []
+    positions: list[str] = []
+    payments = Holdfast(API, key=KEY).payments(since=hats.created_at, refund=paid_back.append, review=TestCase().fail)
+    assert payments.confirm(hats.id, payment="p-6", if_units=3) is None
+    assert payments.confirm(hats.id, payment="p-7", if_units=2, reseat=True)
+    payments.follow(position=None, save=positions.append, follow=False)
+    cancelled = orders.cancel(hats.id)
+    payments.follow(position=positions[-1], save=positions.append, follow=False)
+    assert [(record.reason, record.payments) for record in paid_back] == [("mismatched_payment", ["p-6"]), ("cancel", ["p-7"])]
+    events = list(shop.events(refunds=True, from_=hats.index, follow=False))
+    assert list(filter(None, map(refund_of, events))) == list(shop.refunds.list(order=hats.id))[::-1] == paid_back
+    assert cancelled.refund == paid_back[1]
+    assert "p-6" in "".join(page.csv for page in operator.exports.refund_records(sku="py-hat"))
+    late_switch = shop.payments(since="2099-01-01T00:00:00Z", refund=TestCase().fail, review=TestCase().fail)
+    for cancel in (cancelled, next(event for event in events if event.type == "order-cancelled")):
+        assert (payments.uses_old_rule(cancel), late_switch.uses_old_rule(cancel)) == (False, True)
+    for event in events:
+        payments.handle(event)
+        late_switch.handle(event)
+    assert paid_back[2:] == paid_back[:2]
+
+
+def honouring() -> None:
+    brief = orders.create(buyer="py-slow", lines=pair(operator.skus.create(sku="py-brief", stock=9, hold_ttl_ms=1000).sku))
+    next(event for event in shop.events(buyer="py-slow", from_=brief.index) if event.type == "order-expired")
+    assert operator.orders.honour(brief.id, payment="p-8").status == "confirmed"
 
 
 if __name__ == "__main__":
@@ -225,6 +274,8 @@ if __name__ == "__main__":
     changes()
     counted_stock()
     back_office()
+    money()
+    honouring()
     event = verify_webhook(**json.loads(os.environ["WEBHOOK"])).event
     assert event.type == "order-held" and event.order.buyer == "bob"
     print("done")

@@ -2,11 +2,12 @@
 
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { blockedSeats, freeSeats, Holdfast, HoldfastError, signBuyerToken, verifyWebhook } from "holdfast-sdk";
+import { blockedSeats, freeSeats, Holdfast, HoldfastError, refundOf, signBuyerToken, verifyWebhook } from "holdfast-sdk";
 
 const { HOLDFAST_API: api, HOLDFAST_ADMIN: admin, HOLDFAST_KEY: key = "", OPERATOR_KEY, WEBHOOK = "" } = process.env;
 const operator = new Holdfast({ api, admin, key: OPERATOR_KEY });
-const { orders, lines, places, plans, skus } = new Holdfast({ api, admin, key });
+const shop = new Holdfast({ api, admin, key });
+const { orders, lines, places, plans, skus } = shop;
 const sku = "ts / größe 5%?";
 const units = (quantity: number) => [{ sku, quantity }];
 
@@ -102,6 +103,9 @@ await assert.rejects(lines.join(sale.sku, { buyer: "ts-astray", choices: ["demo"
 const loses = await lines.join(sale.sku, { buyer: "ts-loses", choices: [small] });
 const wins = await lines.join(sale.sku, { buyer: "ts-wins", choices: [small, large] });
 assert.deepEqual([(await places.wait(wins.id)).goods, (await places.wait(loses.id)).final], [large, true]);
+const flexible = await lines.join(sale.sku, { buyer: "ts-flexible", choices: [small] });
+await places.choose(flexible.id, [small, large]);
+assert.equal((await places.wait(flexible.id)).goods, large);
 const [lucky] = await Promise.all([places.wait(loses.id, { pastFinal: true }), sleep(500).then(() => orders.cancel(fans.id))]);
 assert.equal(lucky.goods, small);
 
@@ -168,6 +172,43 @@ await assert.rejects(all(operator.exports.refunds({ sku: show.sku })), /still ha
 await operator.orders.cancel(entered.id);
 assert.deepEqual((await all(operator.skus.refunds(show.sku))).map(({ payments }) => payments), [["p-5"]]);
 assert.match((await all(operator.exports.refunds({ sku: show.sku }))).map(({ csv }) => csv).join(""), /p-5/);
+
+await operator.skus.close(show.sku);
+assert.equal((await operator.skus.open(show.sku, { onlyClose: true })).halt?.kind, "called_off");
+
+await operator.skus.create({ sku: "ts-hat", stock: 9 });
+await operator.skus.create({ sku: "ts-brief", stock: 9, hold_ttl_ms: 1000 });
+const brief = await orders.create(pair("ts-slow", "ts-brief"));
+const hats = await orders.create({ buyer: "ts-payer", lines: [{ sku: "ts-hat", quantity: 2 }] });
+const until = new Date(Date.parse(hats.expires_at ?? "") + 60_000);
+assert.equal((await orders.extend(hats.id, { until })).expires_at, until.toISOString());
+await assert.rejects(orders.extend(hats.id, { until: "2099-01-01T00:00:00Z" }), { code: "malformed" });
+const paidBack: string[] = [];
+const payments = new Holdfast({ api, key }).payments({
+  since: hats.created_at,
+  refund: (record) => paidBack.push(`${record.reason} ${record.payments}`),
+  review: ({ text }) => assert.fail(text),
+});
+assert.equal(await payments.confirm(hats.id, { payment: "p-6", if_units: 3 }), undefined);
+assert.equal((await payments.confirm(hats.id, { payment: "p-7", if_units: 2, reseat: true }))?.status, "confirmed");
+let position: string | undefined;
+const catchUp = () => payments.follow({ position, save: (text) => (position = text), follow: false });
+await catchUp();
+const cancelled = await orders.cancel(hats.id);
+await catchUp();
+assert.deepEqual(paidBack, ["mismatched_payment p-6", "cancel p-7"]);
+const records = await all(shop.refunds.list({ order: hats.id }));
+const ofHats = await all(shop.events({ refunds: true, from: hats.index, follow: false }));
+assert.deepEqual([ofHats.flatMap((event) => refundOf(event) ?? []).reverse(), cancelled.refund], [records, records[0]]);
+assert.match((await all(operator.exports.refundRecords({ sku: "ts-hat" }))).map(({ csv }) => csv).join(""), /p-6/);
+const lateSwitch = shop.payments({ since: "2099-01-01T00:00:00Z", refund: () => assert.fail("too early"), review: () => {} });
+for (const cancel of [cancelled, ofHats.find(({ type }) => type === "order-cancelled") ?? assert.fail("no cancel")]) {
+  assert.deepEqual([await payments.usesOldRule(cancel), await lateSwitch.usesOldRule(cancel)], [false, true]);
+}
+for (const event of ofHats) await Promise.all([payments.handle(event), lateSwitch.handle(event)]);
+assert.deepEqual(paidBack.slice(2), paidBack.slice(0, 2));
+for await (const { type } of shop.events({ buyer: "ts-slow", from: brief.index })) if (type === "order-expired") break;
+assert.equal((await operator.orders.honour(brief.id, { payment: "p-8" })).status, "confirmed");
 
 const { body, headers, secret } = JSON.parse(WEBHOOK);
 const { event } = await verifyWebhook(body, headers, secret);

@@ -20,11 +20,14 @@ from holdfast import (
     OutcomeUnknownError,
     ProtocolError,
     RefusedError,
+    ShortHoldError,
     UnavailableError,
+    UsageError,
     blocked_seats,
     free_seats,
 )
 from holdfast._join_queue import JoinQueue
+from holdfast.models import RefundRecord
 from scripted import FILE, NOW_MS, ORDER, Exchange, Nodes, Seen, as_result
 
 Client = Holdfast | AsyncHoldfast
@@ -32,7 +35,8 @@ Client = Holdfast | AsyncHoldfast
 CALLS: dict[str, Callable[[Client, Any], Any]] = {
     "place": lambda client, call: client.orders.create(**order(call), idempotency_key=call["key"]),
     "place_many": lambda client, call: client.orders.create_many(order(call) | {"idempotency_key": key} for key in call["keys"]),
-    "confirm": lambda client, call: client.orders.confirm(call["id"], payment=call["payment"]),
+    "confirm": lambda client, call: client.orders.confirm(call["id"], payment=call["payment"], **call.get("with", {})),
+    "extend_until": lambda client, call: client.orders.extend(call["id"], until=call["until"]),
     "release": lambda client, call: client.orders.release(call["id"]),
     "cancel": lambda client, call: client.orders.cancel(call["id"]),
     "extend": lambda client, call: client.orders.extend(call["id"]),
@@ -67,7 +71,7 @@ CALLS: dict[str, Callable[[Client, Any], Any]] = {
 
 @pytest.mark.parametrize("way", ["alone", "joined"])
 @pytest.mark.parametrize("kind", [Holdfast, AsyncHoldfast])
-@pytest.mark.parametrize("scenario", FILE["scenarios"], ids=lambda scenario: scenario["name"])
+@pytest.mark.parametrize("scenario", FILE["scenarios"] + FILE["sdk_scenarios"], ids=lambda scenario: scenario["name"])
 def test_scenario(scenario: Any, kind: type[Client], way: str, nodes: Nodes, monkeypatch: pytest.MonkeyPatch) -> None:
     if way == "joined":
         scenario = scenario | scenario.get("joined", {})
@@ -153,7 +157,7 @@ def gather(monkeypatch: pytest.MonkeyPatch, calls: int) -> None:
 
 
 def is_joinable(call: Any) -> bool:
-    return call["call"] in ("place", "place_line", "confirm") and not call.get("with", {}).keys() & {"replaces", "house"}
+    return call["call"] in ("place", "place_line", "confirm", "notice") and not call.get("with", {}).keys() & {"replaces", "house"}
 
 
 def client_for(scenario: Any, kind: type[Client], urls: list[str]) -> Client:
@@ -177,7 +181,30 @@ async def make_calls(client: Client, calls: list[Any]) -> None:
     client.close() if isinstance(client, Holdfast) else await client.aclose()
 
 
+async def pay(client: Client, call: Any) -> list[str]:
+    """What a shop does for this call, in order."""
+    did: list[str] = []
+
+    def refund(record: RefundRecord) -> None:
+        if record.id == call.get("fails"):
+            raise InterruptedError("failed")
+        did.append(f"refund {record.id}")
+
+    payments = client.payments(since=call["since"], refund=refund, review=lambda case: did.append(f"review {case.id}"))
+    try:
+        if call["call"] == "follow":
+            await settled(payments.follow(position=call["position"], save=lambda text: did.append(f"save {text}"), follow=False))
+        else:
+            order = await settled(payments.confirm(call["id"], payment=call["payment"], if_units=1))
+            did.append(order.status if order else "no goods")
+    except InterruptedError as error:
+        did.append(str(error))
+    return did
+
+
 async def perform(client: Client, call: Any) -> Any:
+    if call["call"] in ("notice", "follow"):
+        return await pay(client, call)
     result = await asyncio.to_thread(CALLS[call["call"]], client, call)
     if call["call"] == "list":
         return [order.id for order in await take(result, None)]
@@ -224,7 +251,12 @@ async def take(items: Any, count: int | None) -> list[Any]:
 def outcome(result: Any) -> dict[str, Any]:
     match result:
         case RefusedError():
-            return {"error": "refused", "code": result.code, "refund_required": result.refund_required}
+            refund = result.refund and result.refund.id
+            return {"error": "refused", "code": result.code, "refund_required": result.refund_required, "refund": refund}
+        case ShortHoldError():
+            return {"error": "short"}
+        case UsageError():
+            return {"error": "usage"}
         case UnavailableError():
             return {"error": "unavailable", "code": result.code}
         case OutcomeUnknownError():

@@ -80,13 +80,13 @@ export class ProtocolError extends HoldfastError {
   }
 }
 
-/** A node before 0.8.0 has ignored `until`. It has made the one plain extension instead, unless that was used up. */
+/** The cluster is too old for `until`, and the one plain extension, which the hold has got instead, ends too early. */
 export class ShortHoldError extends HoldfastError {
   override name = "ShortHoldError";
 
   /** @param order The order as it is now. */
   constructor(readonly order: Order) {
-    super(`The hold lasts only until ${order.expires_at}, because the node is too old for until. End the checkout by then.`);
+    super(`The hold lasts only until ${order.expires_at}, because the cluster is too old for until. End the checkout by then.`);
   }
 }
 
@@ -136,6 +136,12 @@ function share(kind: { prototype: Error }, name: string): void {
       return this === kind ? mark in Object(value) : Function.prototype[Symbol.hasInstance].call(this, value);
     },
   });
+}
+
+/** Whether a node has refused one of these fields, whose values were checked, because it is too old to know it. */
+export function isUnknownField(error: unknown, ...pointers: string[]): boolean {
+  if (!(error instanceof RefusedError) || error.code !== "malformed") return false;
+  return pointers.includes(error.problem.pointer ?? "") && typeof error.problem.limit !== "number";
 }
 
 export function codeOf(problem: Problem): ProblemType | undefined {

@@ -2,7 +2,7 @@
 
 import { placeAll } from "./batch.js";
 import type { Caller } from "./caller.js";
-import { type HoldfastError, ShortHoldError, UsageError } from "./errors.js";
+import { type HoldfastError, isUnknownField, ProtocolError, RefusedError, ShortHoldError, UnavailableError, UsageError } from "./errors.js";
 import { CONFIRMS, CREATES } from "./joined.js";
 import { Joiner } from "./joiner.js";
 import { MAX_BATCH_ORDERS } from "./limits.js";
@@ -117,12 +117,38 @@ export class Orders extends plain.Orders {
 
   /**
    * Sells a held order, which keeps its first payment. `if_units` is the number of units that were paid for. With `reseat` a late payment
-   * accepts other seats. A node before 0.8.0 refuses both as `malformed`. `Payments.confirm` also takes care of a refused payment.
+   * accepts other seats. `Payments.confirm` also takes care of a refused payment.
    */
   async confirm(id: string, body?: ConfirmOrder, options?: CallOptions): Promise<Order> {
     // A payment that is undefined by mistake would let a second payment pass.
     if (isObject(body) && "payment" in body) visible("payment", body.payment);
-    checkUnits(body);
+    checkUnits(body, 2 ** 32 - 1);
+    if (body?.reseat !== undefined && typeof body.reseat !== "boolean") throw new UsageError("reseat must be true or false.");
+    try {
+      return await this.#confirm(id, body, options);
+    } catch (error) {
+      if (!isUnknownField(error, "/if_units", "/reseat")) throw error;
+    }
+    const { if_units: units, reseat: _, ...older } = body ?? {};
+    return typeof units === "number" ? this.#confirmAtOlderNode(id, older, units, options) : this.#confirm(id, older, options);
+  }
+
+  /** A node before 0.8.0 cannot check the units, so this compares them before and after the confirm. */
+  async #confirmAtOlderNode(id: string, body: ConfirmOrder, units: number, options?: CallOptions): Promise<Order> {
+    // The confirm says what becomes of the payment of an order that cannot be read.
+    const before = await this.get(id, options).catch((error) => (error instanceof RefusedError ? undefined : Promise.reject(error)));
+    const isUnpaid = !before || before.status === "held" || before.status === "expired";
+    if (before && isUnpaid && unitsOf(before) !== units) {
+      throw new UnavailableError(`the order has ${unitsOf(before)} units, not ${units}, and the node is too old to refuse the payment`);
+    }
+    const order = await this.#confirm(id, body, options);
+    if (isUnpaid && unitsOf(order) !== units) {
+      throw new ProtocolError(`a node that is too old for if_units has sold ${unitsOf(order)} units for the payment of ${units}`);
+    }
+    return order;
+  }
+
+  async #confirm(id: string, body: ConfirmOrder | undefined, options?: CallOptions): Promise<Order> {
     const request = prepare("confirmOrder", { id, body }, options);
     // An open attempt with other conditions can still spend this payment, so a refusal must wait for it too.
     request.identity = `confirm ${request.target} ${body?.payment ?? ""}`;
@@ -140,8 +166,17 @@ export class Orders extends plain.Orders {
     const { until, signal } = only(options, "until", "signal");
     if (!("until" in options)) return this.#caller.call("extendOrder", { id }, { signal });
     const untilMs = unixMs("until", until);
-    const order = await this.#caller.call("extendOrder", { id, body: { until: new Date(untilMs) } }, { signal });
-    if (!(Date.parse(order.expires_at ?? "") >= untilMs)) throw new ShortHoldError(order);
+    const lasts = (order: Order) => order.status === "held" && Date.parse(order.expires_at ?? "") >= untilMs;
+    let order: Order;
+    try {
+      order = await this.#caller.call("extendOrder", { id, body: { until: new Date(untilMs) } }, { signal });
+    } catch (error) {
+      if (!isUnknownField(error, "/until") && !(error instanceof RefusedError && error.code === "older-member")) throw error;
+      order = await this.get(id, { signal });
+      if (!lasts(order)) order = await this.extend(id, { signal });
+    }
+    // The oldest nodes ignore the body.
+    if (!lasts(order)) throw new ShortHoldError(order);
     return order;
   }
 
@@ -181,12 +216,16 @@ function checkReplaces(order: CreateOrder): void {
   if (!isObject(order)) return;
   // An id that is undefined by mistake would give the buyer both orders.
   if ("replaces" in order) visible("replaces", order.replaces);
-  checkUnits(order);
+  checkUnits(order, Number.MAX_SAFE_INTEGER);
 }
 
 /** A condition that is undefined by mistake would let a stale form or a payment for other units pass. */
-function checkUnits(body: CreateOrder | ConfirmOrder | undefined): void {
-  if (body && typeof body === "object" && "if_units" in body) whole("if_units", body.if_units ?? Number.NaN, 0, Number.MAX_SAFE_INTEGER);
+function checkUnits(body: CreateOrder | ConfirmOrder | undefined, most: number): void {
+  if (body && typeof body === "object" && "if_units" in body) whole("if_units", body.if_units ?? Number.NaN, 0, most);
+}
+
+function unitsOf(order: Order): number {
+  return order.lines.reduce((sum, line) => sum + line.quantity, 0);
 }
 
 /** An order's own line may have a journey. An order has each SKU once, so a return names none. */

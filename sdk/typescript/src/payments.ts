@@ -14,6 +14,8 @@ import type { ConfirmOrder, FeedEvent, Order, RefundRecord, ServerTime, Time } f
 
 /** The time of the switch, that of the last record, the cluster, and the id of the last event. Python's SDK writes the same. */
 const POSITION = /^(\d+)\/(\d+)\/(\w*)\/(\d+-\d+)$/;
+/** The highest position of an event within its log entry. */
+const LAST_IN_ENTRY = 65_535;
 
 export interface PaymentsOptions {
   /**
@@ -90,7 +92,13 @@ export class Payments {
     let { doneMs, clusterId, after } = this.#parse(position);
     for (;;) {
       const [admin, from] = await this.#begin(signal);
-      const feed = new Feed(this.#caller, { refunds: true, follow, from: after ? undefined : from }, { after, clusterId, signal }, admin);
+      const isFresh = !after;
+      if (isFresh) {
+        after = `${Math.max(from - 1, 0)}-${LAST_IN_ENTRY}`;
+        // At once, so that the next start notices another `since`.
+        await save(`${this.#sinceMs}/${doneMs}//${after}`);
+      }
+      const feed = new Feed(this.#caller, { refunds: true, follow }, { after, clusterId, signal }, admin);
       const store = () => save(`${this.#sinceMs}/${doneMs}/${feed.clusterId ?? ""}/${feed.lastId}`);
       try {
         for await (const event of feed) {
@@ -100,7 +108,7 @@ export class Payments {
         }
         return void (await store());
       } catch (error) {
-        if (!feed.lastId || !isRestore(error)) throw error;
+        if (!isRestore(error) || (isFresh && !feed.clusterId)) throw error;
       }
       // The restored history has the same records up to its end. Its new ones are later than all that were handled, unless a clock is wrong.
       const now = (await this.#caller.reply({ ...prepare("readTime", {}, { signal }), admin })).body as ServerTime;
@@ -108,7 +116,7 @@ export class Payments {
       const text =
         `The cluster was restored. Refunds go on from ${new Date(doneMs).toISOString()}. ` +
         "Compare the list of refunds with your own: an order that you have refunded may be valid again.";
-      await this.#review({ id: `restore-${feed.clusterId}-${feed.lastId}`, text });
+      await this.#review({ id: `restore-${feed.clusterId ?? ""}-${feed.lastId}`, text });
       [clusterId, after] = [undefined, undefined];
     }
   }
@@ -156,6 +164,8 @@ export class Payments {
     } catch (error) {
       if (!(error instanceof RefusedError && error.code === "forbidden" && this.#caller.hasAdmin)) throw error;
     }
+    // The feed makes a cluster begin to write records, but the list of this listener does not.
+    await new Feed(this.#caller, { refunds: true, follow: false }, { signal }, true).forEach(() => {});
     return [true, await recordsBegin(this.#caller, true, signal)];
   }
 

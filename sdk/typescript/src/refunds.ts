@@ -33,7 +33,7 @@ export class Refunds {
   }
 }
 
-/** The first log index that can have a record. It makes the cluster begin to write records, and is refused while a node is too old. */
+/** The first log index that can have a record. It is refused while the cluster writes none. */
 export async function recordsBegin(caller: Caller, admin: boolean, signal: AbortSignal | undefined): Promise<number> {
   return (await read(caller, admin, { since: FAR_AHEAD }, { signal })).first_index;
 }

@@ -1,12 +1,11 @@
 // The calls of SKUs.
 
 import type { Caller } from "./caller.js";
-import { UsageError } from "./errors.js";
+import { isUnknownField, UsageError } from "./errors.js";
 import { type CallOptions, type KeyedOptions, only, whole } from "./options.js";
 import { finished, walk } from "./pages.js";
 import * as plain from "./plain.js";
 import { keyOrRandom, keyed } from "./request.js";
-import { recordsBegin } from "./refunds.js";
 import { isObject } from "./transport.js";
 import type {
   AdjustStock,
@@ -100,10 +99,14 @@ export class Skus extends plain.Skus {
   async open(sku: string, options: OpenOptions = {}): Promise<Sku> {
     const { onlyClose = false, signal } = only(options, "onlyClose", "signal");
     if (typeof onlyClose !== "boolean") throw new UsageError("onlyClose must be true or false.");
-    // A node before 0.8.0 would ignore the body, and end the halt. A cluster that has records of refunds has no such node.
-    if (onlyClose && (await this.get(sku, { signal })).halt) await recordsBegin(this.#caller, true, signal);
     const body = onlyClose ? { only_close: true } : undefined;
-    return this.#caller.call("openSku", { id: sku, body, idempotencyKey: keyOrRandom(undefined) }, { signal });
+    try {
+      return await this.#caller.call("openSku", { id: sku, body, idempotencyKey: keyOrRandom(undefined) }, { signal });
+    } catch (error) {
+      // A node before 0.8.0 can still open a SKU that has no pause or call-off to end.
+      if (!isUnknownField(error, "/only_close") || (await this.get(sku, { signal })).halt) throw error;
+      return this.open(sku, { signal });
+    }
   }
 
   /** One page of the cancels of paid units, also of a list that is incomplete. */

@@ -3,18 +3,21 @@
 import assert from "node:assert/strict";
 import type { ServerResponse } from "node:http";
 import { after, describe, it, type TestContext } from "node:test";
-import { blockedSeats, freeSeats, Holdfast, OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError } from "../src/index.js";
+import { OutcomeUnknownError, ProtocolError, RefusedError, ShortHoldError, UnavailableError, UsageError } from "../src/errors.js";
+import { blockedSeats, freeSeats, Holdfast } from "../src/index.js";
 import { Orders } from "../src/orders.js";
 import type { Answer, Call, JoinedScenario, Scenario, Seen } from "./script.js";
 import { act, down, FILE, NOW_MS, node, ORDER, resultOf, serve } from "./script.js";
 
+const SCENARIOS = [...FILE.scenarios, ...FILE.sdk_scenarios];
+
 describe("the scenarios of all clients", { concurrency: 8 }, () => {
-  for (const scenario of FILE.scenarios) it(scenario.name, async (test) => assert.equal(await run(test, scenario, false), 0));
+  for (const scenario of SCENARIOS) it(scenario.name, async (test) => assert.equal(await run(test, scenario, false), 0));
 });
 
 describe("the same with joined calls", { concurrency: 8 }, () => {
   let joined = 0;
-  for (const scenario of FILE.scenarios) {
+  for (const scenario of SCENARIOS) {
     it(scenario.name, async (test) => {
       const count = await run(test, { ...scenario, ...scenario.joined }, true);
       joined += count;
@@ -102,7 +105,12 @@ async function perform(holdfast: Holdfast, given: Call, signal?: AbortSignal): P
     case "place_many":
       return (await holdfast.orders.createMany(keys.map((each) => ({ ...order, idempotency_key: each })))).map(outcome);
     case "confirm":
-      return holdfast.orders.confirm(id, { payment }, { signal });
+      return holdfast.orders.confirm(id, { payment, ...given.with }, { signal });
+    case "extend_until":
+      return holdfast.orders.extend(id, { until: given.until });
+    case "notice":
+    case "follow":
+      return pay(holdfast, given);
     case "release":
     case "cancel":
     case "extend":
@@ -161,8 +169,29 @@ async function perform(holdfast: Holdfast, given: Call, signal?: AbortSignal): P
   }
 }
 
+/** What a shop does for this call, in order. */
+async function pay(holdfast: Holdfast, { call, id, payment, since, position, fails }: Call): Promise<string[]> {
+  const did: string[] = [];
+  const payments = holdfast.payments({
+    since,
+    refund: async (record) => (record.id === fails ? Promise.reject("failed") : did.push(`refund ${record.id}`)),
+    review: (review) => did.push(`review ${review.id}`),
+  });
+  try {
+    if (call === "follow") await payments.follow({ position, save: (text) => did.push(`save ${text}`), follow: false });
+    else did.push((await payments.confirm(id, { payment, if_units: 1 }))?.status ?? "no goods");
+  } catch (error) {
+    if (error !== "failed") throw error;
+    did.push(error);
+  }
+  return did;
+}
+
 function outcome(result: unknown): unknown {
-  if (result instanceof RefusedError) return { error: "refused", code: result.code, refund_required: result.refundRequired };
+  if (result instanceof RefusedError)
+    return { error: "refused", code: result.code, refund_required: result.refundRequired, refund: result.refund?.id };
+  if (result instanceof ShortHoldError) return { error: "short" };
+  if (result instanceof UsageError) return { error: "usage" };
   if (result instanceof UnavailableError) return { error: "unavailable", code: result.code };
   if (result instanceof OutcomeUnknownError) return { error: "unknown", key: result.idempotencyKey };
   if (result instanceof ProtocolError) return { error: "protocol" };

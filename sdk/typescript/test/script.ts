@@ -29,7 +29,11 @@ export interface Call {
   rows: PlanRow[];
   seats: string[];
   journey: [from: string, to: string];
-  with?: Partial<CreateOrder>;
+  with?: Partial<CreateOrder> & { reseat?: boolean };
+  until: string;
+  since: string;
+  position: string | null;
+  fails?: string;
   adjustment: AdjustStock;
   forget_names?: boolean;
   at_least_ms?: number;
@@ -79,6 +83,7 @@ export const ORDER = { buyer: "ann", lines: [{ sku: "tee", quantity: 1 }] };
 export const FILE: {
   answers: Record<string, Answer>;
   scenarios: Scenario[];
+  sdk_scenarios: Scenario[];
   joined_scenarios: JoinedScenario[];
   beacons: { name: string; line: SetLine; present?: string; sent?: Partial<SetLine> }[];
 } = JSON.parse(readFileSync("sdk/scenarios.json", "utf8"));

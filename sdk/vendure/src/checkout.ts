@@ -15,8 +15,8 @@ import {
 import { Holdfast, RefusedError } from "holdfast-sdk";
 import { Gate } from "./gate.js";
 import { type Goods, linesOf } from "./goods.js";
-import { type Cart, fits, held, hold, isOffer } from "./hold.js";
-import { EXPIRY_TIMEOUT_MS, EXTEND_WITHIN_MS, MAX_SKUS } from "./limits.js";
+import { type Cart, fits, held, hold, isOffer, prolong } from "./hold.js";
+import { EXPIRY_TIMEOUT_MS, EXTEND_WITHIN_MS, LONGEST_OFFER_MS, MAX_SKUS, OFFER_GRACE_MS, PROLONG_TIMEOUT_MS } from "./limits.js";
 import { HoldfastLink, shipsAlike, unpaid } from "./link.js";
 import { buyerOf, goodsOf, reasonOf, soon } from "./request.js";
 import { release } from "./settle.js";
@@ -73,6 +73,9 @@ export class Checkout {
       const last = link ?? { holdId: null, attempt: 0 };
       const next = await this.#gate.pass(soon(), (signal) => hold(this.holdfast.orders, cart, last, signal));
       if (!next) return UNAVAILABLE;
+      // Repeating the checkout must not move the time from which an offer's grace counts.
+      if (link?.expiresAt && link.holdId === next.holdId) next.expiresAt = link.expiresAt;
+      if (cart.isLong) next.expiresAt = (await this.#prolongOffer(next.holdId, (nowMs) => nowMs + LONGEST_OFFER_MS)) ?? next.expiresAt;
       // A double click inserts twice.
       if (!link)
         await links
@@ -124,9 +127,27 @@ export class Checkout {
       if (!hold?.expires_at || !order.customer) return "holdfast-hold-expired";
       // A guest has corrected her address.
       if (!fits(hold, { buyer: buyerOf(order.customer.id), lines })) return await this.begin(ctx, order);
-      if (Date.parse(hold.expires_at) - time.now_ms < EXTEND_WITHIN_MS) await this.holdfast.orders.extend(hold.id, { signal });
+      const endsSoon = (end?: string | null) => Date.parse(end ?? "") - time.now_ms < EXTEND_WITHIN_MS;
+      if (!endsSoon(hold.expires_at)) return;
+      const { expires_at: end } = await this.holdfast.orders.extend(hold.id, { signal });
+      // A fixed time, because a storefront can repeat this check as often as it likes.
+      const untilMs = Date.parse(link.expiresAt ?? "") + OFFER_GRACE_MS;
+      if (endsSoon(end) && untilMs > Date.parse(end ?? "")) await this.#prolongOffer(hold.id, () => untilMs);
     } catch (error) {
       return reasonOf(error, `Order ${code}`);
+    }
+  }
+
+  /** Returns the new end, if the hold is an offer. A cart cannot choose the time of an offer by replacing it. Never fails. */
+  async #prolongOffer(holdId: string | null, untilMs: (nowMs: number) => number): Promise<string | null | undefined> {
+    const [{ orders }, signal] = [this.holdfast, AbortSignal.timeout(PROLONG_TIMEOUT_MS)];
+    try {
+      const order = await held(orders, holdId, signal);
+      if (!order || !isOffer(order)) return;
+      const { now_ms: nowMs } = await this.holdfast.time({ signal });
+      return (await prolong(orders, order.id, untilMs(nowMs), nowMs, signal)).expires_at;
+    } catch (error) {
+      Logger.warn(`The hold ${holdId} keeps its time: ${error}`, LOG);
     }
   }
 

@@ -1,8 +1,8 @@
 // Gives a cart its hold. This runs inside a transaction that may roll back, so each step must find what an earlier one left behind.
 
-import { type Order, type Orders, RefusedError } from "holdfast-sdk";
+import { type Order, type Orders, RefusedError, ShortHoldError } from "holdfast-sdk";
 import { surplus, type Units } from "./goods.js";
-import { MAX_ENDED_HOLDS, MAX_OTHER_HOLDS } from "./limits.js";
+import { HOLD_MARGIN_MS, MAX_ENDED_HOLDS, MAX_OTHER_HOLDS } from "./limits.js";
 import { isDropped, isRefusal, LONGEST, place, replacing } from "./place.js";
 
 const LONG = { hold_ttl_ms: LONGEST, metadata: { long: true } };
@@ -76,6 +76,22 @@ async function create(orders: Pick<Orders, "create">, cart: Cart, old: Order | u
 
 function result(order: Order, attempt: number): Hold {
   return { holdId: order.id, attempt, expiresAt: order.expires_at };
+}
+
+/** Makes a hold last until `untilMs`, or as long as Holdfast allows. `nowMs` is a cluster time from before the call. */
+export async function prolong(orders: Pick<Orders, "extend">, id: string, untilMs: number, nowMs: number, signal?: AbortSignal) {
+  const extend = (ms: number) =>
+    orders.extend(id, { until: new Date(ms), signal }).catch((error) => {
+      if (error instanceof ShortHoldError) return error.order;
+      throw error;
+    });
+  try {
+    return await extend(untilMs);
+  } catch (error) {
+    const limit = error instanceof RefusedError && error.code === "malformed" && error.problem.limit;
+    if (typeof limit !== "number") throw error;
+    return extend(nowMs + limit - HOLD_MARGIN_MS);
+  }
 }
 
 /** The order, if it is still held. A drop of history never takes such an order. */

@@ -10,6 +10,12 @@ export const AVAILABILITY_KEPT_MS = 1000;
 export const FAIL_FAST_MS = 5000;
 /** A hold with less time left is extended before the charge. */
 export const EXTEND_WITHIN_MS = 60_000;
+/** Before a charge, an offer gains this much beyond its end at the checkout, even if its winner has used her own extension. */
+export const OFFER_GRACE_MS = 300_000;
+/** A long checkout asks this much for an offer. Holdfast's refusal names what it allows. */
+export const LONGEST_OFFER_MS = 366 * 86_400_000;
+/** Longest wait for either. The checkout goes on without the longer time. */
+export const PROLONG_TIMEOUT_MS = 1000;
 /** Most ended holds that one checkout passes over. Only a transaction that was rolled back leaves more than one. */
 export const MAX_ENDED_HOLDS = 20;
 /** How often the outbox is read. */

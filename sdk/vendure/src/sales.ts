@@ -64,7 +64,7 @@ export class Sales {
   /** Returns whether this call has made the row `confirmed`. */
   async #sell(ctx: RequestContext, link: HoldfastLink, order: Order, signal: AbortSignal): Promise<boolean> {
     // One payment id for all tries and all payments of the order.
-    const isSold = async () => link.holdId !== null && confirm(this.holdfast.orders, link.holdId, order.code, signal);
+    const isSold = async () => link.holdId !== null && confirm(this.holdfast.orders, link.holdId, order.code, link.goods, signal);
     if (link.status === "paid") {
       try {
         if (await isSold()) return await this.#confirmed(link);

@@ -1,16 +1,26 @@
 // The calls for a paid or ended order. Each call may be repeated, also by two processes at once.
 
 import { type Order, type Orders, RefusedError } from "holdfast-sdk";
-import { type Goods, linesOf, surplus, type Units } from "./goods.js";
+import { type Goods, linesOf, surplus, total, type Units } from "./goods.js";
 import { digest, place, replacing } from "./place.js";
 
 /** The refusals of a release that show that the order is not held. */
 const NOT_HELD = ["order-state", "hold-expired", "unknown-order", "order-dropped"];
 
-/** Returns false if the payment must be refunded. Any error leaves that open. */
-export async function confirm(orders: Pick<Orders, "confirm">, id: string, payment: string, signal?: AbortSignal): Promise<boolean> {
+/** Returns false if this order does not get the payment, as when it lacks some of the `paid` units. Any error leaves that open. */
+export async function confirm(
+  orders: Pick<Orders, "get" | "confirm">,
+  id: string,
+  payment: string,
+  paid: Goods,
+  signal?: AbortSignal,
+): Promise<boolean> {
+  // The hold may have more units than were paid for, which `reduce` cancels later. For an unknown order, the confirm decides.
+  const order = await orders.get(id, { signal }).catch((error) => (error instanceof RefusedError ? undefined : Promise.reject(error)));
+  // Its units only shrink, so `if_units` also stops an earlier try that is still under way.
+  if ((order?.status === "held" || order?.status === "expired") && surplus(paid, order.lines).length > 0) return false;
   try {
-    await orders.confirm(id, { payment }, { signal });
+    await orders.confirm(id, { payment, if_units: total(order?.lines ?? linesOf(paid)) }, { signal });
     return true;
   } catch (error) {
     if (error instanceof RefusedError && typeof error.problem.refund_required === "boolean") return !error.refundRequired;

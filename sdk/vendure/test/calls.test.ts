@@ -2,10 +2,10 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type CreateOrder, OutcomeUnknownError } from "holdfast-sdk";
+import { type CreateOrder, type Orders, OutcomeUnknownError, ShortHoldError } from "holdfast-sdk";
 import { Gate } from "../src/gate.js";
 import { linesOf } from "../src/goods.js";
-import { type Cart, hold } from "../src/hold.js";
+import { type Cart, hold, prolong } from "../src/hold.js";
 import { LONGEST, place } from "../src/place.js";
 import { confirm, exchange, newest, reduce } from "../src/settle.js";
 import { fakeOrders, refusal } from "./fake.js";
@@ -86,10 +86,30 @@ test("after a time-out one call at a time passes, until one ends in time", async
 });
 
 test("only refund_required calls for a refund", async () => {
-  const after = (error: Error) => confirm({ confirm: () => Promise.reject(error) }, "o0", "A");
+  const after = (error: Error) => confirm({ ...fakeOrders().calls, confirm: () => Promise.reject(error) }, "o0", "A", {});
   assert.equal(await after(refusal("hold-expired", { refund_required: true })), false);
   assert.equal(await after(refusal("order-state", { refund_required: false })), true);
   for (const error of [refusal("unauthorized"), new OutcomeUnknownError("lost")]) await assert.rejects(after(error), error);
+});
+
+test("a payment buys only a hold that has its units", async (t) => {
+  const { calls, add } = fakeOrders();
+  const sent = t.mock.method(calls, "confirm");
+  const { id } = add({ buyer: "ann", lines: [tees(2)] });
+  assert.equal(await confirm(calls, id, "A", { 1: tees(3) }), false);
+  assert.equal(await confirm(calls, id, "A", { 1: tees(1) }), true);
+  assert.deepEqual(sent.mock.calls.map((call) => call.arguments[1]), [{ payment: "A", if_units: 2 }]);
+});
+
+test("a hold is prolonged as far as the cluster can", async () => {
+  const order = fakeOrders().add({ buyer: "ann", lines: [tees(1)] });
+  const extend: Orders["extend"] = async (_, { until } = {}) => {
+    if (Number(until) > 65_000) throw refusal("malformed", { status: 400, pointer: "/until", limit: 60_000 });
+    return { ...order, expires_at: String(Number(until)) };
+  };
+  assert.equal((await prolong({ extend }, order.id, 30_000, 5000)).expires_at, "30000");
+  assert.equal((await prolong({ extend }, order.id, 900_000, 5000)).expires_at, "64000");
+  assert.equal(await prolong({ extend: () => Promise.reject(new ShortHoldError(order)) }, order.id, 30_000, 5000), order);
 });
 
 test("two returns that saw the same units cannot add up", async () => {

@@ -371,6 +371,17 @@ test("a hold is extended before a charge only if it ends soon", async (t) => {
   assert.deepEqual([extend.mock.callCount(), await sent(order)], [1, "confirmed"]);
 });
 
+test("an offer whose extension is used up gains a fixed time before a charge", async (t) => {
+  const extend = t.mock.method(holdfast.orders, "extend", (id: string) => fake.calls.get(id));
+  const { guest, order, hold } = await atCheckout({ [TEE]: 1 });
+  Object.assign(hold(), { node: 0, expires_at: "1970-01-01T00:00:30Z" });
+  await links().update({ orderId: order.id }, { expiresAt: hold().expires_at });
+  await guest.ask("{ eligiblePaymentMethods { code } }");
+  await guest.pay("card");
+  const times = (extend.mock.calls as { arguments: unknown[] }[]).flatMap((call) => Object(call.arguments[1]).until?.getTime() ?? []);
+  assert.deepEqual([times, await sent(order)], [[330_000, 330_000], "confirmed"]);
+});
+
 test("an order that is paid with more units than its hold gets them, or is refunded", async (t) => {
   for (const isFree of [true, false]) {
     const { guest, order, hold } = await atCheckout({ [TEE]: 1 });

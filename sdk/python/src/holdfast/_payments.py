@@ -9,6 +9,8 @@ from .models import HistoryGap, RefundRecord
 
 # TypeScript's SDK writes the same.
 POSITION = re.compile(r"([0-9]+)/([0-9]+)/(\w*)/([0-9]+-[0-9]+)")
+# The highest position of an event within its log entry.
+LAST_IN_ENTRY = 65_535
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -53,7 +55,7 @@ def review_of_gap(gap: HistoryGap) -> Review:
 def review_of_restore(position: Position) -> Review:
     advice = "Compare the list of refunds with your own: an order that you have refunded may be valid again."
     text = f"The cluster was restored. Refunds go on from {_time(position.done_ms)}. {advice}"
-    return Review(id=f"restore-{position.cluster_id}-{position.last_id}", text=text)
+    return Review(id=f"restore-{position.cluster_id or ''}-{position.last_id}", text=text)
 
 
 def is_restore(error: Exception) -> bool:

@@ -42,6 +42,7 @@ class DevCluster:
         program: The path of `holdfast`. Default: the variable HOLDFAST_PROGRAM, or else the one on the path.
         keys: Whether the cluster requires keys, as in production. It then starts some seconds later.
         webhook_url: Posts the webhooks to this address, instead of keeping them for `next_webhook`.
+        webhook_refunds: Whether the webhooks include `refund-due`.
     """
 
     client: Holdfast
@@ -54,12 +55,19 @@ class DevCluster:
     """Only with `keys`."""
 
     def __init__(
-        self, *, program: str | os.PathLike[str] | None = None, nodes: int = 1, keys: bool = False, webhook_url: str | None = None
+        self,
+        *,
+        program: str | os.PathLike[str] | None = None,
+        nodes: int = 1,
+        keys: bool = False,
+        webhook_url: str | None = None,
+        webhook_refunds: bool = False,
     ) -> None:
         with ExitStack() as stack:
             self._inbox = None if webhook_url else _Inbox(stack)
             flags = ["--base-port=0", "--bind-host=127.0.0.1", "--json", "--test-clock", "--stop-on-stdin-close", f"--nodes={nodes}"]
             flags += [f"--webhook={self._inbox.url if self._inbox else webhook_url}", *["--keys"] * keys]
+            flags += ["--webhook-refunds"] * webhook_refunds
             program = os.fspath(program or os.environ.get("HOLDFAST_PROGRAM") or "holdfast")
             described = json.loads(_start([program, "dev", *flags], stack))
             api, admin = ",".join(described["api"]), ",".join(described["admin"])

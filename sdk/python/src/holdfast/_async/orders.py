@@ -2,14 +2,15 @@
 
 import builtins
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
-from datetime import datetime
+from contextlib import suppress
+from datetime import UTC, datetime
 from types import EllipsisType
 from typing import Unpack
 
 from .. import _arguments, _contract, models, params
 from .._call import confirm_call, order_call
 from .._checks import unix_ms, visible, whole
-from .._errors import HoldfastError, ShortHoldError, UsageError
+from .._errors import HoldfastError, ProtocolError, RefusedError, ShortHoldError, UnavailableError, UsageError, is_unknown_field
 from .._joined import JOINED_CONFIRM_FIELDS, NEVER_JOINED
 from .._limits import MAX_BATCH_ORDERS, MAX_JOINED_ID_LENGTH
 from .._orders import PLACE_ORDER, BatchOrder, PlacedOrder, as_returned, as_sent
@@ -74,8 +75,7 @@ class AsyncOrders(plain.AsyncOrders):
     async def confirm(self, order_id: str, **body: Unpack[params.ConfirmOrder]) -> models.Order:
         """Sells a held order, which keeps its first `payment`. `Payments.confirm` also takes care of a refused payment.
 
-        `if_units` is the number of units that were paid for. With `reseat` a late payment accepts other seats. A node before 0.8.0
-        refuses both as `malformed`.
+        `if_units` is the number of units that were paid for. With `reseat` a late payment accepts other seats.
         """
         # A payment or a condition that is None by mistake would let a second payment pass, or one for other units.
         payment = visible("payment", body["payment"]) if "payment" in body else None
@@ -83,9 +83,31 @@ class AsyncOrders(plain.AsyncOrders):
             whole("if_units", body["if_units"], 0, 2**32 - 1)
         if not isinstance(body.get("reseat", False), bool):
             raise UsageError("reseat must be True or False.")
-        if body.keys() <= JOINED_CONFIRM_FIELDS and isinstance(order_id, str) and len(order_id) <= MAX_JOINED_ID_LENGTH:
-            return (await self._caller.join(confirm_call(order_id, payment, body)))[0]
-        return await self._caller.call(_contract.CONFIRM_ORDER.request(order_id, body=body or None))
+        try:
+            if body.keys() <= JOINED_CONFIRM_FIELDS and isinstance(order_id, str) and len(order_id) <= MAX_JOINED_ID_LENGTH:
+                return (await self._caller.join(confirm_call(order_id, payment, body)))[0]
+            return await self._caller.call(_contract.CONFIRM_ORDER.request(order_id, body=body or None))
+        except RefusedError as error:
+            if body.keys().isdisjoint(("if_units", "reseat")) or not is_unknown_field(error, "/if_units", "/reseat"):
+                raise
+        body.pop("reseat", None)
+        units = body.pop("if_units", None)
+        return await (self.confirm(order_id, **body) if units is None else self._confirm_at_older_node(order_id, body, units))
+
+    async def _confirm_at_older_node(self, order_id: str, body: params.ConfirmOrder, units: int) -> models.Order:
+        """A node before 0.8.0 cannot check the units, so this compares them before and after the confirm."""
+        before = None
+        # The confirm says what becomes of the payment of an order that cannot be read.
+        with suppress(RefusedError):
+            before = await self.get(order_id)
+        is_unpaid = not before or before.status in ("held", "expired")
+        if before and is_unpaid and _units(before) != units:
+            cause = f"the order has {_units(before)} units, not {units}, and the node is too old to refuse the payment"
+            raise UnavailableError(f"Nothing was done: {cause}")
+        order = await self.confirm(order_id, **body)
+        if is_unpaid and _units(order) != units:
+            raise ProtocolError(f"a node that is too old for if_units has sold {_units(order)} units for the payment of {units}")
+        return order
 
     async def honour(self, order_id: str, **body: Unpack[params.HonourOrder]) -> models.Order:
         """For staff: confirms an expired order of any age for a payment that Holdfast has not refused."""
@@ -99,8 +121,17 @@ class AsyncOrders(plain.AsyncOrders):
         if until is ...:
             return await self._caller.call(_contract.EXTEND_ORDER.request(order_id))
         until_ms = unix_ms("until", until)
-        order = await self._caller.call(_contract.EXTEND_ORDER.request(order_id, body={"until": until}))
-        if not order.expires_at or unix_ms("expires_at", order.expires_at) < until_ms:
+        time = datetime.fromtimestamp(until_ms / 1000, UTC)
+        try:
+            order = await self._caller.call(_contract.EXTEND_ORDER.request(order_id, body={"until": time}))
+        except RefusedError as error:
+            if not is_unknown_field(error, "/until") and error.code != "older-member":
+                raise
+            order = await self.get(order_id)
+            if not _lasts(order, until_ms):
+                order = await self.extend(order_id)
+        # The oldest nodes ignore the body.
+        if not _lasts(order, until_ms):
             raise ShortHoldError(order)
         return order
 
@@ -134,6 +165,14 @@ class AsyncOrders(plain.AsyncOrders):
         """Returns some units or named `seats` of a confirmed order, at most once for a key. The order goes on with the rest."""
         body = {**as_returned(lines), **_terms(any_age, restock)}
         return await self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=body, key=key_or_random(idempotency_key)))
+
+
+def _units(order: models.Order) -> int:
+    return sum(line.quantity for line in order.lines)
+
+
+def _lasts(order: models.Order, until_ms: int) -> bool:
+    return order.status == "held" and order.expires_at is not None and unix_ms("expires_at", order.expires_at) >= until_ms
 
 
 def _listing(query: Mapping[str, object]) -> Request[models.OrderList]:

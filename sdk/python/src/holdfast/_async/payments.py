@@ -14,7 +14,7 @@ from .._contract import READ_TIME
 from .._errors import HoldfastError, RefusedError, UsageError
 from .._feed import refund_of
 from .._limits import FEED_SILENCE_SECONDS
-from .._payments import Position, Review, is_restore, review_of_gap, review_of_restore
+from .._payments import LAST_IN_ENTRY, Position, Review, is_restore, review_of_gap, review_of_restore
 from .caller import AsyncCaller
 from .feed import AsyncFeed, feed_request
 from .orders import AsyncOrders
@@ -69,13 +69,15 @@ class AsyncPayments:
         at = Position.parse(position, self._since_ms)
         while True:
             is_admin, first = await self._begin()
-            request = feed_request({"refunds": True, "follow": follow, "from_": None if at.last_id else first}, FEED_SILENCE_SECONDS)
-            request.is_admin = is_admin
-            feed = AsyncFeed(self._caller, request, at.last_id, at.cluster_id)
+            if is_fresh := not at.last_id:
+                at.last_id = f"{max(first - 1, 0)}-{LAST_IN_ENTRY}"
+                # At once, so that the next start notices another `since`.
+                await _async_io.result(save(str(at)))
+            feed = self._feed(at, is_admin=is_admin, follow=follow)
             try:
                 return await self._read(feed, at, save)
             except HoldfastError as error:
-                if not feed.last_id or not is_restore(error):
+                if not is_restore(error) or (is_fresh and not feed.cluster_id):
                     raise
             # The restored history has the same records up to its end. Its new ones are later than all that were handled, unless a clock
             # is wrong.
@@ -95,6 +97,11 @@ class AsyncPayments:
             return not self._is_ours(cancel.refund)
         # The upgrade of the cluster may have ended after the time of the switch.
         return unix_ms("at", cancel.at) < self._since_ms or cancel.index < (await self._begin())[1]
+
+    def _feed(self, at: Position, *, is_admin: bool, follow: bool) -> AsyncFeed:
+        request = feed_request({"refunds": True, "follow": None if follow else False}, FEED_SILENCE_SECONDS)
+        request.is_admin = is_admin
+        return AsyncFeed(self._caller, request, at.last_id, at.cluster_id)
 
     async def _read(self, feed: AsyncFeed, at: Position, save: Callable[[str], object]) -> None:
         async def store() -> None:
@@ -139,4 +146,6 @@ class AsyncPayments:
         except RefusedError as error:
             if error.code != "forbidden" or not self._caller.sender.admin.urls:
                 raise
+        # The feed makes a cluster begin to write records, but the list of this listener does not.
+        await self._feed(Position(0, 0), is_admin=True, follow=False).for_each(lambda _: None)
         return True, await records_begin(self._caller, is_admin=True)

@@ -36,7 +36,7 @@ class AsyncRefunds:
 
 
 async def records_begin(caller: AsyncCaller, *, is_admin: bool) -> int:
-    """The first log index that can have a record. It makes the cluster begin to write records, and is refused while a node is too old."""
+    """The first log index that can have a record. It is refused while the cluster writes none."""
     return (await caller.call(_listing({"since": FAR_AHEAD}, is_admin))).first_index
 
 

@@ -5,11 +5,10 @@ from typing import Unpack
 
 from .. import _arguments, _contract, models, params
 from .._checks import whole
-from .._errors import UsageError
+from .._errors import RefusedError, UsageError, is_unknown_field
 from .._request import key_or_random
 from . import plain
 from .pages import check_finished, walk
-from .refunds import records_begin
 
 
 class AsyncSkus(plain.AsyncSkus):
@@ -68,11 +67,14 @@ class AsyncSkus(plain.AsyncSkus):
         """Resumes the sale at once. Without `only_close` this also ends a pause or a call-off, unless the sale was closed during that."""
         if not isinstance(only_close, bool):
             raise UsageError("only_close must be True or False.")
-        # A node before 0.8.0 would ignore the body, and end the halt. A cluster that has records of refunds has no such node.
-        if only_close and (await self.get(sku)).halt:
-            await records_begin(self._caller, is_admin=True)
         body = {"only_close": True} if only_close else None
-        return await self._caller.call(_contract.OPEN_SKU.request(sku, body=body, key=key_or_random(None)))
+        try:
+            return await self._caller.call(_contract.OPEN_SKU.request(sku, body=body, key=key_or_random(None)))
+        except RefusedError as error:
+            # A node before 0.8.0 can still open a SKU that has no pause or call-off to end.
+            if not is_unknown_field(error, "/only_close") or (await self.get(sku)).halt:
+                raise
+        return await self.open(sku)
 
     async def refunds_page(self, sku: str, **query: Unpack[params.ListRefundsQuery]) -> models.RefundList:
         """One page of the cancels of paid units, also of a list that is incomplete."""

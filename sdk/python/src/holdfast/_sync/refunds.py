@@ -38,7 +38,7 @@ class Refunds:
 
 
 def records_begin(caller: Caller, *, is_admin: bool) -> int:
-    """The first log index that can have a record. It makes the cluster begin to write records, and is refused while a node is too old."""
+    """The first log index that can have a record. It is refused while the cluster writes none."""
     return (caller.call(_listing({"since": FAR_AHEAD}, is_admin))).first_index
 
 
