@@ -110,7 +110,7 @@ export class Payments {
       } catch (error) {
         if (!isRestore(error) || (isFresh && !feed.clusterId)) throw error;
       }
-      // The restored history has the same records up to its end. Its new ones are later than all that were handled, unless a clock is wrong.
+      // Restored history has the same records up to its end. New ones are later than all that were handled, unless a clock is wrong.
       const now = (await this.#caller.reply({ ...prepare("readTime", {}, { signal }), admin })).body as ServerTime;
       if (now.now_ms < doneMs) doneMs = this.#sinceMs;
       const text =

@@ -88,7 +88,8 @@ export class DevCluster {
 
   /** Returns when the cluster sells. */
   static async start(options: DevOptions = {}): Promise<DevCluster> {
-    const { program, nodes = 1, keys, webhookUrl, webhookRefunds } = only(options, "program", "nodes", "keys", "webhookUrl", "webhookRefunds");
+    only(options, "program", "nodes", "keys", "webhookUrl", "webhookRefunds");
+    const { program, nodes = 1, keys, webhookUrl, webhookRefunds } = options;
     const inbox = webhookUrl ? undefined : new Inbox();
     const flags = ["--base-port=0", "--bind-host=127.0.0.1", "--json", "--test-clock", "--stop-on-stdin-close", `--nodes=${nodes}`];
     flags.push(`--webhook=${webhookUrl || (await inbox?.listen())}`, ...(keys ? ["--keys"] : []));

@@ -25,7 +25,11 @@ class AsyncPayments:
     """Call `confirm` for each payment notice, and keep either `follow` running or pass each webhook to `handle`. A cancel needs no code."""
 
     def __init__(
-        self, caller: AsyncCaller, since: datetime | str, refund: Callable[[models.RefundRecord], object], review: Callable[[Review], object]
+        self,
+        caller: AsyncCaller,
+        since: datetime | str,
+        refund: Callable[[models.RefundRecord], object],
+        review: Callable[[Review], object],
     ) -> None:
         if not callable(refund) or not callable(review):
             raise UsageError("refund and review must be functions.")

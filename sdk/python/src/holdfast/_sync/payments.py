@@ -27,7 +27,11 @@ class Payments:
     """Call `confirm` for each payment notice, and keep either `follow` running or pass each webhook to `handle`. A cancel needs no code."""
 
     def __init__(
-        self, caller: Caller, since: datetime | str, refund: Callable[[models.RefundRecord], object], review: Callable[[Review], object]
+        self,
+        caller: Caller,
+        since: datetime | str,
+        refund: Callable[[models.RefundRecord], object],
+        review: Callable[[Review], object],
     ) -> None:
         if not callable(refund) or not callable(review):
             raise UsageError("refund and review must be functions.")
