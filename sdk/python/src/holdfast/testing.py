@@ -42,7 +42,7 @@ class DevCluster:
         program: The path of `holdfast`. Default: the variable HOLDFAST_PROGRAM, or else the one on the path.
         keys: Whether the cluster requires keys, as in production. It then starts some seconds later.
         webhook_url: Posts the webhooks to this address, instead of keeping them for `next_webhook`.
-        webhook_refunds: Whether the webhooks include `refund-due`.
+        refunds: Whether the webhooks include `refund-due`.
     """
 
     client: Holdfast
@@ -61,13 +61,12 @@ class DevCluster:
         nodes: int = 1,
         keys: bool = False,
         webhook_url: str | None = None,
-        webhook_refunds: bool = False,
+        refunds: bool = False,
     ) -> None:
         with ExitStack() as stack:
             self._inbox = None if webhook_url else _Inbox(stack)
             flags = ["--base-port=0", "--bind-host=127.0.0.1", "--json", "--test-clock", "--stop-on-stdin-close", f"--nodes={nodes}"]
-            flags += [f"--webhook={self._inbox.url if self._inbox else webhook_url}", *["--keys"] * keys]
-            flags += ["--webhook-refunds"] * webhook_refunds
+            flags += [f"--webhook={self._inbox.url if self._inbox else webhook_url}", *["--keys"] * keys, *["--webhook-refunds"] * refunds]
             program = os.fspath(program or os.environ.get("HOLDFAST_PROGRAM") or "holdfast")
             described = json.loads(_start([program, "dev", *flags], stack))
             api, admin = ",".join(described["api"]), ",".join(described["admin"])
