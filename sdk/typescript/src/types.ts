@@ -1177,7 +1177,7 @@ export interface ExportStockQuery {
 export interface ExtendOrder {
   /**
    * For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
-   * chain, plus one extension. Default: one extension, once. A node before 0.8.0 ignores it, so check `expires_at`.
+   * chain, plus one extension. Default: one extension, once. A node before 0.8.0 refuses it.
    */
   until?: Time | Date | null;
 }
@@ -1366,6 +1366,11 @@ export interface Holdings {
 export interface HonourOrder {
   /** The id of the payment, exactly as the shop would send it: 1–255 visible ASCII characters. */
   payment: string;
+  /**
+   * You have checked at the provider that this payment was not refunded. Needed if Holdfast cannot know that: the order has expired
+   * before level 15, or a part of its history is lost.
+   */
+  not_refunded?: boolean;
   /** The rules of the sale that it may override. A closed sale needs none. */
   pass?: Rule[];
   /** If the order's seats are taken, give it the best other seats side by side. */

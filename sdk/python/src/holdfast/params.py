@@ -394,7 +394,7 @@ class ExtendOrder(TypedDict):
 
     until: NotRequired[datetime | str | None]
     """For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
-    chain, plus one extension. Default: one extension, once. A node before 0.8.0 ignores it, so check `expires_at`."""
+    chain, plus one extension. Default: one extension, once. A node before 0.8.0 refuses it."""
 
 
 class FollowEventsQuery(TypedDict):
@@ -421,6 +421,9 @@ class HonourOrder(TypedDict):
 
     payment: str
     """The id of the payment, exactly as the shop would send it: 1–255 visible ASCII characters."""
+    not_refunded: NotRequired[bool]
+    """You have checked at the provider that this payment was not refunded. Needed if Holdfast cannot know that: the order has expired
+    before level 15, or a part of its history is lost."""
     pass_: NotRequired[Sequence[Rule]]
     """The rules of the sale that it may override. A closed sale needs none."""
     reseat: NotRequired[bool]
