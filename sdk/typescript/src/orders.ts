@@ -2,17 +2,28 @@
 
 import { placeAll } from "./batch.js";
 import type { Caller } from "./caller.js";
-import { type HoldfastError, UsageError } from "./errors.js";
+import { type HoldfastError, isUnknownField, ProtocolError, RefusedError, ShortHoldError, UnavailableError, UsageError } from "./errors.js";
 import { CONFIRMS, CREATES } from "./joined.js";
 import { Joiner } from "./joiner.js";
 import { MAX_BATCH_ORDERS } from "./limits.js";
 import { type CallOptions, type KeyedOptions, only, visible, whole } from "./options.js";
 import { walk } from "./pages.js";
 import * as plain from "./plain.js";
-import { keyed, keyOrRandom, orderIdentity, prepare } from "./request.js";
+import { keyed, keyOrRandom, orderIdentity, prepare, unixMs } from "./request.js";
 import { traced } from "./trace.js";
 import { isObject } from "./transport.js";
-import type { CancelOrder, ConfirmOrder, CreateOrder, ListOrdersQuery, Order, OrderHistory, OrderList, ReturnLine } from "./types.js";
+import type {
+  CancelOrder,
+  ConfirmOrder,
+  CreateOrder,
+  HonourOrder,
+  ListOrdersQuery,
+  Order,
+  OrderHistory,
+  OrderList,
+  ReturnLine,
+  Time,
+} from "./types.js";
 
 /** An accepted order. It is durable on a majority of nodes. */
 export interface PlacedOrder extends Order {
@@ -31,6 +42,11 @@ export interface CancelOptions extends CallOptions {
   anyAge?: boolean;
   /** `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. */
   restock?: boolean;
+}
+
+export interface ExtendOptions extends CallOptions {
+  /** For shops: the hold lasts at least until this time, such as the end of the checkout. A time that is too late is refused. */
+  until?: Time | Date;
 }
 
 /** After an `OutcomeUnknownError`, make the same call again: none of them happens twice. */
@@ -99,16 +115,69 @@ export class Orders extends plain.Orders {
     return walk(query.cursor ?? undefined, read, (page) => page.orders);
   }
 
-  /** Sells a held order. It keeps its first payment. Refund a payment if, and only if, a `RefusedError` has `refundRequired`. */
+  /**
+   * Sells a held order, which keeps its first payment. `if_units` is the number of units that were paid for. With `reseat` a late payment
+   * accepts other seats. `Payments.confirm` also takes care of a refused payment.
+   */
   async confirm(id: string, body?: ConfirmOrder, options?: CallOptions): Promise<Order> {
     // A payment that is undefined by mistake would let a second payment pass.
     if (isObject(body) && "payment" in body) visible("payment", body.payment);
-    return (await this.#caller.reply(prepare("confirmOrder", { id, body }, options), this.#confirms)).body as Order;
+    checkUnits(body, 2 ** 32 - 1);
+    if (body?.reseat !== undefined && typeof body.reseat !== "boolean") throw new UsageError("reseat must be true or false.");
+    try {
+      return await this.#confirm(id, body, options);
+    } catch (error) {
+      if (!isUnknownField(error, "/if_units", "/reseat")) throw error;
+    }
+    const { if_units: units, reseat: _, ...older } = body ?? {};
+    return typeof units === "number" ? this.#confirmAtOlderNode(id, older, units, options) : this.#confirm(id, older, options);
   }
 
-  /** Adds the hold time of its SKUs to a hold, once. */
-  extend(id: string, options?: CallOptions): Promise<Order> {
-    return this.#caller.call("extendOrder", { id }, options);
+  /** A node before 0.8.0 cannot check the units, so this compares them before and after the confirm. */
+  async #confirmAtOlderNode(id: string, body: ConfirmOrder, units: number, options?: CallOptions): Promise<Order> {
+    // The confirm says what becomes of the payment of an order that cannot be read.
+    const before = await this.get(id, options).catch((error) => (error instanceof RefusedError ? undefined : Promise.reject(error)));
+    const isUnpaid = !before || before.status === "held" || before.status === "expired";
+    if (before && isUnpaid && unitsOf(before) !== units) {
+      throw new UnavailableError(`the order has ${unitsOf(before)} units, not ${units}, and the node is too old to refuse the payment`);
+    }
+    const order = await this.#confirm(id, body, options);
+    if (isUnpaid && unitsOf(order) !== units) {
+      throw new ProtocolError(`a node that is too old for if_units has sold ${unitsOf(order)} units for the payment of ${units}`);
+    }
+    return order;
+  }
+
+  async #confirm(id: string, body: ConfirmOrder | undefined, options?: CallOptions): Promise<Order> {
+    const request = prepare("confirmOrder", { id, body }, options);
+    // An open attempt with other conditions can still spend this payment, so a refusal must wait for it too.
+    request.identity = `confirm ${request.target} ${body?.payment ?? ""}`;
+    return (await this.#caller.reply(request, this.#confirms)).body as Order;
+  }
+
+  /** For staff: confirms an expired order of any age for a payment that Holdfast has not refused. */
+  async honour(id: string, body: HonourOrder, options?: CallOptions): Promise<Order> {
+    // A cluster without keys takes the calls of staff only there.
+    return (await this.#caller.reply({ ...prepare("honourOrder", { id, body }, options), admin: this.#caller.hasAdmin })).body as Order;
+  }
+
+  /** Adds the hold time of its SKUs to a hold, once. With `until` the hold lasts at least so long, or it throws. */
+  async extend(id: string, options: ExtendOptions = {}): Promise<Order> {
+    const { until, signal } = only(options, "until", "signal");
+    if (!("until" in options)) return this.#caller.call("extendOrder", { id }, { signal });
+    const untilMs = unixMs("until", until);
+    const lasts = (order: Order) => order.status === "held" && Date.parse(order.expires_at ?? "") >= untilMs;
+    let order: Order;
+    try {
+      order = await this.#caller.call("extendOrder", { id, body: { until: new Date(untilMs) } }, { signal });
+    } catch (error) {
+      if (!isUnknownField(error, "/until") && !(error instanceof RefusedError && error.code === "older-member")) throw error;
+      order = await this.get(id, { signal });
+      if (!lasts(order)) order = await this.extend(id, { signal });
+    }
+    // The oldest nodes ignore the body.
+    if (!lasts(order)) throw new ShortHoldError(order);
+    return order;
   }
 
   /** Gives up a held order. Its units go back on sale, unless the answer has `replaced_by`: that order goes on. */
@@ -147,8 +216,16 @@ function checkReplaces(order: CreateOrder): void {
   if (!isObject(order)) return;
   // An id that is undefined by mistake would give the buyer both orders.
   if ("replaces" in order) visible("replaces", order.replaces);
-  // A condition that is undefined by mistake would let a stale form bring refunded units back.
-  if ("if_units" in order) whole("if_units", order.if_units ?? Number.NaN, 0, Number.MAX_SAFE_INTEGER);
+  checkUnits(order, Number.MAX_SAFE_INTEGER);
+}
+
+/** A condition that is undefined by mistake would let a stale form or a payment for other units pass. */
+function checkUnits(body: CreateOrder | ConfirmOrder | undefined, most: number): void {
+  if (body && typeof body === "object" && "if_units" in body) whole("if_units", body.if_units ?? Number.NaN, 0, most);
+}
+
+function unitsOf(order: Order): number {
+  return order.lines.reduce((sum, line) => sum + line.quantity, 0);
 }
 
 /** An order's own line may have a journey. An order has each SKU once, so a return names none. */

@@ -1,8 +1,8 @@
 // The calls of SKUs.
 
 import type { Caller } from "./caller.js";
-import { UsageError } from "./errors.js";
-import { type CallOptions, type KeyedOptions, whole } from "./options.js";
+import { isUnknownField, UsageError } from "./errors.js";
+import { type CallOptions, type KeyedOptions, only, whole } from "./options.js";
 import { finished, walk } from "./pages.js";
 import * as plain from "./plain.js";
 import { keyOrRandom, keyed } from "./request.js";
@@ -25,6 +25,11 @@ import type {
   Sku,
   SkuList,
 } from "./types.js";
+
+export interface OpenOptions extends CallOptions {
+  /** Ends nothing but a close, as after a stock count. */
+  onlyClose?: boolean;
+}
 
 /**
  * All but `availability` and `map` need the admin listener. Their changes have no deadline, so a refusal after an unanswered attempt is an
@@ -90,9 +95,18 @@ export class Skus extends plain.Skus {
     return this.#caller.call("closeSku", { id: sku }, options);
   }
 
-  /** Resumes the sale at once. This also ends a pause or a call-off, unless the sale was closed during that. */
-  open(sku: string, options?: CallOptions): Promise<Sku> {
-    return this.#caller.call("openSku", { id: sku, idempotencyKey: keyOrRandom(undefined) }, options);
+  /** Resumes the sale at once. Without `onlyClose` this also ends a pause or a call-off, unless the sale was closed during that. */
+  async open(sku: string, options: OpenOptions = {}): Promise<Sku> {
+    const { onlyClose = false, signal } = only(options, "onlyClose", "signal");
+    if (typeof onlyClose !== "boolean") throw new UsageError("onlyClose must be true or false.");
+    const body = onlyClose ? { only_close: true } : undefined;
+    try {
+      return await this.#caller.call("openSku", { id: sku, body, idempotencyKey: keyOrRandom(undefined) }, { signal });
+    } catch (error) {
+      // A node before 0.8.0 can still open a SKU that has no pause or call-off to end.
+      if (!isUnknownField(error, "/only_close") || (await this.get(sku, { signal })).halt) throw error;
+      return this.open(sku, { signal });
+    }
   }
 
   /** One page of the cancels of paid units, also of a list that is incomplete. */

@@ -1,6 +1,6 @@
 """The errors. The class says whether the request had an effect. All can be pickled, as queues of tasks need."""
 
-from .models import Problem
+from .models import Order, Problem
 
 URN = "urn:holdfast:problem:"
 
@@ -23,7 +23,9 @@ class RefusedError(HoldfastError):
         self.code = code_of(problem)
         """Such as `sold-out`. None if a proxy answered."""
         self.refund_required = problem.refund_required is True
-        """Whether the payment of this confirm must go back to the buyer. No other error calls for a refund."""
+        """Whether the payment of this confirm must go back to the buyer. Only for a shop that follows no records of refunds."""
+        self.refund = problem.refund
+        """The record of the refund that this confirm has made due. The feed has it too, unless it is `only_here`."""
 
     def __str__(self) -> str:
         return describe(self.problem)
@@ -65,6 +67,18 @@ class ProtocolError(HoldfastError):
         return f"The answer breaks the contract: {super().__str__()}"
 
 
+class ShortHoldError(HoldfastError):
+    """The cluster is too old for `until`, and the one plain extension, which the hold has got instead, ends too early."""
+
+    def __init__(self, order: Order) -> None:
+        super().__init__(order)
+        self.order = order
+        """The order as it is now."""
+
+    def __str__(self) -> str:
+        return f"The hold lasts only until {self.order.expires_at}, because the cluster is too old for until. End the checkout by then."
+
+
 class UsageError(HoldfastError, ValueError):
     """The call itself is wrong. Nothing was sent."""
 
@@ -87,6 +101,11 @@ class ClusterChangedError(HoldfastError):
 
 class WebhookError(HoldfastError):
     """The webhook is forged, changed or too old."""
+
+
+def is_unknown_field(error: RefusedError, *pointers: str) -> bool:
+    """Whether a node has refused one of these fields, whose values were checked, because it is too old to know it."""
+    return error.code == "malformed" and error.problem.pointer in pointers and error.problem.limit is None
 
 
 def code_of(problem: Problem) -> str | None:
