@@ -19,7 +19,7 @@
 //! | `plan`, `seat_map` | seating plans, and which of their seats are free |
 //! | `order`, `order_line`, `batch`, `order_list`, `order_history`, `event`, `feed_query` | orders |
 //! | `line`, `line_notice`, `line_tag`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
-//! | `beacon_format`, `line_record` | the one spelling of a draw's number; what became of each ticket |
+//! | `beacon_format`, `drand`, `line_record` | the one spelling of a draw's number; the rounds of drand; what became of each ticket |
 //! | `time`, `idempotency_key`, `whole`, `names` | text formats of times, of the key header, of whole numbers and of lists of names |
 //! | `overview`, `sku_table` | what the console shows |
 //! | `refund_record`, `refund` | the record of a refund; the cancels of a sale |
@@ -55,6 +55,7 @@ mod cluster;
 mod cluster_health;
 mod compat;
 mod credential;
+pub mod drand;
 mod entered;
 mod erasure;
 mod event;

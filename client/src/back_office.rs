@@ -13,8 +13,7 @@ use crate::{Client, ClientError};
 impl Client {
     /// This client's identity and permitted operations. Asks the admin listener if one is configured, otherwise the api listener.
     pub async fn me(&self) -> Result<CallerInfo, ClientError> {
-        let listener = if self.shared.endpoints(Listener::Admin).current().is_some() { Listener::Admin } else { Listener::Api };
-        self.answer(&Call::read(listener, paths::ME.to_owned())).await
+        self.answer(&Call::read(self.shared.admin_or_api(), paths::ME.to_owned())).await
     }
 
     /// Reads a buyer's orders and place for a SKU or a sale. The client's credential must be that buyer's token, whatever the access mode.

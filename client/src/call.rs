@@ -1,10 +1,11 @@
 //! One call: asks one node after another until an answer is final or time runs out.
 
 use std::borrow::Cow;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
-use holdfast_api::{Problem, ProblemType, ServerTime, headers, paths};
+use holdfast_api::{Problem, ProblemType, RefundRecord, ServerTime, headers, paths};
 use http::{Method, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -37,7 +38,12 @@ pub(crate) struct Call {
     /// A value that this call shares with its repetitions, so that the client can track their attempts together. With `None`, only an
     /// identical request counts as a repetition.
     pub(crate) identity: Option<Identity>,
+    /// Gets the refund that a final refusal names. [`Problem`] has no field for it.
+    pub(crate) refund: Option<RefundSlot>,
 }
+
+/// Where a call puts the refund of its refusal.
+pub(crate) type RefundSlot = Arc<OnceLock<RefundRecord>>;
 
 /// Reads only the log index from a response. If a call has an `Apply-Before` deadline, its successful response always has an index.
 #[derive(serde::Deserialize)]
@@ -67,13 +73,22 @@ impl Call {
     /// A call that only reads.
     pub(crate) fn read(listener: Listener, target: String) -> Self {
         let request = NodeRequest { method: Method::GET, target, headers: Vec::new(), authorization: None, body: None };
-        Self { listener, traffic: Traffic::Other, effect: Effect::None, key: None, request, wait: Duration::ZERO, identity: None }
+        Self {
+            listener,
+            traffic: Traffic::Other,
+            effect: Effect::None,
+            key: None,
+            request,
+            wait: Duration::ZERO,
+            identity: None,
+            refund: None,
+        }
     }
 
     /// A call that changes something.
     pub(crate) fn write(listener: Listener, effect: Effect, target: String) -> Self {
         let request = NodeRequest { method: Method::POST, target, headers: Vec::new(), authorization: None, body: None };
-        Self { listener, traffic: Traffic::Other, effect, key: None, request, wait: Duration::ZERO, identity: None }
+        Self { listener, traffic: Traffic::Other, effect, key: None, request, wait: Duration::ZERO, identity: None, refund: None }
     }
 
     /// The same call in another class.
@@ -87,6 +102,16 @@ impl Call {
             .map_err(|error| ClientError::Usage { detail: format!("the body cannot be written as JSON: {error}") })?;
         self.request.body = Some(Bytes::from(text));
         Ok(self)
+    }
+
+    /// The error of a final refusal.
+    fn refused(&self, problem: Problem, reply: &Reply) -> ClientError {
+        if let Some(kept) = &self.refund
+            && let Some(refund) = RefundRecord::in_response(&reply.body)
+        {
+            kept.get_or_init(|| refund);
+        }
+        ClientError::Refused(Box::new(problem))
     }
 
     /// The same call with a header.
@@ -173,7 +198,7 @@ impl Client {
                         succeeded_at,
                     };
                     match recheck.judge(&mut problem, &reply, context, fate) {
-                        Verdict::Refused => return Err(ClientError::Refused(Box::new(problem))),
+                        Verdict::Refused => return Err(call.refused(problem, &reply)),
                         Verdict::Invalid => return Err(ClientError::Protocol { detail: problem.to_string() }),
                         Verdict::Retry { wait } => (wait, Some(problem.clone()), problem.to_string()),
                     }

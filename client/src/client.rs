@@ -100,4 +100,9 @@ impl Shared {
             Listener::Admin => &self.admin,
         }
     }
+
+    /// The listener for a call that both serve, but the api listener only to some keys: the admin listener if it has an address.
+    pub(crate) fn admin_or_api(&self) -> Listener {
+        if self.admin.current().is_some() { Listener::Admin } else { Listener::Api }
+    }
 }

@@ -1,6 +1,6 @@
-//! The five errors of a call.
+//! The five errors of a call, and the refund that a refused confirm names.
 
-use holdfast_api::{Problem, ProblemType, URN_PREFIX};
+use holdfast_api::{Problem, ProblemType, RefundRecord, URN_PREFIX};
 use thiserror::Error;
 
 /// Why a call failed. The variant says whether the request had an effect.
@@ -41,6 +41,23 @@ pub enum ClientError {
         /// What is wrong with it.
         detail: String,
     },
+}
+
+/// Why [`Orders::settle`](crate::Orders::settle) has failed.
+#[derive(Debug, Error)]
+#[error("{error}")]
+#[non_exhaustive]
+pub struct ConfirmError {
+    /// The error that a plain confirm returns.
+    pub error: ClientError,
+    /// The refund that is due, if the payment was refused. Below level 15 there is none: see [`ClientError::refund_required`].
+    pub refund: Option<Box<RefundRecord>>,
+}
+
+impl From<ConfirmError> for ClientError {
+    fn from(failed: ConfirmError) -> Self {
+        failed.error
+    }
 }
 
 impl ClientError {

@@ -98,6 +98,18 @@ impl EventStream {
         self
     }
 
+    /// Adds the events `refund-due`, and raises the cluster to level 15. Without an admin address it follows the api listener, which needs
+    /// a key and sends nothing but these events and gaps. A node refuses that for the feed of a buyer.
+    #[must_use]
+    pub fn with_refunds(mut self) -> Self {
+        self.query.refunds = Some(true);
+        self.restart();
+        if self.listener == Listener::Admin {
+            self.listener = self.client.shared.admin_or_api();
+        }
+        self
+    }
+
     /// Makes sure that every event has a [`cluster_id`](Self::cluster_id). Nodes of release 0.2.0 do not name their cluster in the feed, so
     /// they are asked for it, which needs the admin listener.
     #[must_use]
@@ -202,6 +214,7 @@ impl EventStream {
             ("buyer", query.buyer.clone()),
             ("imported", text(query.imported)),
             ("sales", text(query.sales)),
+            ("refunds", text(query.refunds)),
             ("follow", text(query.follow)),
         ];
         with_query(paths::EVENTS, &values)

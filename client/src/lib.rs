@@ -28,6 +28,9 @@
 //! If the payment fails, call [`Orders::release`] or let the hold expire. If the hold expires before the payment is done, the confirm is
 //! refused with `hold-expired`. For a SKU with `late_confirm: reacquire` it buys the units again if there are any left.
 //!
+//! From level 15 on, every refund has a record, whatever its cause. A shop can refund each record once, by its id, in place of the rule
+//! above. [`Orders::settle`], [`Holdfast::refunds`] and [`Feed::with_refunds`] return the records.
+//!
 //! # When the answer is unknown
 //!
 //! A connection can break after a node took the order. The client asks again by itself, at every node, for
@@ -170,9 +173,9 @@ pub use client::Client;
 pub use compat::Placed;
 pub use config::ClientConfig;
 pub use draft::{BadKey, IdempotencyKey, OrderDraft};
-pub use error::ClientError;
+pub use error::{ClientError, ConfirmError};
 pub use events::EventStream;
-pub use holdfast::{CancelOptions, Feed, FeedError, Holdfast, Lines, List, Orders, Places, Plans, Skus, WaitOptions};
+pub use holdfast::{CancelOptions, Feed, FeedError, Holdfast, Lines, List, Orders, Places, Plans, Refunds, Skus, WaitOptions};
 pub use place::PlacedInfo;
 pub use trust::Trust;
 

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use holdfast_api::drand::{self, Round};
 use holdfast_api::{
-    Board, DrawLine, LineBoard, LinePlace, LineSettings, LowerPlace, NewPlace, PlacePage, PlacesQuery, RollPage, SetNotice, TagGroups,
-    paths,
+    Board, ChangeChoices, DrawLine, LineBoard, LinePlace, LineSettings, LowerPlace, NewPlace, PlacePage, PlacesQuery, RollPage, SetNotice,
+    TagGroups, paths,
 };
 use http::Method;
 
@@ -17,11 +18,29 @@ use crate::orders::with_query;
 use crate::{Client, ClientError};
 
 impl Client {
-    /// Gives a SKU a line, or replaces the settings of its line.
+    /// Gives a SKU a line, or replaces the settings of its line. The beacon `drand` becomes the round that is due ten minutes after
+    /// `draw_at`, and the draw then takes only that round's signature.
     pub async fn put_line(&self, sku: &str, settings: &LineSettings) -> Result<LineBoard, ClientError> {
-        let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::LINE, sku)).with_body(settings)?;
+        let settings = self.with_round(sku, settings.clone()).await?;
+        let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::LINE, sku)).with_body(&settings)?;
         call.request.method = Method::PUT;
         self.answer(&call).await
+    }
+
+    /// A node would take the word `drand` for a description. A line that already has the word and a buyer keeps it: its beacon is fixed,
+    /// and its other settings must stay changeable.
+    async fn with_round(&self, sku: &str, mut settings: LineSettings) -> Result<LineSettings, ClientError> {
+        let asks = settings.beacon.as_deref() == Some(drand::SHORTHAND) && settings.beacon_format.is_none();
+        let Some(draw_at) = settings.draw_at.filter(|_| asks) else { return Ok(settings) };
+        let is_fixed = match self.answer::<LineBoard>(&Call::read(Listener::Admin, paths::fill(paths::LINE, sku))).await {
+            Ok(shown) => shown.board.joined > 0 && shown.settings().beacon == settings.beacon,
+            Err(ClientError::Refused(_)) => false,
+            Err(error) => return Err(error),
+        };
+        if !is_fixed {
+            (settings.beacon, settings.beacon_format) = (Some(Round::for_draw(draw_at).to_string()), Some(drand::FORMAT));
+        }
+        Ok(settings)
     }
 
     /// Runs the draw of a line with the `number` that its beacon has published. Repeating the call with the same number changes nothing.
@@ -89,6 +108,11 @@ impl Client {
         let mut call = Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::PLACE, id)).with_body(&LowerPlace::new(quantity))?;
         call.request.method = Method::PATCH;
         self.answer(&call).await
+    }
+
+    /// Changes the goods that a waiting place waits for. It keeps its turn. Repeating it changes nothing. Needs level 15.
+    pub(crate) async fn change_choices(&self, id: &str, change: &ChangeChoices) -> Result<LinePlace, ClientError> {
+        self.answer(&Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::PLACE_CHOICES, id)).with_body(change)?).await
     }
 
     /// One page of the places of a line. Without a buyer, or with a tag, it asks the admin listener. Pass the answer's `next` as `from` for

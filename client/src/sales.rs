@@ -2,7 +2,9 @@
 //!
 //! A sale is a SKU with other SKUs under it, so it has no calls of its own.
 
-use holdfast_api::{AuditInfo, AuditPage, AvailabilityInfo, Consistency, NewSku, PageQuery, SkuInfo, SkuPage, SkuPatch, SkuQuery, paths};
+use holdfast_api::{
+    AuditInfo, AuditPage, AvailabilityInfo, Consistency, NewSku, OpenSku, PageQuery, SkuInfo, SkuPage, SkuPatch, SkuQuery, paths,
+};
 use http::Method;
 
 use crate::call::Call;
@@ -64,7 +66,13 @@ impl Client {
     /// This also ends a pause or a call-off, unless the SKU was closed during that. To end only a pause, use
     /// [`unpause_sku`](Self::unpause_sku).
     pub async fn resume_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
+        self.open_with(sku, OpenSku::default()).await
+    }
+
+    pub(crate) async fn open_with(&self, sku: &str, open: OpenSku) -> Result<SkuInfo, ClientError> {
         let call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::OPEN, sku));
+        // Send no body unless one is needed, because older nodes refuse it.
+        let call = if open == OpenSku::default() { call } else { call.with_body(&open)? };
         self.answer(&call.with_header(holdfast_api::headers::IDEMPOTENCY_KEY, IdempotencyKey::random().header())).await
     }
 

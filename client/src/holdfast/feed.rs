@@ -72,6 +72,13 @@ impl Feed {
         Self { stream: self.stream.with_sales(), ..self }
     }
 
+    /// Adds the events `refund-due`, and raises the cluster to level 15. Without an admin address it follows the api listener, which needs
+    /// a key and sends nothing but these events and gaps. A node refuses that for the feed of a buyer.
+    #[must_use]
+    pub fn with_refunds(self) -> Self {
+        Self { stream: self.stream.with_refunds(), ..self }
+    }
+
     /// Accepts events only from the cluster `cluster_id`. With `None` it accepts only the first cluster that answers.
     #[must_use]
     pub fn of_cluster(self, cluster_id: Option<String>) -> Self {

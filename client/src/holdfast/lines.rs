@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use holdfast_api::{LineBoard, LinePlace, LineSettings, NewPlace, PlacePage, PlaceStatus, PlacesQuery, RollPage, SetNotice, TagGroups};
+use holdfast_api::{
+    ChangeChoices, LineBoard, LinePlace, LineSettings, NewPlace, PlacePage, PlaceStatus, PlacesQuery, RollPage, SetNotice, TagGroups,
+};
 use tokio::time::{Instant, sleep};
 
 use super::List;
@@ -45,7 +47,8 @@ impl Lines<'_> {
         self.0.roll_page(sku, from).await
     }
 
-    /// Gives a SKU a line, or replaces the settings of its line.
+    /// Gives a SKU a line, or replaces the settings of its line. The beacon `drand` becomes the round that is due ten minutes after
+    /// `draw_at`, and the draw then takes only that round's signature.
     pub async fn set(self, sku: &str, settings: &LineSettings) -> Result<LineBoard, ClientError> {
         self.0.put_line(sku, settings).await
     }
@@ -104,6 +107,11 @@ impl<'a> Places<'a> {
     /// Lowers the quantity of a waiting place, which keeps its turn.
     pub async fn lower(self, id: &str, quantity: u32) -> Result<LinePlace, ClientError> {
         self.0.lower_place(id, quantity).await
+    }
+
+    /// Lets a waiting place take other goods too, or drops choices that are finally sold out. It keeps its turn.
+    pub async fn change_choices(self, id: &str, change: &ChangeChoices) -> Result<LinePlace, ClientError> {
+        self.0.change_choices(id, change).await
     }
 
     /// A buyer's latest place in the line of a SKU, if there is one.

@@ -7,6 +7,7 @@ mod feed;
 mod lines;
 mod list;
 mod orders;
+mod refunds;
 mod skus;
 
 use holdfast_api::{Credential, EraseBuyer, Erasure, EventQuery, Holdings, ServerTime};
@@ -15,6 +16,7 @@ pub use self::feed::{Feed, FeedError};
 pub use self::lines::{Lines, Places, WaitOptions};
 pub use self::list::List;
 pub use self::orders::{CancelOptions, Orders};
+pub use self::refunds::Refunds;
 pub use self::skus::{Plans, Skus};
 use crate::{Client, ClientConfig, ClientError};
 
@@ -52,6 +54,11 @@ impl Holdfast {
     /// The calls of orders.
     pub fn orders(&self) -> Orders<'_> {
         Orders(&self.0)
+    }
+
+    /// The calls of refunds.
+    pub fn refunds(&self) -> Refunds<'_> {
+        Refunds(&self.0)
     }
 
     /// The calls of SKUs and sales.

@@ -1,9 +1,9 @@
 //! The calls of orders.
 
-use holdfast_api::{CancelOrder, ConfirmOrder, OrderHistory, OrderInfo, OrderPage, OrderQuery, ReturnLine};
+use holdfast_api::{CancelOrder, ConfirmOrder, HonourOrder, OrderHistory, OrderInfo, OrderPage, OrderQuery, ReturnLine, Time};
 
 use super::List;
-use crate::{Client, ClientError, IdempotencyKey, OrderDraft, PlacedInfo};
+use crate::{Client, ClientError, ConfirmError, IdempotencyKey, OrderDraft, PlacedInfo};
 
 /// The calls of orders. After [`ClientError::Unknown`] make the same call again: none of them happens twice.
 #[derive(Clone, Copy, Debug)]
@@ -60,13 +60,35 @@ impl<'a> Orders<'a> {
 
     /// Sells a held order, usually [`paid_by`](ConfirmOrder::paid_by) a payment. The order keeps its first payment and refuses any other.
     /// Refund a payment if, and only if, the error says [`refund_required`](ClientError::refund_required).
+    ///
+    /// At a node before 0.8.0, the client compares `if_units` itself, and leaves `reseat` out.
     pub async fn confirm(self, id: &str, confirm: &ConfirmOrder) -> Result<OrderInfo, ClientError> {
         self.0.confirm_order(id, confirm).await
+    }
+
+    /// Like [`confirm`](Self::confirm), but its error also has the record of the refund that a refused payment makes due.
+    ///
+    /// A shop that reads the [list of refunds](super::Refunds) needs it only for a record that is
+    /// [`only_here`](holdfast_api::RefundRecord::only_here).
+    pub async fn settle(self, id: &str, confirm: &ConfirmOrder) -> Result<OrderInfo, ConfirmError> {
+        self.0.settle(id, confirm).await
+    }
+
+    /// For staff: confirms an expired order of any age for a payment. The shop's notice of that payment then asks for no refund.
+    pub async fn honour(self, id: &str, honour: &HonourOrder) -> Result<OrderInfo, ClientError> {
+        self.0.honour(id, honour).await
     }
 
     /// Extends a hold, once.
     pub async fn extend(self, id: &str) -> Result<OrderInfo, ClientError> {
         self.0.extend_info(id).await
+    }
+
+    /// Makes a hold or an offer last at least until this time, such as the end of your checkout. A buyer's token cannot do that.
+    ///
+    /// A node before 0.8.0 takes no time, so it makes a plain extension. If that ends earlier, the error is [`ClientError::Protocol`].
+    pub async fn extend_until(self, id: &str, until: Time) -> Result<OrderInfo, ClientError> {
+        self.0.extend_until(id, until).await
     }
 
     /// Gives up a held order. Its units go back on sale.

@@ -1,8 +1,8 @@
 //! The calls of SKUs, and of their seating plans.
 
 use holdfast_api::{
-    AvailabilityInfo, JourneyQuery, MapQuery, NewAdjustment, NewPlan, NewSku, Plan, PlanSummary, RemovePlanQuery, RetireSku, Retirement,
-    SeatMap, SkuInfo, SkuPage, SkuPatch, SkuQuery,
+    AvailabilityInfo, JourneyQuery, MapQuery, NewAdjustment, NewPlan, NewSku, OpenSku, Plan, PlanSummary, RemovePlanQuery, RetireSku,
+    Retirement, SeatMap, SkuInfo, SkuPage, SkuPatch, SkuQuery,
 };
 
 use super::List;
@@ -87,6 +87,11 @@ impl<'a> Skus<'a> {
     /// Opens a closed SKU again, at once. This also ends a pause or a call-off.
     pub async fn open(self, sku: &str) -> Result<SkuInfo, ClientError> {
         self.0.resume_sku(sku).await
+    }
+
+    /// Like [`open`](Self::open), with options. After a stock count use [`OpenSku::only_close`], which leaves a pause or a call-off.
+    pub async fn open_with(self, sku: &str, open: OpenSku) -> Result<SkuInfo, ClientError> {
+        self.0.open_with(sku, open).await
     }
 
     /// Retires a closed SKU without holds, for good. Its name becomes free, and its orders stay.

@@ -18,6 +18,7 @@ mod operators;
 mod oracle;
 mod orders;
 mod overload;
+mod payments;
 mod sales;
 mod scenarios;
 mod script;

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::LineBoard;
-use holdfast_node_access::drand::Round;
+use holdfast_node_access::drand::{Round, is_signature};
 use holdfast_node_process::bounded_file;
 use holdfast_node_process::limits::MAX_SMALL_FILE_BYTES;
 use http::Request;
@@ -74,7 +74,7 @@ impl DrawArgs {
         // Checked here too, because a node of an earlier release takes any number.
         let signature = serde_json::from_slice::<Published>(&bytes).ok().map(|published| published.signature);
         signature
-            .filter(|signature| round.has_signature(signature))
+            .filter(|signature| is_signature(round, signature))
             .ok_or_else(|| Failure::Failed(format!("{source} does not have the signature of {round}. Nothing has changed")))
     }
 }

@@ -67,9 +67,9 @@ impl SetArgs {
         line.draw_at = self.draw_at.or(line.draw_at.filter(|_| is_draw));
         line.beacon = self.beacon.or(line.beacon.take().filter(|_| is_draw));
         line.beacon_format = self.beacon_format.or(line.beacon_format.filter(|_| is_draw));
-        // A node would take the word for a description.
-        if let Some(draw_at) = line.draw_at.filter(|_| wants_round) {
-            (line.beacon, line.beacon_format) = (Some(Round::for_draw(draw_at).to_string()), Some(drand::FORMAT));
+        // The client chooses the round.
+        if wants_round && line.draw_at.is_some() {
+            (line.beacon, line.beacon_format) = (Some(drand::SHORTHAND.to_owned()), None);
         }
         line.offer_ttl_ms = self.offer_ttl_ms.or(line.offer_ttl_ms);
         line.per_second = self.per_second.or(line.per_second).filter(|places| *places > 0);

@@ -6,7 +6,7 @@ use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::LineBoard;
 use holdfast_client::draw::{Examined, Examiner, Flaw, Objection, Verified};
-use holdfast_node_access::drand::Round;
+use holdfast_node_access::drand::{Round, is_signature};
 use holdfast_node_process::bounded_file;
 use holdfast_node_process::limits::MAX_SMALL_FILE_BYTES;
 use serde::Serialize;
@@ -126,7 +126,7 @@ fn checked_round(board: &LineBoard) -> Result<Option<Round>, Failure> {
     if round.time() <= draw.draw_at {
         return Err(Failure::Unsound(format!("{round} was public from {}, before joining ended", round.time())));
     }
-    if !round.has_signature(draw.number.as_deref().unwrap_or_default()) {
+    if !is_signature(round, draw.number.as_deref().unwrap_or_default()) {
         return Err(Failure::Unsound(format!("the number is not the signature of {round}")));
     }
     Ok(Some(round))

@@ -2,7 +2,7 @@
 
 use holdfast_api::{LineBoard, Time};
 use holdfast_inventory::{BeaconFormat, Inventory, LineOrder, SkuId, Stamp};
-use holdfast_node_access::drand::{FORMAT, Round};
+use holdfast_node_access::drand::{FORMAT, Round, is_signature};
 
 use crate::reply::Reply;
 
@@ -28,7 +28,7 @@ pub(super) fn check_round(order: &LineOrder, inventory: &Inventory, sku: SkuId) 
 /// Refuses any number but the signature of the board's round, if it has one.
 pub(super) fn check_number(board: &LineBoard, number: &str) -> Result<(), Reply> {
     match Round::of(board) {
-        Some(round) if !round.has_signature(number) => {
+        Some(round) if !is_signature(round, number) => {
             Err(Reply::malformed_at("/beacon", format!("This is not the signature of {round}. Nothing has changed.")))
         }
         _ => Ok(()),

@@ -1,0 +1,30 @@
+//! The calls of refunds.
+
+use holdfast_api::{RefundRecord, RefundRecords, RefundSearch};
+
+use super::List;
+use crate::{Client, ClientError};
+
+/// The refunds that are due. Refund each record once, by its id.
+///
+/// The calls ask the admin listener if one is configured, and otherwise the api listener, which needs a key for them. They need level
+/// 15, to which only the api listener raises the cluster.
+#[derive(Clone, Copy, Debug)]
+pub struct Refunds<'a>(pub(super) &'a Client);
+
+impl<'a> Refunds<'a> {
+    /// One page of refunds, newest first. It may be empty although a next one exists.
+    pub async fn page(self, query: &RefundSearch) -> Result<RefundRecords, ClientError> {
+        self.0.refund_records(query).await
+    }
+
+    /// Iterates over all refunds that match `query`. If history was lost, it silently omits the lost refunds. [`page`](Self::page) reports
+    /// such gaps.
+    pub fn list(self, query: RefundSearch) -> List<'a, RefundRecord> {
+        List::new(query.cursor.clone(), move |cursor| {
+            let mut query = query.clone();
+            query.cursor = cursor;
+            async move { self.page(&query).await.map(|page| (page.refunds, page.next)) }
+        })
+    }
+}
