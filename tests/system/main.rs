@@ -62,6 +62,7 @@ mod order_import;
 mod paused_node;
 mod payments;
 mod power_off;
+mod refunds_cli;
 mod refused_start;
 mod released_data;
 mod replacing;

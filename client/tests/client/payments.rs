@@ -124,7 +124,7 @@ async fn the_beacon_drand_becomes_a_round_unless_buyers_have_joined_under_that_w
         let draw = json!({ "draw_at": "2023-08-23T15:49:24.000Z", "commitment": "00", "beacon": "drand" });
         let board = json!({ "sku": "cap", "order": "draw", "state": "open", "ended": false, "joined": joined, "waiting": joined,
             "served": 0, "front": 0, "available": 1, "held": 0, "final": false, "max_quantity": 1, "max_places": 9, "index": 3,
-            "as_of_ms": 5, "draw": draw });
+            "aside": 0, "as_of_ms": 5, "draw": draw });
         answer(200, &board.to_string())
     };
     let mut settings = LineSettings::default();

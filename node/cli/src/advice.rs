@@ -26,6 +26,7 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::SkuActive, Some("line-runs")) => {
             "`holdfast line end` ends it and deletes every place, and so does retiring the top sale.".to_owned()
         }
+        (ProblemKind::SeatTaken, Some("/reseat")) => "On the command line, add --reseat.".to_owned(),
         (ProblemKind::SeatTaken, _) => format!("`holdfast sku map {sku}` shows the seats."),
         (ProblemKind::NotTogether, _) => "On the command line, add --apart.".to_owned(),
         (ProblemKind::UnknownStop, _) => format!("`holdfast sku show {sku}` names the stops of a train."),
@@ -36,6 +37,9 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::HistoryInUse, _) => "To agree, add --sku NAME or --all-skus.".to_owned(),
         (ProblemKind::NoWriteOff, _) => "On the command line, leave out --no-restock.".to_owned(),
         (ProblemKind::Released(ProblemType::OrderState), Some("/confirm")) => "On the command line, that is --confirm.".to_owned(),
+        (ProblemKind::Released(ProblemType::OrderState), Some("/not_refunded")) => {
+            "On the command line, add --not-refunded when you have checked that at your payment provider.".to_owned()
+        }
         (ProblemKind::OrderErased, _) => "On the command line, leave out the units.".to_owned(),
         (ProblemKind::Released(ProblemType::UnknownOrder), Some("/any_age")) => "On the command line, add --any-age.".to_owned(),
         (ProblemKind::Released(ProblemType::SkuExists), _) => "`holdfast sku set` changes a SKU.".to_owned(),

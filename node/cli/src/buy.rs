@@ -67,9 +67,12 @@ pub(crate) struct BuyArgs {
     /// presale or line. It can never exceed the stock or get a taken seat.
     #[arg(long, value_name = "RULE", value_parser = read_word::<Rule>, value_delimiter = ',', requires = "confirm")]
     pass: Vec<Rule>,
-    /// With --confirm, for staff: the id of the order's payment.
+    /// With --confirm, for staff: the id of the order's payment. If it was made for an order that has expired, use `holdfast order honour`.
     #[arg(long, value_name = "ID", requires = "confirm")]
     payment: Option<String>,
+    /// With --confirm, for staff: end the buyer's place in the line of this sale. Default: an entered order lowers it by its own units.
+    #[arg(long, requires = "confirm")]
+    settle_place: bool,
     #[command(flatten)]
     replacement: Replacement,
     /// Idempotency key. Repeating the command with the same key never orders twice. Random if omitted.
@@ -109,6 +112,9 @@ pub(crate) async fn run(args: BuyArgs) -> Result<(), Failure> {
     let advice = args.presale.as_ref().map(|name| format!("`holdfast presale list` shows whether the presale {name} runs."));
     let client = endpoints.client()?;
     let lines = lines(&client, &args).await?;
+    if let Some(payment) = args.payment.as_deref().filter(|_| args.replacement.replaces.is_none()) {
+        order::honour::point_to_expired(&endpoints, &args.buyer, payment).await?;
+    }
     let placed = client.place_info(&mut draft(args, lines)).await.map_err(|mut error| {
         if let (ClientError::Refused(problem), Some(advice), false) = (&mut error, advice, endpoints.json)
             && problem.kind() == Some(ProblemType::NotOpen)
@@ -165,9 +171,9 @@ fn draft(args: BuyArgs, lines: Vec<NewLine<'static>>) -> OrderDraft {
     if args.house {
         draft = draft.house();
     }
-    if !args.pass.is_empty() || args.payment.is_some() {
+    if !args.pass.is_empty() || args.payment.is_some() || args.settle_place {
         let mut entered = Entered::passing(Rule::ALL.iter().copied().filter(|rule| args.pass.contains(rule)));
-        entered.payment = args.payment;
+        (entered.payment, entered.settle_place) = (args.payment, args.settle_place);
         draft = draft.entered(entered);
     }
     if let Some(id) = args.replacement.replaces {

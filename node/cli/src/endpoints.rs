@@ -52,6 +52,19 @@ impl Endpoints {
         Client::new(ClientConfig { api: config.admin.clone(), ..config })
     }
 
+    /// The configuration for calls that both listeners serve. They all go to the admin listener, unless only `--api` names other nodes: the
+    /// default of `--admin` is then another cluster.
+    pub(crate) fn either_config(&self) -> ClientConfig {
+        let config = self.config();
+        let is_foreign = config.admin.join(",") == DEV_ADMIN && config.api.iter().any(|api| !DEV_API.split(',').any(|dev| dev == api));
+        if is_foreign { ClientConfig { admin: Vec::new(), ..config } } else { ClientConfig { api: config.admin.clone(), ..config } }
+    }
+
+    /// A client for a look-up that only adds to a command's output, and must not hold the command up.
+    pub(crate) fn glancing_client(&self) -> Result<Client, ClientError> {
+        Client::new(ClientConfig { attempt_timeout: STATUS_ATTEMPT, retry_for: STATUS_RETRY_FOR, ..self.either_config() })
+    }
+
     /// A client with short timeouts, so that `status` answers soon even if nodes hang.
     pub(crate) fn impatient_client(&self) -> Result<Client, ClientError> {
         Client::new(ClientConfig { attempt_timeout: STATUS_ATTEMPT, retry_for: STATUS_RETRY_FOR, ..self.config() })

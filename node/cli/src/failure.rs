@@ -4,9 +4,10 @@ use std::borrow::Cow;
 use std::fmt::Display;
 use std::io;
 
-use holdfast_client::ClientError;
-use holdfast_client::api::{Problem, ProblemType};
+use holdfast_client::api::{Problem, ProblemType, RefundRecord};
+use holdfast_client::{ClientError, ConfirmError};
 use holdfast_node_process::exit::Exit;
+use serde::Serialize;
 use thiserror::Error;
 
 use crate::advice;
@@ -27,6 +28,9 @@ pub enum Failure {
     /// A call failed.
     #[error(transparent)]
     Client(#[from] ClientError),
+    /// A payment was refused, and its refund is due.
+    #[error("{0}")]
+    RefundDue(Box<Failure>, Box<RefundRecord>),
     /// A file or a stream failed.
     #[error(transparent)]
     Io(#[from] io::Error),
@@ -50,6 +54,24 @@ pub enum Failure {
         /// The exit code to pass on.
         exit: Exit,
     },
+}
+
+/// A problem as a node sends it.
+#[derive(Serialize)]
+struct WithRefund<'a> {
+    #[serde(flatten)]
+    problem: &'a Problem,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refund: Option<&'a RefundRecord>,
+}
+
+impl From<ConfirmError> for Failure {
+    fn from(ConfirmError { error, refund, .. }: ConfirmError) -> Self {
+        match refund {
+            Some(refund) => Self::RefundDue(Box::new(error.into()), refund),
+            None => error.into(),
+        }
+    }
 }
 
 impl Failure {
@@ -94,13 +116,14 @@ impl Failure {
         match self {
             Self::Node { exit, .. } => *exit,
             Self::Usage(_) | Self::Client(ClientError::Usage { .. }) => Exit::Usage,
-            Self::Client(_) | Self::Io(_) | Self::Failed(_) | Self::Unsound(_) | Self::Interrupted(_) => Exit::Failed,
+            Self::Client(_) | Self::RefundDue(..) | Self::Io(_) | Self::Failed(_) | Self::Unsound(_) | Self::Interrupted(_) => Exit::Failed,
         }
     }
 
     /// The text for standard error: one sentence, or with `json` a problem as JSON. A problem that a node has sent is passed on.
     pub fn message(&self, json: bool) -> String {
-        match json.then(|| serde_json::to_string(self.problem().unwrap_or(&self.own_problem()))) {
+        let (failure, refund) = if let Self::RefundDue(refused, refund) = self { (&**refused, Some(&**refund)) } else { (self, None) };
+        match json.then(|| serde_json::to_string(&WithRefund { problem: failure.problem().unwrap_or(&self.own_problem()), refund })) {
             Some(Ok(problem)) => problem,
             _ => self.sentence(),
         }
@@ -116,6 +139,7 @@ impl Failure {
 
     fn sentence(&self) -> String {
         match (self, self.problem()) {
+            (Self::RefundDue(refused, refund), _) => format!("{} Refund {}", refused.sentence(), crate::order::refunds::in_words(refund)),
             (Self::Client(ClientError::Refused(_)), Some(problem)) => {
                 let name = problem.urn.rsplit(':').next().unwrap_or_default();
                 // The node's message does not say how to give the command line a key, so add that.

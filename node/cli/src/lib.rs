@@ -9,6 +9,7 @@
 mod access;
 mod advice;
 pub mod arguments;
+mod ask;
 mod audit;
 pub mod bench;
 mod buy;

@@ -100,3 +100,7 @@ pub(crate) const REPORT_TIMELINE_ROWS: usize = 12;
 pub(crate) const REPORT_BAR_COLUMNS: u64 = 40;
 /// Allowed values of `--within`: the time after which a monitor is overdue.
 pub const MONITOR_WITHIN: std::ops::RangeInclusive<Duration> = Duration::from_secs(4)..=Duration::from_hours(366 * 24);
+/// Refunds in the table of `order refunds`. An export has all.
+pub(crate) const SHOWN_REFUNDS: usize = 1_000;
+/// Expired orders of a buyer that `buy --payment` names.
+pub(crate) const NAMED_EXPIRED_ORDERS: usize = 5;

@@ -127,6 +127,7 @@ fn lines(status: &Status) -> Vec<String> {
     let accepted: Vec<_> = status.health.iter().flat_map(|health| &health.lost).filter(|gap| gap.accepted_at.is_some()).copied().collect();
     fields.extend((!accepted.is_empty()).then(|| ("accepted gaps", in_words(&accepted))));
     fields.extend(status.health.iter().filter_map(|health| Some(("history begins", health.history_begin?.to_string()))));
+    fields.extend(status.health.iter().filter_map(|health| Some(("last outage", health.last_outage.as_ref()?.sentence.clone()))));
     let rows: Vec<_> = cluster.members.iter().map(|member| member_row(member, cluster.leader)).collect();
     let members = output::table_lines(["NODE", "ROLE", "ALIVE", "LAG", "SESSION", "CLOCK", "API", "ADMIN"], &rows);
     let mut blocks = vec![output::field_lines(&fields), members];

@@ -24,6 +24,9 @@ pub(super) struct KitArgs {
     /// Let `POST /clock/advance` at the base port move the time of this temporary cluster forward.
     #[arg(long, conflicts_with_all = ["data", "demo", "restart"])]
     pub(super) test_clock: bool,
+    /// With --webhook: also post the events refund-due.
+    #[arg(long, requires = "webhook")]
+    webhook_refunds: bool,
     /// Post every event to this address, signed with the secret in the file `webhook.secret` beside the logs.
     #[arg(long, value_name = "URL")]
     webhook: Option<String>,
@@ -47,7 +50,7 @@ pub(super) struct Kit {
 impl Kit {
     /// Checks the options, so that a mistake is reported before a node starts.
     pub(super) fn prepare(args: &KitArgs, layout: &Layout) -> Result<Self, Failure> {
-        let webhook = args.webhook.as_deref().map(|url| forwarder(url, layout)).transpose()?;
+        let webhook = args.webhook.as_deref().map(|url| forwarder(url, args.webhook_refunds, layout)).transpose()?;
         Ok(Self { clock: None, webhook, keys: args.keys })
     }
 
@@ -83,13 +86,13 @@ impl Kit {
     }
 }
 
-fn forwarder(url: &str, layout: &Layout) -> Result<(Forwarder, String), Failure> {
+fn forwarder(url: &str, refunds: bool, layout: &Layout) -> Result<(Forwarder, String), Failure> {
     let file = layout.dir().join("webhook.secret");
     if !file.exists() {
         write_private(&file, &format!("whsec_{}\n", STANDARD.encode(rand::random::<[u8; 32]>())))?;
     }
     let secret = fs::read_to_string(&file)?.trim().to_owned();
-    let forwarder = Forwarder::new(url, &secret)?;
+    let forwarder = Forwarder::new(url, &secret, refunds)?;
     // The sender logs the requests that the receiver refuses.
     log::start(&LogSection::default(), &[]).map_err(Failure::Failed)?;
     layout.say(&format!("secret of webhooks: {}", file.display()))?;

@@ -35,6 +35,7 @@ pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
     ];
     fields.extend(shown.passed.map(|units| ("staff", fates::passed(units))));
     fields.extend(shown.changes.iter().flatten().map(|(kind, count)| ("changed", fates::change(kind, *count))));
+    fields.extend(shown.choices_changed.map(|count| ("choices", format!("changed {} by buyers or their shops", counted(count, "time")))));
     fields.extend(shown.notice.as_ref().map(|notice| ("notice", notice.text.clone())));
     if let Some(draw) = board.draw.clone() {
         fields.extend([("draw at", draw.draw_at.to_string()), ("commitment", draw.commitment)]);

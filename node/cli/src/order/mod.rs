@@ -3,24 +3,31 @@
 mod cancel_all;
 mod export;
 mod give_back;
+pub(crate) mod honour;
 mod import;
 pub mod list;
+pub(crate) mod refunds;
 mod show;
 
 use clap::{Args, Subcommand};
+use holdfast_client::Holdfast;
+use holdfast_client::api::{ConfirmOrder, Time};
 
 pub(crate) use self::cancel_all::call_off::CallOffArgs;
 use self::export::ExportArgs;
 use self::give_back::{CancelArgs, ReleaseArgs};
+use self::honour::HonourArgs;
 use self::import::ImportArgs;
 use self::import::take_back::TakeBackArgs;
 use self::list::ListArgs;
+use self::refunds::RefundsArgs;
 pub(crate) use self::show::show;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output;
+use crate::values::read_time;
 
-/// Show, confirm, release, cancel, extend, export or import orders.
+/// Show, confirm, release, cancel, extend, honour, export or import orders, and list their refunds.
 #[derive(Debug, Args)]
 pub struct OrderArgs {
     #[command(subcommand)]
@@ -29,7 +36,7 @@ pub struct OrderArgs {
 
 #[derive(Debug, Subcommand)]
 enum OrderCommand {
-    /// Show an order.
+    /// Show an order and its refunds.
     Show(OneOrder),
     /// Confirm a held order.
     Confirm {
@@ -38,13 +45,32 @@ enum OrderCommand {
         /// Id of the payment. An order keeps the first payment id that it gets, and refuses any other.
         #[arg(long, value_name = "ID")]
         payment: Option<String>,
+        /// The number of units that were paid for. If the order has another number, the payment is refused and its refund is due.
+        #[arg(long, value_name = "N")]
+        if_units: Option<u32>,
+        /// If the hold has expired and its seats are taken, accept the best other seats side by side. Not for a buyer who named her seats.
+        #[arg(long)]
+        reseat: bool,
     },
+    /// For staff: confirm an expired order, at any age, for a payment that your shop has not passed on. A later notice of that payment then
+    /// asks for no refund.
+    Honour(HonourArgs),
     /// Release a held order, or some of its units: they return to sale.
     Release(ReleaseArgs),
     /// Cancel a confirmed order, or some of its units: they return to sale. With --sku or --sale: all orders of a SKU or a sale.
     Cancel(CancelArgs),
-    /// Extend the hold of an order. Possible once per order.
-    Extend(OneOrder),
+    /// Extend the hold of an order: once, or until a time.
+    Extend {
+        #[command(flatten)]
+        order: OneOrder,
+        /// Hold it at least until this time, such as 2027-03-14T19:30:00Z. That works for an offer too, and more than once. The latest
+        /// time is the end of the SKU's longest hold, plus one extension.
+        #[arg(long, value_name = "TIME", value_parser = read_time)]
+        until: Option<Time>,
+    },
+    /// List the refunds that are due, newest first. Refund each once, by its id. With --out or --separator: as a spreadsheet. With --json:
+    /// one refund on each line. Needs level 15.
+    Refunds(RefundsArgs),
     /// List orders, newest first.
     List(ListArgs),
     /// Write all orders as CSV or as a workbook, newest first, with a row for each line of an order. With --json: one order on each line.
@@ -72,7 +98,9 @@ impl OrderArgs {
 impl OrderCommand {
     fn endpoints(&self) -> &Endpoints {
         match self {
-            Self::Show(one) | Self::Confirm { order: one, .. } | Self::Extend(one) => &one.endpoints,
+            Self::Show(one) | Self::Confirm { order: one, .. } | Self::Extend { order: one, .. } => &one.endpoints,
+            Self::Honour(args) => &args.endpoints,
+            Self::Refunds(args) => &args.endpoints,
             Self::Release(args) => &args.endpoints,
             Self::Cancel(args) => &args.endpoints,
             Self::Export(args) => &args.endpoints,
@@ -87,16 +115,27 @@ impl OrderCommand {
 pub(crate) async fn run(args: OrderArgs) -> Result<(), Failure> {
     let json = args.json();
     let client = args.command.endpoints().client()?;
+    let holdfast = Holdfast::from(client.clone());
     let order = match args.command {
-        OrderCommand::Show(one) => client.order_info(&one.id).await?,
-        OrderCommand::Confirm { order, payment: Some(payment) } => client.confirm_payment(&order.id, &payment).await?,
-        OrderCommand::Confirm { order, payment: None } => client.confirm_info(&order.id).await?,
+        OrderCommand::Show(one) if json => client.order_info(&one.id).await?,
+        OrderCommand::Show(one) => {
+            let order = client.order_info(&one.id).await?;
+            return show::with_refunds(&order, &refunds::of_order(one.endpoints.glancing_client()?, &order.id).await);
+        }
+        OrderCommand::Confirm { order, payment, if_units, reseat } => {
+            let mut confirm = ConfirmOrder::default();
+            (confirm.payment, confirm.if_units, confirm.reseat) = (payment, if_units, reseat);
+            holdfast.orders().settle(&order.id, &confirm).await?
+        }
+        OrderCommand::Honour(args) => args.send().await?,
+        OrderCommand::Refunds(args) => return args.run().await,
         OrderCommand::Release(args) => args.part.read()?.release(&client, &args.id).await?,
         OrderCommand::Cancel(CancelArgs { id: Some(id), part, any_age, no_restock, .. }) => {
             part.read()?.written_off(no_restock).cancel(&client, &id, any_age).await?
         }
         OrderCommand::Cancel(args) => return args.all.run(&client, json).await,
-        OrderCommand::Extend(one) => client.extend_info(&one.id).await?,
+        OrderCommand::Extend { order, until: Some(until) } => holdfast.orders().extend_until(&order.id, until).await?,
+        OrderCommand::Extend { order, until: None } => client.extend_info(&order.id).await?,
         OrderCommand::Export(args) => return args.run(&client).await,
         OrderCommand::Import(args) => return Box::pin(args.run()).await,
         OrderCommand::TakeBack(args) => return Box::pin(args.run()).await,

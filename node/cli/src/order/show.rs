@@ -1,13 +1,18 @@
 //! Prints an order as text.
 
-use holdfast_client::api::{LineInfo, OrderInfo};
+use holdfast_client::api::{LineInfo, OrderInfo, RefundRecord};
 use serde_json::Value;
 
+use super::refunds::in_words;
 use crate::failure::Failure;
 use crate::{output, seats};
 
-/// Prints an order as text.
+/// Prints an order as text, with the refund that the call has made due.
 pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
+    with_refunds(order, order.refund.as_deref().map(std::slice::from_ref).unwrap_or_default())
+}
+
+pub(super) fn with_refunds(order: &OrderInfo, refunds: &[RefundRecord]) -> Result<(), Failure> {
     let mut fields = vec![
         ("order", order.id.clone()),
         ("status", order.status.to_string()),
@@ -31,6 +36,10 @@ pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
     fields.extend(order.replaces.clone().map(|id| ("replaces", id)));
     fields.extend(order.replaced_by.clone().map(|id| ("replaced by", id)));
     fields.extend(order.metadata.as_ref().map(|metadata| ("metadata", Value::from(metadata.clone()).to_string())));
+    for refund in refunds {
+        let other = if refund.order == order.id { String::new() } else { format!(" It belongs to the order {}.", refund.order) };
+        fields.push(("refund", in_words(refund) + &other));
+    }
     output::fields(&fields)
 }
 

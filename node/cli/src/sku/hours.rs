@@ -1,7 +1,5 @@
 //! Shows the times that a postponement moves or a pause overruns, and moves the latter.
 
-use std::io::{IsTerminal as _, stderr, stdin};
-
 use holdfast_client::Client;
 use holdfast_client::api::{MovedTime, Presale, SkuInfo, SkuKind, SkuPatch, Time};
 
@@ -31,11 +29,9 @@ pub(super) fn warn_of_overrun(sku: &SkuInfo) {
 pub(super) fn ask(overrun: &[MovedTime]) -> Vec<String> {
     let agrees = |times: &&[MovedTime]| {
         note("would move", times);
-        output::warning(&format!("Move these hours, because {} has passed during the pause? [y/N]", end_of(times)));
-        let mut answer = String::new();
-        stdin().read_line(&mut answer).is_ok() && ["y", "yes"].contains(&answer.trim().to_lowercase().as_str())
+        crate::ask::agrees(&format!("Move these hours, because {} has passed during the pause?", end_of(times)))
     };
-    by_sku(overrun).filter(|_| stdin().is_terminal() && stderr().is_terminal()).filter(agrees).map(|times| times[0].sku.clone()).collect()
+    by_sku(overrun).filter(|_| crate::ask::is_possible()).filter(agrees).map(|times| times[0].sku.clone()).collect()
 }
 
 /// Whether an end that has passed moves into the future.

@@ -97,7 +97,7 @@ impl PostponeArgs {
         show(&sku, self.endpoints.json)?;
         hours::note(if self.dry_run { "would move" } else { "moved" }, &sku.moved);
         warn_below(client, Level::POSTPONING_SPARES_PAST, "a sale that has opened is put off from its old opening").await;
-        note_draw(client, &sku).await;
+        note_line(client, &sku).await;
         if sku.stopped {
             output::warning(&format!(
                 "warning: {0} is {1}. To let it open then: holdfast sku open {0}",
@@ -109,10 +109,14 @@ impl PostponeArgs {
     }
 }
 
-/// If the postponed sale has a pending draw, warns that the draw keeps its time. A failure to read the draw is ignored, because the sale is
-/// already postponed.
-async fn note_draw(client: &Client, sku: &SkuInfo) {
-    let board = client.board(&sku.sku).await.ok().filter(|board| board.order == LineOrder::Draw && !board.ended);
+/// Warns of the times in the line of a postponed sale that do not move. A failure to read the line is ignored, because the sale is already
+/// postponed.
+async fn note_line(client: &Client, sku: &SkuInfo) {
+    let board = client.board(&sku.sku).await.ok().filter(|board| !board.ended);
+    if board.as_ref().is_some_and(|board| board.held > 0) {
+        warn_below(client, Level::POSTPONING_KEEPS_OFFERS, "offers expire before the new opening, unless you pause the sale too").await;
+    }
+    let board = board.filter(|board| board.order == LineOrder::Draw);
     if let Some(draw) = board.and_then(|board| board.draw).filter(|draw| draw.drawn.is_none()) {
         output::warning(&format!("note: the draw still closes at {}", draw.draw_at));
     }

@@ -39,7 +39,7 @@ use self::remove::RemoveSkuArgs;
 pub(crate) use self::retire::{RetireArgs, maybe_retired};
 use self::set::SetArgs;
 pub(crate) use self::set::{Change, Rules, patch, patch_by};
-use self::switch::SwitchArgs;
+use self::switch::{OpenArgs, SwitchArgs};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, or_dash, units};
@@ -71,14 +71,14 @@ pub(crate) enum SkuCommand {
     /// see `pause`.
     Close(SwitchArgs),
     /// Open SKUs that were closed, paused or called off. Their opening hours still apply. If a SKU was closed during its
-    /// pause or call-off, this ends only that close.
-    Open(SwitchArgs),
+    /// pause or call-off, this ends only that close. At a terminal it asks before it ends a call-off.
+    Open(OpenArgs),
     /// Pause a SKU or a sale: it takes no order and makes no offer. Its holds and offers can be paid, and do not expire.
     Pause(OneSku),
     /// End a pause. Each hold and offer gets back the time that it had left.
     Resume(ResumeArgs),
     /// Put a sale off: its opening, closing and presales move together, unless they have passed. Its line keeps every place, and the
-    /// time of a draw does not move.
+    /// clock of each offer stands still until the new opening. The time of a draw does not move.
     Postpone(PostponeArgs),
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
     /// it, or buyers wait in its line. A sale must be empty. For a SKU that has sold, see `retire`.
@@ -113,7 +113,7 @@ impl SkuCommand {
             Self::Show(args) | Self::Pause(args) => &args.endpoints,
             Self::Resume(args) => &args.endpoints,
             Self::Postpone(args) => &args.endpoints,
-            Self::Close(args) | Self::Open(args) => &args.endpoints,
+            Self::Close(args) | Self::Open(OpenArgs { switch: args, .. }) => &args.endpoints,
             Self::Remove(args) => &args.endpoints,
             Self::Retire(args) => &args.endpoints,
             Self::Set(args) => &args.endpoints,
@@ -136,8 +136,8 @@ pub(crate) async fn run(command: SkuCommand) -> Result<(), Failure> {
     let sku = match command {
         SkuCommand::Create(args) => client.add_sku(&args.into()).await?,
         SkuCommand::Show(args) => client.sku_info(&args.sku).await?,
-        SkuCommand::Close(args) => return args.run(&client, false).await,
-        SkuCommand::Open(args) => return args.run(&client, true).await,
+        SkuCommand::Close(args) => return args.run(&client, None).await,
+        SkuCommand::Open(args) => return args.run(&client).await,
         SkuCommand::Pause(args) => return mishaps::pause(&client, &args.sku, json).await,
         SkuCommand::Resume(args) => return args.run(&client).await,
         SkuCommand::Postpone(args) => return args.run(&client).await,

@@ -1,32 +1,55 @@
 //! The warnings of `holdfast sku open`: that it ends a pause or a call-off, or that the SKU is still not on sale.
 
-use holdfast_client::api::{HaltKind, SaleState, SkuInfo};
-use holdfast_client::{Client, ClientError};
+use futures_util::{StreamExt as _, stream};
+use holdfast_client::api::{HaltKind, OpenSku, SaleState, SkuInfo};
+use holdfast_client::{Client, ClientError, Holdfast};
 use holdfast_inventory::Level;
 
+use crate::failure::Failure;
+use crate::limits::SWITCHES_AT_ONCE;
 use crate::output::{self, word};
 
-/// Opens a SKU, and says what that has ended. It does not ask for confirmation, because a prompt would break scripts that run `sku open`
-/// after `order cancel --sku`.
-pub(super) async fn open(client: &Client, name: &str) -> Result<SkuInfo, ClientError> {
+const AFTER_CALL_OFF: &str = "Its returned units go on public sale, also former house seats. Waiting buyers get offers, and late confirms \
+                              work again where they are allowed. Cancelled orders stay cancelled, and their refunds stay due.";
+
+/// Asks a person whether the opening shall end the call-offs among these SKUs. After a no, it fails before any SKU is opened.
+pub(super) async fn ask_about_call_offs(client: &Client, names: &[String]) -> Result<(), Failure> {
+    // All reads end before the first question, which would hold them up.
+    let read: Vec<_> = stream::iter(names).map(|name| client.sku_info(name)).buffered(SWITCHES_AT_ONCE).collect().await;
+    for sku in read {
+        let sku = match sku {
+            Err(ClientError::Refused(_)) => continue,
+            read => read?,
+        };
+        let ends = sku.halt.is_some_and(|halt| halt.kind == HaltKind::CalledOff && halt.sku == sku.sku && !halt.closed_since_halt);
+        if ends && !crate::ask::agrees(&format!("This would end the call-off of {}. {AFTER_CALL_OFF} Go on?", sku.sku)) {
+            return Err(Failure::Failed("nothing was opened. To end only a close, add --only-close".into()));
+        }
+    }
+    Ok(())
+}
+
+/// Opens a SKU, and says what that has ended.
+pub(super) async fn open(client: &Client, name: &str, asked: OpenSku) -> Result<SkuInfo, ClientError> {
+    let holdfast = Holdfast::from(client.clone());
     let before = match client.sku_info(name).await {
         // Ignore the refusal here: the request to open the SKU will report it.
-        Err(ClientError::Refused(_)) => return client.resume_sku(name).await,
+        Err(ClientError::Refused(_)) => return holdfast.skus().open_with(name, asked).await,
         read => read?,
     };
-    if let Some(halt) = before.halt.as_ref().filter(|halt| halt.kind == HaltKind::CalledOff && halt.sku == before.sku) {
+    let halted = before.halt.as_ref().filter(|halt| halt.sku == before.sku && !asked.only_close);
+    if let Some(halt) = halted.filter(|halt| halt.kind == HaltKind::CalledOff) {
         let harm = format!("the list no longer marks the refunds of this call-off: they have an index above {}", halt.index);
         crate::level::warn_below(client, Level::CALL_OFFS_ARE_REMEMBERED, &harm).await;
     }
-    let after = client.resume_sku(name).await?;
-    match before.halt.as_ref().filter(|halt| halt.sku == before.sku).map(|halt| halt.kind) {
+    let after = holdfast.skus().open_with(name, asked).await?;
+    match halted.map(|halt| halt.kind) {
+        _ if asked.only_close => {}
         _ if after.stopped => {
             output::warning(&format!("note: this ends only the close of {name}, which came during a pause or a call-off"));
         }
         Some(HaltKind::CalledOff) => output::warning(&format!(
-            "warning: this ends the call-off of {name}. Its returned units go on public sale, also former house seats. Waiting buyers get \
-             offers, and late confirms work again where they are allowed. Cancelled orders stay cancelled, and their refunds stay due. To \
-             stop selling: holdfast sku close {}",
+            "warning: this ends the call-off of {name}. {AFTER_CALL_OFF} To stop selling: holdfast sku close {}",
             word(name)
         )),
         Some(_) => {

@@ -5,7 +5,7 @@ use std::future::ready;
 
 use clap::Args;
 use futures_util::{StreamExt, stream};
-use holdfast_client::api::{ProblemType, SaleState, SkuInfo};
+use holdfast_client::api::{OpenSku, ProblemType, SaleState, SkuInfo};
 use holdfast_client::{Client, ClientError};
 
 use super::{list, open, show};
@@ -24,8 +24,27 @@ pub(super) struct SwitchArgs {
     pub(super) endpoints: Endpoints,
 }
 
+#[derive(Debug, Args)]
+pub(super) struct OpenArgs {
+    #[command(flatten)]
+    pub(super) switch: SwitchArgs,
+    /// End only a close, and leave any pause or call-off. Use it after a stock count.
+    #[arg(long)]
+    only_close: bool,
+}
+
+impl OpenArgs {
+    pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
+        if !self.only_close && !self.switch.endpoints.json && crate::ask::is_possible() {
+            open::ask_about_call_offs(client, &self.switch.skus).await?;
+        }
+        self.switch.run(client, Some(if self.only_close { OpenSku::only_close() } else { OpenSku::default() })).await
+    }
+}
+
 impl SwitchArgs {
-    pub(super) async fn run(self, client: &Client, opens: bool) -> Result<(), Failure> {
+    /// Closes the SKUs, unless `opens` says how to open them.
+    pub(super) async fn run(self, client: &Client, opens: Option<OpenSku>) -> Result<(), Failure> {
         let (done, failed) = if let [name] = &self.skus[..] {
             let sku = switch(client, name, opens).await?;
             show(&sku, self.endpoints.json)?;
@@ -35,7 +54,7 @@ impl SwitchArgs {
             list::show(&done, self.endpoints.json)?;
             (done, failed)
         };
-        let mut shut = done.iter().filter(|sku| opens && sku.state != SaleState::Open);
+        let mut shut = done.iter().filter(|sku| opens.is_some() && sku.state != SaleState::Open);
         for sku in shut.by_ref().take(WARNED_SKUS) {
             open::warn(client, sku.clone()).await;
         }
@@ -56,8 +75,8 @@ impl SwitchArgs {
     }
 
     /// Opens or closes several SKUs. It continues after an unknown name, but starts no request after any other failure.
-    async fn several(&self, client: &Client, opens: bool) -> (Vec<SkuInfo>, Vec<(&str, ClientError)>) {
-        let progress = Progress::of_items(if opens { "opening" } else { "closing" }, Some(self.skus.len() as u64));
+    async fn several(&self, client: &Client, opens: Option<OpenSku>) -> (Vec<SkuInfo>, Vec<(&str, ClientError)>) {
+        let progress = Progress::of_items(if opens.is_some() { "opening" } else { "closing" }, Some(self.skus.len() as u64));
         let (mut done, mut failed, is_broken) = (Vec::new(), Vec::new(), Cell::new(false));
         let names = stream::iter(&self.skus).take_while(|_| ready(!is_broken.get()));
         let mut answers = names.map(|name| async move { (name, switch(client, name, opens).await) }).buffered(SWITCHES_AT_ONCE);
@@ -76,9 +95,9 @@ impl SwitchArgs {
     }
 }
 
-async fn switch(client: &Client, name: &str, opens: bool) -> Result<SkuInfo, ClientError> {
-    if !opens {
-        return client.stop_sku(name).await;
+async fn switch(client: &Client, name: &str, opens: Option<OpenSku>) -> Result<SkuInfo, ClientError> {
+    match opens {
+        None => client.stop_sku(name).await,
+        Some(asked) => open::open(client, name, asked).await,
     }
-    open::open(client, name).await
 }

@@ -51,7 +51,8 @@ use crate::monitor;
 use crate::outbound::proxy;
 use crate::values::{NotOneOf, read_duration};
 
-const TYPES: [&str; 18] = [
+const REFUND_DUE: &str = "refund-due";
+const TYPES: [&str; 19] = [
     "order-held",
     "order-confirmed",
     "order-released",
@@ -69,6 +70,7 @@ const TYPES: [&str; 18] = [
     "sale-postponed",
     "sale-called-off",
     "sale-reopened",
+    REFUND_DUE,
     holdfast_api::GapEvent::NAME,
 ];
 
@@ -96,6 +98,9 @@ pub(crate) struct WebhookArgs {
     /// Also send pauses, postponements and call-offs. With --only, name their types instead.
     #[arg(long, conflicts_with = "only")]
     sales: bool,
+    /// Also send refund-due, with the record of each refund. That raises the cluster to level 15. With --only, name the type instead.
+    #[arg(long, conflicts_with = "only")]
+    refunds: bool,
     /// Pauses between the attempts of an event that the receiver refuses. The last one repeats. SIGHUP ends the current pauses.
     #[arg(long, value_name = "TIMES", default_value = "5s,5m,30m,2h,5h,10h,14h,20h,24h", value_parser = |text: &str| list::read(text, read_duration))]
     retry_after: Vec<List<Duration>>,
@@ -156,14 +161,18 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     let name = args.name.clone().unwrap_or_else(|| monitor::default_name(Some(&args.cursor)));
     let only = list::all(&args.only);
     let sales = args.sales || only.iter().any(|name| name.starts_with("sale-"));
+    let refunds = args.refunds || only.iter().any(|name| name == REFUND_DUE);
     let (reports, saved) = (Reports { name, cluster: cluster.cluster_id, within: args.within, sales }, cursor.watch());
     let ended = tokio::select! {
-        ended = Box::pin(Relay::new(courier, cursor, Wanted { only, imported: args.imported, sales }, aside).run(&client)) => ended,
+        ended = Box::pin(Relay::new(courier, cursor, Wanted { only, imported: args.imported, sales, refunds }, aside).run(&client)) => ended,
         never = Box::pin(reports.run(&client, saved)) => never,
     };
     ended.map_err(|failure| match &failure {
         Failure::Client(error) if error.problem().is_some_and(|problem| problem.pointer.as_deref() == Some("query/sales")) => {
             Failure::Failed("a node is too old to report pauses and call-offs: upgrade all nodes first".into())
+        }
+        Failure::Client(error) if error.problem().is_some_and(|problem| problem.pointer.as_deref() == Some("query/refunds")) => {
+            Failure::Failed("a node is too old to report refunds: upgrade all nodes first".into())
         }
         Failure::Client(error) if error.problem().is_some_and(|problem| problem.kind() == Some(ProblemType::Malformed)) => {
             // The node has refused the cursor because it is ahead of the cluster's log. Exit with a usage error, so that

@@ -33,6 +33,8 @@ pub(super) struct Wanted {
     pub(super) imported: bool,
     /// Whether to ask the feed for pauses, postponements and call-offs.
     pub(super) sales: bool,
+    /// Whether to ask the feed for the records of refunds.
+    pub(super) refunds: bool,
 }
 
 impl Wanted {
@@ -64,6 +66,7 @@ impl Relay {
     async fn follow(&mut self, client: &Client) -> Result<(), Failure> {
         let feed = client.events(&EventQuery { from: Some(self.cursor.next().index), buyer: None }).with_cluster_id();
         let feed = if self.wanted.sales { feed.with_sales() } else { feed };
+        let feed = if self.wanted.refunds { feed.with_refunds() } else { feed };
         // A stream keeps its unfinished read when another branch of `select!` wins. A plain future would be dropped and started again, so
         // the timeouts that detect a silent node would never expire.
         let mut feed = pin!(stream::unfold(feed, |mut feed| async move { Some((next_event(&mut feed).await, feed)) }));

@@ -103,6 +103,7 @@ fn subject(event: &FeedEvent) -> Subject {
     };
     match &event.change {
         FeedChange::PlaceServed { order_id, .. } => Subject::Order(order_id.clone()),
+        FeedChange::RefundDue { refund, .. } => Subject::Order(refund.order.clone()),
         FeedChange::StockAdjusted { sku, .. }
         | FeedChange::SoldOut { sku, .. }
         | FeedChange::BackInStock { sku, .. }
@@ -153,6 +154,19 @@ mod tests {
         assert_eq!(window.accepted(&first), Some(third.clone()));
         assert_eq!(window.accepted(&third), None);
         assert!(window.queues.is_empty() && window.successors.is_empty());
+    }
+
+    #[test]
+    fn a_refund_waits_only_for_its_own_order() {
+        let due = |position, order: &str| {
+            let mut refund = holdfast_api::RefundRecord::default();
+            refund.order = order.into();
+            FeedEvent::Change(ChangeEvent::new(EventId { index: 7, position }, Time(0), FeedChange::refund_due(refund)))
+        };
+        let [paid, own, other] = [confirmed(0, "a", None), due(1, "a"), due(2, "b")];
+        let mut window = Window::new(paid.id());
+        assert_eq!([&paid, &own, &other].map(|event| window.push(event.clone()).is_some()), [true, false, true]);
+        assert_eq!(window.accepted(&paid), Some(own));
     }
 
     #[test]
