@@ -7,11 +7,12 @@ import { Wrong } from "./ui/forms.js";
 
 export const RAISE = "An operator must upgrade every node, and then run “holdfast level raise” while all are up.";
 
+/** @param {number} level */
+export const hasLevel = (level) => (live.overview?.cluster.level ?? 0) >= level;
+
 /** For the dialog of a step that would raise the level. Otherwise empty. */
 export const raisesLevel = (level = MISHAPS_LEVEL) =>
-  (live.overview?.cluster.level ?? 0) < level
-    ? ` This raises the cluster to level ${level}, so its nodes cannot go back to an older release.`
-    : "";
+  hasLevel(level) ? "" : ` This raises the cluster to level ${level}, so its nodes cannot go back to an older release.`;
 
 /** For `catch`. `instead` names what works at any level. @returns {(error: unknown) => never} */
 export const needsLevel =

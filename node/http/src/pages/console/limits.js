@@ -58,6 +58,11 @@ export const MERCHANT_SELLS_LEVEL = 12;
 export const MISHAPS_LEVEL = 13;
 /** From this level on, a call-off keeps its refunds when it ends. */
 export const REMEDIES_LEVEL = 14;
+/** From this level on, each refund has a record, staff can honour an expired order, and an opening can end only a close. */
+export const PAYMENTS_LEVEL = 15;
+export const MAX_PAYMENT_CHARS = 255;
+/** Expired orders of a buyer that the box office names. */
+export const NAMED_EXPIRED = 5;
 export const MAX_REMOVED_AT_ONCE = 1000;
 export const MAX_BUYER_CHARS = 255;
 export const MAX_ORDER_LINES = 16;

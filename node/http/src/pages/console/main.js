@@ -11,6 +11,7 @@ import { changeView, doorView } from "./office/views.js";
 import { exportView } from "./orders/export.js";
 import { ordersView } from "./orders/find.js";
 import { orderView } from "./orders/order.js";
+import { refundsView } from "./orders/refunds.js";
 import { createView } from "./sales/create.js";
 import { listView } from "./sales/list.js";
 import { progressView } from "./sales/progress.js";
@@ -31,6 +32,7 @@ const ROUTES = [
   { part: "sales", menu: "Sales", needs: "readSkuTable", open: (sku, tab) => (sku ? saleView(sku, tab) : listView()) },
   { part: "new", menu: "Sales", needs: "createSku", open: (job) => (job ? progressView(job) : createView()) },
   { part: "orders", menu: "Orders", needs: "listOrders", open: (id, to) => (!id ? ordersView() : to ? changeView(id) : orderView(id)) },
+  { part: "refunds", menu: "Orders", needs: "listRefundRecords", open: refundsView },
   { part: "export", menu: "Export", needs: "exportOrders", open: exportView },
   { part: "log", menu: "Log", needs: "readActs", open: auditView },
   { part: "cluster", menu: "Cluster", needs: "readOverview", open: clusterView },

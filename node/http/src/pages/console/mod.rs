@@ -5,7 +5,7 @@
 //! | this one | the frame, the addresses of the views, the calls, signing in, the audit log |
 //! | `sales` | the list of sales, the page of one with its tabs, stopping one, and creating or copying them |
 //! | `seats` | the map of a sale or item with a plan, blocking its seats, warnings about them, and the plan of a new sale |
-//! | `orders` | finding, showing, cancelling and exporting orders |
+//! | `orders` | finding, showing, cancelling, honouring and exporting orders; their refunds |
 //! | `office` | changing an order, selling at the box office, and calling a sale off |
 //! | `report` | the report of a sale |
 //! | `sheet` | uploads, which the node reads, and the list of items with its preview |
@@ -54,8 +54,10 @@ const FILES: &[(&str, &str)] = files![
     "orders/cancel.js",
     "orders/export.js",
     "orders/find.js",
+    "orders/honour.js",
     "orders/links.js",
     "orders/order.js",
+    "orders/refunds.js",
     "orders/unanswered.js",
     "report/cards.js",
     "report/chart.js",

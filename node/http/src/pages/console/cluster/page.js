@@ -10,6 +10,7 @@ import { clock, moment } from "../ui/zones.js";
 import { chartCard } from "./chart.js";
 import { feed } from "./feed.js";
 import { nodes } from "./nodes.js";
+import { outageNotice } from "./summary.js";
 import { live, now } from "./watch.js";
 
 /** @import { Member, Row, View } from "../types.js" */
@@ -54,6 +55,7 @@ export function clusterView() {
           { id: "warnings", class: "notice", "data-tone": "warn" },
           warnings.map((warning) => h("li", {}, warning)),
         ),
+      outageNotice(),
       figures(
         [number(sample?.accepted), "orders a second", "accepted"],
         [number(sample?.refused), sample?.reason ? `refused, mostly ${sample.reason.replaceAll("-", " ")}` : "refused a second", "refused"],

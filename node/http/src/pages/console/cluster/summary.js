@@ -1,7 +1,7 @@
 // The top of every page: whether all is well, and what to do if the node behind the page is gone.
 
 import { find, h, patch, say } from "../ui/dom.js";
-import { link } from "../ui/parts.js";
+import { link, notice } from "../ui/parts.js";
 import { counted } from "../ui/words.js";
 import { clock } from "../ui/zones.js";
 import { sells } from "./nodes.js";
@@ -53,4 +53,12 @@ export function drawLost(detail) {
       others.map(({ id, admin }) => link(`//${admin}/console${location.hash}`, `Watch from node ${id}`)),
     ),
   );
+}
+
+/** The latest outage, for a day after it. */
+export function outageNotice() {
+  const outage = live.overview?.health.last_outage;
+  if (!outage) return undefined;
+  const text = h("p", { id: "outage" }, h("b", {}, "Last outage:"), ` ${outage.sentence}.`);
+  return notice(outage.missed_count > 0 ? "warn" : "info", text);
 }

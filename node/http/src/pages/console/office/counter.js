@@ -5,6 +5,7 @@ import { call, caller, isFailure, newKey, unless } from "../api.js";
 import { live, now } from "../cluster/watch.js";
 import { RAISE, raisesLevel } from "../level.js";
 import { MERCHANT_SELLS_LEVEL } from "../limits.js";
+import { expiredNotice } from "../orders/honour.js";
 import { linesText } from "../orders/order.js";
 import { notedRequest } from "../orders/unanswered.js";
 import { backOnSale, lineNote } from "../sales/catalog.js";
@@ -137,7 +138,7 @@ export async function counter(items, sale, order) {
     );
   }
 
-  function review() {
+  async function review() {
     const tickets = cart.read();
     check(tickets);
     const [gives, gets] = [without(cart.old, tickets), without(tickets, cart.old)];
@@ -169,12 +170,13 @@ export async function counter(items, sale, order) {
     );
     const sold = "The order counts as paid at once. Holdfast takes no money: collect it yourself, and hand out the tickets or goods.";
     const later = house ? " If a house seat comes back later, it goes on sale unless you keep it off." : "";
+    const expired = order || names.buyer === walkIn ? undefined : await expiredNotice(names.buyer, items);
     const { pending, send } = placing(subject, desk);
     ask({
       question: order ? "Change the order?" : "Sell this?",
       effect: (order ? changeEffect(freed) : sold) + later + (entered ? raisesLevel() : ""),
       confirm: order ? "Change the order" : "Sell",
-      fields: [summary],
+      fields: expired ? [expired, summary] : [summary],
       run: async () => {
         const next = pending() ?? request;
         if (JSON.stringify(next.body) === JSON.stringify(request.body)) return send(next);

@@ -1,7 +1,7 @@
 // Finds orders by id or seat, or by a part of the buyer, reference or payment, or lists the newest.
 
 import { address, go, parameters, saleAddress } from "../address.js";
-import { call, isAtDoor, unless, withQuery } from "../api.js";
+import { call, isAtDoor, may, unless, withQuery } from "../api.js";
 import { LARGEST_PAGE, PAGES_AT_ONCE, ROWS_ON_A_PAGE, SUGGESTIONS } from "../limits.js";
 import { catalog } from "../sales/catalog.js";
 import { readTable } from "../sales/table.js";
@@ -63,7 +63,10 @@ export async function ordersView() {
   const top = heading("Orders", {
     back: sku ? [saleAddress(sku), sku] : undefined,
     below: `Times are in ${zoneName()}.`,
-    actions: !isAtDoor() && button(address(["export"], { sku, status }), "Export"),
+    actions: [
+      may("listRefundRecords") && button(address(["refunds"], { sku }), "Refunds"),
+      !isAtDoor() && button(address(["export"], { sku, status }), "Export"),
+    ],
   });
   return { title: "Orders", element: h("div", "stack", top, finding.element, h("div", { id: "orders", class: "stack" }, result)) };
 }

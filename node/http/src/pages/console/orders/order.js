@@ -1,4 +1,4 @@
-// The page of one order: what it has now, and its history.
+// The page of one order: what it has now, its history and its refunds.
 
 import { address, saleAddress } from "../address.js";
 import { call, isAtDoor, may, unless } from "../api.js";
@@ -11,10 +11,12 @@ import { amount, button, card, chip, facts, heading, link, notice, table } from 
 import { counted, duration, journeyText, number, seatsText } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
 import { cancelButton, pendingNotice } from "./cancel.js";
+import { honourButton } from "./honour.js";
 import { earlierOrders, linkLines, orderLink, replacedNotice } from "./links.js";
+import { refundsCard, refundsOf } from "./refunds.js";
 
 /** @import { Catalog } from "../sales/catalog.js" */
-/** @import { Halt, History, Line, Lines, Order, View } from "../types.js" */
+/** @import { Halt, History, Line, Lines, Order, RefundRecords, View } from "../types.js" */
 
 /** The history is read from disk, so it is read again only this often while the order stays the same. */
 const HISTORY_EVERY_MS = 15_000;
@@ -73,6 +75,8 @@ export async function orderView(id) {
   let past = { history: /** @type {History | undefined} */ (undefined), of: "", at: 0 };
   /** @type {HTMLElement[]} */
   let earlier = [];
+  /** @type {RefundRecords | undefined} */
+  let due;
 
   async function refresh() {
     const order = await readOrder(id);
@@ -81,7 +85,7 @@ export async function orderView(id) {
     if (state !== past.of || performance.now() - past.at > HISTORY_EVERY_MS) {
       const reading = may("readOrderHistory") ? /** @type {Promise<History>} */ (call(`/v1/orders/${order.id}/history`)) : undefined;
       const history = await reading?.catch(unless());
-      earlier = await earlierPayments(order);
+      [earlier, due] = await Promise.all([earlierPayments(order), refundsOf(order)]);
       await items.learn([order, ...(history?.events ?? [])].flatMap(({ lines }) => lines));
       past = { history, of: history || !reading ? state : "", at: performance.now() };
     }
@@ -121,14 +125,14 @@ export async function orderView(id) {
         back: [address(["orders"]), "Orders"],
         beside: statusChip(order),
         below: `Times are in ${zoneName()}.`,
-        actions: !unanswered && !isAtDoor() && [change, cancelButton(order, items)],
+        actions: !unanswered && [honourButton(order, items), ...(isAtDoor() ? [] : [change, cancelButton(order, items)])],
       }),
       h("div", { "data-key": "pending", class: "unless-empty" }, unanswered, replacedNotice(order)),
       h(
         "div",
         "columns",
         h("div", "stack", card("Items", table("Items", ["Item", "Units#"], lines)), card("Details", details)),
-        card("History", timeline(past.history, order, items)),
+        h("div", "stack", card("History", timeline(past.history, order, items)), refundsCard(due?.refunds ?? [], order, items)),
       ),
     );
   }

@@ -68,7 +68,7 @@ export async function lineTab(row, sku) {
     ];
     patch(
       rest,
-      card(board.draw ? "The raffle" : "The queue", factsOf(board), passedNote(board), h("div", "buttons start", buttons)),
+      card(board.draw ? "The raffle" : "The queue", factsOf(board), notes(board), h("div", "buttons start", buttons)),
       noticeCard(row.sku, board),
       choices?.length ? card("What buyers wait for", table("Choices", ["Item", "Waiting#", "Held#", "Left#"], choices)) : "",
     );
@@ -97,9 +97,16 @@ function factsOf(board) {
 }
 
 /** @param {Board} board */
-const passedNote = ({ passed }) =>
+const notes = ({ passed, choices_changed }) => [
   passed !== undefined &&
-  h("p", {}, `Staff have sold ${counted(passed, "unit")} ahead of the queue. Anybody can read this number. The audit log has each order.`);
+    h(
+      "p",
+      {},
+      `Staff have sold ${counted(passed, "unit")} ahead of the queue. Anybody can read this number. The audit log has each order.`,
+    ),
+  choices_changed !== undefined &&
+    h("p", {}, `Buyers have changed what they wait for ${counted(choices_changed, "time")}. They keep their places, and nobody is warned.`),
+];
 
 const GENTLER = " You can pause or postpone the sale, or remove single buyers instead. Then the others keep their places.";
 

@@ -4,6 +4,7 @@ import { address, parameters } from "../address.js";
 import { may } from "../api.js";
 import { chartCard } from "../cluster/chart.js";
 import { feed } from "../cluster/feed.js";
+import { outageNotice } from "../cluster/summary.js";
 import { live, now } from "../cluster/watch.js";
 import { h, patch } from "../ui/dom.js";
 import { button, figures, heading, notice } from "../ui/parts.js";
@@ -45,6 +46,7 @@ export function listView() {
       unfinished.map(({ id, plan }) =>
         notice("warn", h("p", {}, `Creating ${plan.label} is not finished.`), button(jobAddress(id, plan), "Show")),
       ),
+      outageNotice(),
       figures(
         [number(totals.confirmed), "units sold", "sold"],
         [number(totals.held), "held, not yet paid", "held"],

@@ -3,7 +3,8 @@
 import { go } from "../address.js";
 import { call, exchange, may, skuPath, unless } from "../api.js";
 import { now } from "../cluster/watch.js";
-import { needsLevel, raisesLevel } from "../level.js";
+import { hasLevel, needsLevel, raisesLevel } from "../level.js";
+import { PAYMENTS_LEVEL } from "../limits.js";
 import { fill, h } from "../ui/dom.js";
 import { Wrong, explained, pair } from "../ui/forms.js";
 import { facts } from "../ui/parts.js";
@@ -93,11 +94,15 @@ export async function postpone(row) {
   draw();
 
   const places = board ? " Every buyer keeps the place in the queue, and gets no offer before the new opening." : "";
-  const holds = row.held > 0 ? ` Orders stay${row.halt ? "." : ", and holds still expire unless you pause the sale too."}` : "";
+  const offers = board && hasLevel(PAYMENTS_LEVEL) ? " An offer that a buyer has already keeps its time until then." : "";
+  const expire = `, and ${offers && "other "}holds still expire unless you pause the sale too.`;
+  const holds = row.held > 0 ? ` Orders stay${row.halt ? "." : expire}` : "";
   const stops = row.halt ? " It stays paused until you resume it." : row.stopped ? " It stays closed until you reopen it." : "";
   return {
     question: `Postpone ${quoted(nameOf(row))}?`,
-    effect: `Its opening, its closing and its presales move by the same time, unless they have passed.${places}${holds}${stops}${raisesLevel()}`,
+    effect:
+      "Its opening, its closing and its presales move by the same time, unless they have passed." +
+      `${places}${offers}${holds}${stops}${raisesLevel()}`,
     confirm: "Postpone the sale",
     fields: [fields],
     run: async () => {

@@ -2,8 +2,8 @@
 
 import { saleAddress } from "../address.js";
 import { call, may, skuPath } from "../api.js";
-import { live } from "../cluster/watch.js";
-import { REMEDIES_LEVEL } from "../limits.js";
+import { hasLevel } from "../level.js";
+import { PAYMENTS_LEVEL, REMEDIES_LEVEL } from "../limits.js";
 import { announce, ask, closeDialog, showDialog } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
 import { Wrong, explained } from "../ui/forms.js";
@@ -12,9 +12,9 @@ import { counted, number, quoted } from "../ui/words.js";
 import { CHANGED_MEANWHILE, readSku } from "./changes.js";
 import { canPause, pause, resume } from "./pause.js";
 import { canPostpone, postpone } from "./postpone.js";
-import { isDraft, isOver, leftText, nameOf, ownHalt } from "./state.js";
+import { haltWord, isDraft, isOver, leftText, nameOf, ownHalt } from "./state.js";
 
-/** @import { Act, Row } from "../types.js" */
+/** @import { Act, Row, Sku } from "../types.js" */
 
 /** A pause stops it too, which is no close. @param {Row} row */
 const isClosed = (row) => (ownHalt(row) === "paused" ? row.halt?.stays_closed === true : row.stopped);
@@ -75,7 +75,9 @@ const WAYS = [
     name: "Postpone",
     purpose: "For a later opening. Closing and presales move too.",
     holds: "Can be paid. Expire as usual.",
-    queue: `${KEEPS_PLACES} No offers until the new opening.`,
+    get queue() {
+      return `${KEEPS_PLACES} No ${hasLevel(PAYMENTS_LEVEL) ? "offer is made or expires" : "offers"} until the new opening.`;
+    },
     money: NO_REFUNDS,
     needs: "postponeSku",
     isPossible: canPostpone,
@@ -186,10 +188,13 @@ const reopen = (row) => ({
     const { halt, counts_forgotten } = await readSku(row.sku);
     const isHalted = halt?.sku === row.sku;
     if (isHalted && halt.index !== row.halt?.index) throw new Wrong(CHANGED_MEANWHILE);
-    const open = () => call(skuPath(row.sku, "/open"), { method: "POST" });
-    // The first call then ends only the close.
-    if (isHalted && halt.closed_since_halt) await open();
-    await open();
+    /** Below its level the option would raise that, which a reopening must not do unasked. @returns {Promise<Sku>} */
+    const open = (onlyClose = false) =>
+      call(skuPath(row.sku, "/open"), { method: "POST", body: onlyClose && hasLevel(PAYMENTS_LEVEL) ? { only_close: true } : undefined });
+    // Only a call-off that the question has named may end.
+    if (isHalted && halt.closed_since_halt) await open(true);
+    const after = await open(!isHalted);
+    if (after.halt?.sku === row.sku) return `The close has ended, but ${quoted(nameOf(row))} was ${haltWord(after.halt)} meanwhile.`;
     const limits = counts_forgotten ? " It was closed for so long that earlier orders no longer count towards limits per buyer." : "";
     return `The sale of ${quoted(nameOf(row))} is reopened.${limits}`;
   },
@@ -202,7 +207,7 @@ function callOffWarning({ sku, halt, waiting }) {
     " This ends the call-off. All returned units go on public sale, also former house seats." +
     (waiting ? ` The queue has ${counted(waiting, "waiting buyer")}, who will get offers.` : "") +
     " Late payments count again where you allow them. Cancelled orders stay cancelled." +
-    ((live.overview?.cluster.level ?? 0) < REMEDIES_LEVEL
+    (!hasLevel(REMEDIES_LEVEL)
       ? " Download the refunds first: afterwards the list no longer tells them from other cancellations."
       : " Their refunds stay due.")
   );

@@ -1,0 +1,135 @@
+// The records of refunds: the page that lists and exports them, and those of one order.
+
+import { address, go, parameters } from "../address.js";
+import { call, insist, may, unless, withQuery } from "../api.js";
+import { now } from "../cluster/watch.js";
+import { RAISE, hasLevel } from "../level.js";
+import { PAGES_AT_ONCE, PAYMENTS_LEVEL, ROWS_ON_A_PAGE } from "../limits.js";
+import { catalog } from "../sales/catalog.js";
+import { h, patch, say } from "../ui/dom.js";
+import { explained, form, pair, textField } from "../ui/forms.js";
+import { card, heading, messageView, notice, table } from "../ui/parts.js";
+import { timeField } from "../ui/times.js";
+import { counted } from "../ui/words.js";
+import { moment, zoneName } from "../ui/zones.js";
+import { saveExport } from "./export.js";
+import { skuField } from "./find.js";
+import { orderLink } from "./links.js";
+import { linesText } from "./order.js";
+
+/** @import { Catalog } from "../sales/catalog.js" */
+/** @import { Order, RefundRecord, RefundRecords, View } from "../types.js" */
+/** @typedef {Record<string, string | null | undefined>} Query */
+
+/** @type {Record<string, string>} */
+const REASONS = {
+  late_payment: "Paid too late",
+  second_payment: "Paid twice",
+  mismatched_payment: "Paid for other units",
+  cancel: "Cancelled",
+  partial_return: "Cancelled in part",
+  call_off: "Called off",
+};
+const WHO_REFUNDS =
+  "Holdfast moves no money, and does not know which refunds are made. Your shop may make them by itself: ask your payment provider " +
+  "before you make one by hand.";
+
+/** @param {Query} query @returns {Promise<RefundRecords>} */
+const readPage = (query) => call(withQuery("/v1/refunds", query));
+
+/** Those of an order and its chain. Undefined if they cannot be read. @param {Order} order */
+export const refundsOf = async ({ id }) =>
+  may("listRefundRecords") && hasLevel(PAYMENTS_LEVEL) ? readPage({ order: id }).catch(unless()) : undefined;
+
+/** @param {RefundRecord} refund @param {Catalog} items */
+const dueText = ({ whole_payment, lines, retired }, items) => (whole_payment ? "The whole payment" : linesText(lines, retired, items));
+
+/** @param {RefundRecord} refund */
+const paymentLines = ({ payments, check, earlier }) => [
+  ...payments.map((payment) => h("p", {}, "Payment ", h("code", {}, payment))),
+  check ? h("p", "bad", `Check this: ${check}`) : payments.length === 0 && h("p", "soft", "No payment is known, so no money is due yet."),
+  earlier && h("p", "soft", `It pays for ${earlier.join(", ")}.`),
+];
+
+/** For the page of an order. @param {RefundRecord[]} refunds @param {Order} order @param {Catalog} items */
+export function refundsCard(refunds, order, items) {
+  const entries = refunds.map((refund) =>
+    h(
+      "li",
+      { "data-key": refund.id },
+      h("p", {}, h("b", {}, REASONS[refund.reason] ?? refund.reason), `: ${dueText(refund, items)}`),
+      paymentLines(refund),
+      refund.order !== order.id && h("p", "soft", "Of the order ", orderLink(refund.order)),
+      h("p", "soft", `${moment(refund.at, true)} · `, h("code", {}, refund.id)),
+    ),
+  );
+  return entries.length > 0 && card("Refunds", h("ul", { id: "refunds", class: "rows" }, entries), h("p", "soft", WHO_REFUNDS));
+}
+
+/** @param {RefundRecord} refund @param {Catalog} items */
+function refundRow(refund, items) {
+  const name = h("th", { scope: "row" }, orderLink(refund.order), h("p", "soft", h("code", {}, refund.id)));
+  const cells = [REASONS[refund.reason] ?? refund.reason, dueText(refund, items), paymentLines(refund), moment(refund.at, true)];
+  return h("tr", { "data-key": refund.id }, name, ...cells.map((cell) => h("td", "wide", cell)));
+}
+
+/** @param {Query} query */
+async function list(query) {
+  const [body, refunds, items] = [h("div", "stack"), /** @type {RefundRecord[]} */ ([]), catalog()];
+  let [cursor, keptFrom, hasGaps] = [/** @type {string | undefined} */ (""), "", false];
+
+  async function readMore() {
+    const wanted = refunds.length + ROWS_ON_A_PAGE;
+    for (let pages = 0; pages < PAGES_AT_ONCE && cursor !== undefined && refunds.length < wanted; pages++) {
+      const page = await insist(() => readPage({ ...query, cursor }));
+      refunds.push(...page.refunds);
+      [cursor, keptFrom, hasGaps] = [page.next, page.history_begin?.at ?? "", hasGaps || Boolean(page.gaps?.length)];
+    }
+    await items.learn(refunds.flatMap(({ lines }) => lines));
+    const found = cursor ? `${counted(refunds.length, "refund")} so far.` : `${counted(refunds.length, "refund")}.`;
+    const older = keptFrom
+      ? ` Nothing from before ${moment(keptFrom)} is kept any more.`
+      : ` Those from before the cluster reached level ${PAYMENTS_LEVEL} have no record.`;
+    patch(
+      body,
+      hasGaps && notice("warn", h("p", {}, "A part of the history is lost, so refunds may be missing.")),
+      table(
+        "Refunds",
+        ["Order and refund id", "Reason", "To refund", "Paid with", "Due since"],
+        refunds.map((refund) => refundRow(refund, items)),
+      ),
+      h("p", { class: "soft", role: "status" }, found, !cursor && older),
+    );
+    more.element.hidden = !cursor;
+  }
+
+  const more = form("Show older refunds", [], readMore);
+  const saved = h("p", { id: "exported", class: "soft unless-empty", role: "status" });
+  const onclick = () => saveExport("refund-records", query, saved).catch((error) => say(saved, `No file was saved. ${explained(error)}`));
+  // The export cannot choose an order.
+  const save = may("exportRefundRecords") && !query.order && h("button", { type: "button", onclick }, "Download the CSV file");
+  await readMore();
+  const top = h("div", "top", h("h2", {}, "Newest first"), save);
+  return h("section", "card stack", top, saved, h("p", "soft", WHO_REFUNDS), body, more.element);
+}
+
+/** @returns {Promise<View>} */
+export async function refundsView() {
+  if (!hasLevel(PAYMENTS_LEVEL)) return messageView("Refunds are not recorded yet", `That begins at level ${PAYMENTS_LEVEL}. ${RAISE}`);
+  const { sku, order, since, until } = parameters();
+  const [ofSku, ofOrder] = [skuField(sku), textField("Order id", { value: order, maxlength: 26 })];
+  const [from, before] = [timeField("Due from", since, { isOptional: true }), timeField("Due before", until, { isOptional: true })];
+  function search() {
+    const times = { since: from.read(), until: before.read() };
+    if (times.since && times.until && times.until <= times.since) throw before.wrong("This must be later than “Due from”.");
+    if (!/^([0-9a-z]{26})?$/i.test(ofOrder.text())) throw ofOrder.wrong("Enter the whole id, which has 26 letters and digits.");
+    go(address(["refunds"], { sku: ofSku.text(), order: ofOrder.text().toLowerCase(), ...times }));
+  }
+  const finding = form("Find", [pair(ofSku, ofOrder), pair(from, before)], search);
+  finding.element.className = "card stack";
+  finding.element.role = "search";
+  const result = await list({ sku, order, since, until }).catch((error) => notice("bad", h("p", {}, explained(error))));
+  const below = `As of ${moment(now(), true)}. Times are in ${zoneName()}.`;
+  const top = heading("Refunds", { back: [address(["orders"], { sku }), "Orders"], below });
+  return { title: "Refunds", element: h("div", "stack", top, finding.element, result) };
+}
