@@ -28,6 +28,16 @@ impl RaftNode {
         alarms.into_iter().flatten().chain(self.0.orders.alarms()).collect()
     }
 
+    /// The alarm about files that were deleted from the data directory.
+    pub fn files_alarm(&self) -> Option<String> {
+        self.0.files.alarm()
+    }
+
+    /// The number of those that are not written again yet.
+    pub fn missing_files(&self) -> usize {
+        self.0.files.missing()
+    }
+
     /// Whether this node's connections are encrypted, and how fast they and its disk are.
     pub fn links(&self) -> LinkStatus {
         let (dialer, leads) = (&self.0.dialer, self.0.leader.borrow().is_self);

@@ -37,6 +37,7 @@
 //! | `pings` | measuring the links; replacing a leader with bad ones; refusing an older image of a disk |
 //! | `server` | the server side of peer connections |
 //! | `backfill`, `clean`, `trim` | fetching missing pages of the order log; removing erased texts from log and snapshots; keeping the Raft log within its size |
+//! | `files` | noticing deleted files, and writing them again |
 //! | `hold_notes` | reading back what a snapshot leaves out of holds |
 //! | `tenure` | how long this node has led |
 //! | `node`, `weak_node`, `watcher` | the [`RaftNode`] handle; the weak handle for its tasks; the leader and the first command |
@@ -60,6 +61,7 @@ mod diagnosis;
 mod elections;
 mod entry_ages;
 mod error;
+mod files;
 #[cfg(test)]
 mod format_tests;
 #[cfg(any(test, feature = "fuzzing"))]

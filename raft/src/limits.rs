@@ -360,3 +360,21 @@ pub const RESTORE_AHEAD_MS: u64 = 60_000;
 /// Highest index at which a restored cluster begins: half of what an order id can hold. [`RESTORE_LEAP_ENTRIES_PER_MS`] reaches it after 44
 /// years.
 pub const RESTORE_MAX_INDEX: u64 = 1 << 47;
+
+/// Interval at which a node checks that its files are still there.
+pub const FILES_LOOK_MS: u64 = 1_000;
+
+/// A missing file is written again after this pause, in which a recursive deletion can end.
+pub const FILES_SETTLE_MS: u64 = 200;
+
+/// Pause after missing files could not be written. An attempt on a full disk delays appends.
+pub const FILES_RETRY_MS: u64 = 10_000;
+
+/// A node that stops waits at most this long until its missing files are written.
+pub const FILES_STOP_MS: u64 = 4_000;
+
+/// The alarm about deleted files lasts this long after they were written again.
+pub const FILES_ALARM_MS: u64 = 15 * 60_000;
+
+/// Most deleted files that an alarm names.
+pub const FILES_NAMED: usize = 3;

@@ -36,6 +36,7 @@ use crate::backup::LogSource;
 use crate::cleanliness::{Cleaning, Cleanliness};
 use crate::elections::Starvation;
 use crate::entry_ages::EntryAges;
+use crate::files::Files;
 use crate::machine::Consensus;
 use crate::members::{Dialer, Levels, Roll, membership};
 use crate::network::{Calls, Waiting};
@@ -59,6 +60,7 @@ pub(crate) struct Handle {
     pub(crate) orders: OrderLog,
     pub(crate) log_source: LogSource,
     pub(crate) cleaning: Arc<Cleaning>,
+    pub(crate) files: Files,
     pub(crate) calls: Arc<Calls>,
     pub(crate) waiting: Waiting,
     pub(crate) service: Arc<dyn Service>,
@@ -344,6 +346,7 @@ impl RaftNode {
         if let Err(error) = self.0.consensus.shutdown().await {
             tracing::warn!(%error, "consensus did not stop cleanly");
         }
+        self.0.files.finish().await;
     }
 }
 

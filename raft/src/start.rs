@@ -26,6 +26,7 @@ use crate::changes::keep::{self, Keeper};
 use crate::changes::{NodeMembers, membership_reconciler, stuck};
 use crate::clean::Cleaner;
 use crate::elections::Starvation;
+use crate::files::Files;
 use crate::machine::{Consensus, Machine};
 use crate::members::bootstrap::{self, Founders};
 use crate::members::strangers::{self, Strangers};
@@ -94,14 +95,8 @@ async fn start(
     let replica = Replica::new(&stores, observer, Arc::clone(&levels), Arc::clone(&roll), alarm.clone(), config.snapshots);
     let machine = Machine::new(config.node, replica.clone(), stores.loaded.take());
     let (transfers, waiting, spares) = (Transfers::default(), Waiting::default(), Spares::new(dialer.clone()));
-    let network = Network {
-        spares: spares.clone(),
-        snapshots: stores.snapshots,
-        transfers: transfers.clone(),
-        waiting: waiting.clone(),
-        newcomers: Newcomers::default(),
-        alarm,
-    };
+    let (snapshots, newcomers) = (stores.snapshots, Newcomers::default());
+    let network = Network { spares: spares.clone(), snapshots, transfers: transfers.clone(), waiting: waiting.clone(), newcomers, alarm };
     let consensus = run(&config, machine, network).await?;
     let pings = Pings::new(consensus.clone(), spares.clone(), replica.log.syncs.clone(), config.timing);
     if !is_first_start {
@@ -120,6 +115,8 @@ async fn start(
     tasks.push(AbortOnDropHandle::new(tokio::spawn(record_level(data.clone(), levels.watch(), replica.alarm.clone()))));
     let recorded = strangers::record(data.clone(), succession, host.gate.strangers.watch(), replica.alarm.clone());
     tasks.push(AbortOnDropHandle::new(tokio::spawn(recorded)));
+    let files = Files::open(&data, &replica).await;
+    tasks.push(AbortOnDropHandle::new(tokio::spawn(files.clone().run())));
     let has_recorded = last_known.is_some();
     let own = watch::Sender::new(last_known.map_or_else(|| configured.clone(), |known| known.own));
     let keeper = Keeper { data, gate: Arc::clone(&host.gate), known: roll.watch(), own: own.subscribe(), alarm: replica.alarm.clone() };
@@ -134,6 +131,7 @@ async fn start(
         orders: replica.orders,
         log_source,
         cleaning: replica.cleaning,
+        files,
         calls,
         waiting,
         service,

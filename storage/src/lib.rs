@@ -57,6 +57,7 @@ pub use directory::members::KnownMembers;
 pub use directory::own_starts::{OwnStarts, is_readmission};
 pub use directory::peers::{AdmitError, PeerStart, Peers};
 pub use directory::succession::Succession;
+pub use directory::watch::FileWatch;
 pub use disk::abort;
 pub use disk::files::create_dir_durably;
 pub use disk::frame::is_damage;

@@ -389,3 +389,9 @@ pub const SNAPSHOT_META_BYTES: usize = 64 << 10;
 
 /// Most pages that `Annotations` caches. It looks up the options, such as a reference or a payment id, that are attached to events.
 pub const ANNOTATED_PAGES: usize = 64;
+
+/// A write whose directory was deleted waits this long for the node to make it again.
+pub const DELETED_DIRECTORY_WAIT_MS: u64 = 4_000;
+
+/// Bytes of a deleted file that are copied in one step.
+pub const REWRITE_PIECE_BYTES: usize = 1 << 20;

@@ -45,7 +45,7 @@ pub enum OpenMode {
 #[derive(Clone, Debug)]
 pub struct DataDir {
     path: PathBuf,
-    lock: Arc<DirLock>,
+    pub(super) lock: Arc<DirLock>,
     disk: Disk,
     /// Which storage formats the order log may write. Shared with the order log, so that a raised level takes effect there.
     form: Form,

@@ -7,6 +7,7 @@
 //! | `members` | the members as this node last knew them |
 //! | `cleaning` | how far log and snapshots are free of erased texts |
 //! | `succession` | which cluster this one replaces, and which one has replaced it |
+//! | `watch` | noticing deleted files, and writing them again |
 
 pub(crate) mod cleaning;
 pub(crate) mod copy;
@@ -16,3 +17,4 @@ pub(crate) mod members;
 pub(crate) mod own_starts;
 pub(crate) mod peers;
 pub(crate) mod succession;
+pub(crate) mod watch;

@@ -10,6 +10,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 
 use super::files::{self, File, OpenOptions};
+use super::rewrite::despite_deletion;
 use crate::OpenError;
 use crate::limits::DURABLE_FILE_BYTES;
 
@@ -63,11 +64,13 @@ impl DurableFile {
     pub(crate) fn write_versioned(&self, version: u8, body: &[u8]) -> io::Result<()> {
         let bytes = self.seal(version, body)?;
         let next = self.path.with_extension("tmp");
-        let mut file = OpenOptions::new().create(true).write(true).truncate(true).mode(0o600).open(&next)?;
-        file.write_all(&bytes)?;
-        file.sync_all()?;
-        files::rename(&next, &self.path)?;
-        self.path.parent().map_or(Ok(()), sync_dir)
+        despite_deletion(|| {
+            let mut file = OpenOptions::new().create(true).write(true).truncate(true).mode(0o600).open(&next)?;
+            file.write_all(&bytes)?;
+            file.sync_all()?;
+            files::rename(&next, &self.path)?;
+            self.path.parent().map_or(Ok(()), sync_dir)
+        })
     }
 
     /// The complete content of the file for `body`: the header, followed by the body.

@@ -59,6 +59,27 @@ pub(crate) fn is_file(path: &Path) -> bool {
     path.is_file()
 }
 
+/// Whether `path` has stopped being a name of the open `file`: that was deleted, moved or replaced. Other errors prove nothing.
+#[cfg(not(feature = "simulation"))]
+pub(crate) fn has_lost_name(file: &File, path: &Path) -> bool {
+    use std::os::unix::fs::MetadataExt;
+    match metadata(path) {
+        Ok(named) => file.metadata().is_ok_and(|open| (open.dev(), open.ino()) != (named.dev(), named.ino())),
+        Err(error) => error.kind() == io::ErrorKind::NotFound,
+    }
+}
+
+/// Nobody deletes a simulated file under its node.
+#[cfg(feature = "simulation")]
+pub(crate) fn has_lost_name(_: &File, _: &Path) -> bool {
+    false
+}
+
+/// Whether nothing has this path. Other errors prove nothing.
+pub(crate) fn is_gone(path: &Path) -> bool {
+    metadata(path).is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
+}
+
 /// Free bytes of the file system that holds `path`; `u64::MAX` if the file system does not report them.
 #[cfg(not(feature = "simulation"))]
 pub(crate) fn free_bytes(path: &Path) -> u64 {

@@ -5,7 +5,7 @@
 //! | `files`, `chance` | files and randomness: the system's, or a simulation's |
 //! | `durable_file`, `frame`, `queue`, `lock` | files replaced atomically; values with a checksum; bounded queues; the directory's lock |
 //! | `syncer`, `poison`, `watchdog`, `bell` | the sync; a store after a failure; a disk that hangs; the signal that wakes a writer |
-//! | `removal` | removing a large file without delaying a sync |
+//! | `removal`, `rewrite` | removing a large file without delaying a sync; writing a deleted one again |
 //! | `open_error`, `abort` | why a directory was not opened; crash points for tests |
 //!
 //! A simulation replaces files, randomness and threads. Each replacement is an import in one small file: `files`, `bell` and `chance`
@@ -25,5 +25,6 @@ pub(crate) mod open_error;
 pub(crate) mod poison;
 pub(crate) mod queue;
 pub(crate) mod removal;
+pub(crate) mod rewrite;
 pub(crate) mod syncer;
 pub(crate) mod watchdog;

@@ -113,6 +113,20 @@ impl<'a> Appender<'a> {
         self.supply.reuse(done)
     }
 
+    /// Writes the newest deleted segment again, and uses the copy from now on. One at a time, because appends wait meanwhile.
+    ///
+    /// Order: the file `seen`, then the segments from the newest to the oldest. So a crash in between leaves a log that recovery refuses,
+    /// and never one that seems whole and lacks its end.
+    pub(crate) fn rewrite(&mut self) -> io::Result<()> {
+        self.seen.rewrite(self.sequence)?;
+        let Some(deleted) = self.core.deleted_segments().pop() else { return Ok(()) };
+        let copy = Arc::new(deleted.copy_back()?);
+        let mut image = self.core.image();
+        let used = image.segments.iter_mut().chain(self.current.as_mut().map(|current| &mut current.segment));
+        used.filter(|segment| segment.number == copy.number).for_each(|segment| *segment = Arc::clone(&copy));
+        Ok(())
+    }
+
     /// Reserves room for a group of records, and returns its segment and offset. If it is the first group of a segment, the records that
     /// open a segment (see `LogImage::beginning`) are put before its own.
     fn place(&mut self, group: Group) -> io::Result<(Arc<Segment>, u64, Group)> {
@@ -148,7 +162,9 @@ impl<'a> Appender<'a> {
 
     fn next_segment(&mut self, number: u32, capacity: u64) -> io::Result<Current> {
         self.supply.ask(number + 1, self.core.segment_bytes.after(capacity))?;
-        let segment = Arc::new(self.supply.take()?);
+        let made = self.supply.take()?;
+        // It may have been deleted while it waited. If no copy succeeds now, `rewrite` tries again.
+        let segment = Arc::new(if made.is_deleted() { made.copy_back().unwrap_or(made) } else { made });
         self.core.image().segments.push_back(Arc::clone(&segment));
         Current::open(segment, HEADER)
     }

@@ -47,6 +47,10 @@ pub(crate) enum Job {
         step: Renewal,
         done: Completion,
     },
+    /// Writes the newest deleted segment again. A failure leaves the log working.
+    Rewrite {
+        done: Completion,
+    },
 }
 
 /// What the log's handles and its threads share. No thread holds the locks `tail` and `image` at the same time.
@@ -73,6 +77,15 @@ impl LogCore {
     /// Locks the log as readers see it: its bounds and its recent records, including those that are not written yet.
     pub(crate) fn tail(&self) -> MutexGuard<'_, LogTail> {
         self.tail.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The segments in use whose files were deleted, oldest first. Blocks on the disk.
+    pub(crate) fn deleted_segments(&self) -> Vec<Arc<Segment>> {
+        let mut segments: Vec<_> = self.image().segments.iter().cloned().collect();
+        segments.retain(|segment| segment.is_deleted());
+        // The log removes a file only after it has left the image.
+        segments.retain(|segment| self.image().segments.iter().any(|used| Arc::ptr_eq(used, segment)));
+        segments
     }
 
     /// Locks the in-memory index of what the log's files hold.

@@ -11,6 +11,7 @@ use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use crate::disk::files::{self, File, OpenOptions};
+use crate::disk::rewrite::despite_deletion;
 
 const NOTE_BYTES: usize = 12;
 
@@ -33,6 +34,18 @@ impl LogSeen {
         if *checksum == crc32fast::hash(sequence).to_le_bytes() { u64::from_le_bytes(*sequence) } else { 0 }
     }
 
+    /// Writes the file again if it was deleted.
+    pub(crate) fn rewrite(&mut self, sequence: u64) -> io::Result<()> {
+        if self.file.as_ref().is_some_and(|file| !files::has_lost_name(file, &self.path)) {
+            return Ok(());
+        }
+        // The old handle stays until there is a new one, because an append must not fail for this file.
+        let mut new = Self { path: self.path.clone(), file: None };
+        new.raise(sequence)?;
+        *self = new;
+        Ok(())
+    }
+
     /// Records that the group of log records with this sequence number is durable. Call it only after the group's sync.
     pub(crate) fn raise(&mut self, sequence: u64) -> io::Result<()> {
         let sequence = sequence.to_le_bytes();
@@ -41,7 +54,7 @@ impl LogSeen {
         note[8..].copy_from_slice(&crc32fast::hash(&sequence).to_le_bytes());
         let file = match self.file.take() {
             Some(file) => file,
-            None => OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(&self.path)?,
+            None => despite_deletion(|| OpenOptions::new().write(true).create(true).truncate(false).mode(0o600).open(&self.path))?,
         };
         file.write_all_at(&note, 0)?;
         self.file = Some(file);

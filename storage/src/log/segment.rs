@@ -17,6 +17,7 @@ use crate::Syncer;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::files::{self, File, OpenOptions};
 use crate::disk::frame::damaged;
+use crate::disk::rewrite::copy_back;
 use crate::limits::{LOG_SECTOR_BYTES, LOG_ZEROS_BYTES};
 
 const MAGIC: [u8; 4] = *b"HFLS";
@@ -24,6 +25,8 @@ const MAGIC: [u8; 4] = *b"HFLS";
 pub(crate) const LOG_VERSION: u32 = 2;
 const HEADER_BYTES: usize = 20;
 const KIND: &str = "segment";
+/// The extension of a file that is no segment yet.
+pub(crate) const UNFINISHED: &str = "unfinished";
 
 /// A file that holds a part of the log.
 #[derive(Debug)]
@@ -104,6 +107,16 @@ impl Segment {
         files::rename(path, &named)?;
         sync_dir(dir)?;
         Ok(Self { number, salt, path: named, file })
+    }
+
+    /// Whether the next start would not find this file. Blocks on the disk.
+    pub(crate) fn is_deleted(&self) -> bool {
+        files::has_lost_name(&self.file, &self.path)
+    }
+
+    /// Writes the deleted file again, and returns the segment in the new one.
+    pub(crate) fn copy_back(&self) -> io::Result<Self> {
+        Ok(Self { number: self.number, salt: self.salt, path: self.path.clone(), file: copy_back(&self.file, &self.path, UNFINISHED)? })
     }
 
     /// Bytes that the segment can hold, including its header.

@@ -1,7 +1,7 @@
 //! The interface of a node's Raft log: append, truncate, purge, vote. All contents are opaque bytes.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -152,6 +152,21 @@ impl LogStore {
             Ok(()) => self.queue(0, Job::Renew { step, done }),
             Err(error) => done(Err(error)),
         }
+    }
+
+    /// The files that the log needs and that were deleted. Blocks on the disk.
+    pub(crate) fn deleted_files(&self) -> Vec<PathBuf> {
+        self.handle.core.deleted_segments().iter().map(|segment| segment.path.clone()).collect()
+    }
+
+    /// Writes those files again. Blocks on the disk.
+    pub(crate) fn rewrite_files(&self) -> io::Result<()> {
+        for _ in self.deleted_files() {
+            let (done, rewritten) = std::sync::mpsc::sync_channel(1);
+            self.queue(0, Job::Rewrite { done: Box::new(move |result| drop(done.send(result))) });
+            rewritten.recv().map_err(io::Error::other)??;
+        }
+        Ok(())
     }
 
     /// Replaces the committed mark, the caller's note of the last committed entry. The new mark is readable at once. It is written with the

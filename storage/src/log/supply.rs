@@ -12,16 +12,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use super::record::Completion;
-use super::segment::Segment;
+use super::segment::{Segment, UNFINISHED};
 use crate::Syncer;
 use crate::disk::chance;
 use crate::disk::durable_file::sync_dir;
 use crate::disk::files;
+use crate::disk::rewrite::{despite_deletion, unless_deleted};
 use crate::limits::{LOG_SPARE_SEGMENTS, LOG_SUPPLY_REQUESTS};
 use crate::planted::{self, Planted};
 
 const SPARE: &str = "spare";
-const UNFINISHED: &str = "unfinished";
 
 /// A request from the log's writer to the thread that makes segments.
 pub(crate) enum Request {
@@ -163,24 +163,28 @@ impl Maker {
     pub(crate) fn serve(&mut self, request: Request) -> io::Result<Option<Segment>> {
         let spares = match &mut self.spares {
             Some(spares) => spares,
-            none => none.insert(find_spares(&self.dir)?),
+            none => none.insert(despite_deletion(|| find_spares(&self.dir))?),
         };
         match request {
             Request::Make { number, bytes, is_awaited } => {
                 let path = spares.pop().unwrap_or_else(|| self.dir.join("next").with_extension(UNFINISHED));
-                Segment::make(&path, number, chance::random(), bytes, &*self.syncer, &is_awaited).map(Some)
+                despite_deletion(|| Segment::make(&path, number, chance::random(), bytes, &*self.syncer, &is_awaited)).map(Some)
             }
             Request::Recycle(segments) => {
                 for segment in segments {
-                    recycle(&self.dir, &segment, self.full_bytes, spares, self.most_spares)?;
+                    unless_deleted(recycle(&self.dir, &segment, self.full_bytes, spares, self.most_spares))?;
                 }
                 Ok(None)
             }
             Request::StopReuse(ahead) => {
                 self.most_spares = 0;
                 let spares = if planted::is(Planted::KeepSpareSegment) { Vec::new() } else { std::mem::take(spares) };
-                ahead.map(|segment| segment.path).into_iter().chain(spares).try_for_each(files::remove_file)?;
-                sync_dir(&self.dir).map(|()| None)
+                ahead
+                    .map(|segment| segment.path)
+                    .into_iter()
+                    .chain(spares)
+                    .try_for_each(|path| unless_deleted(files::remove_file(path)))?;
+                unless_deleted(sync_dir(&self.dir)).map(|()| None)
             }
             Request::Reuse(done) => {
                 self.most_spares = LOG_SPARE_SEGMENTS;

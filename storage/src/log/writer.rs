@@ -40,7 +40,12 @@ pub(crate) fn run_until_closed(core: &LogCore, resume: Resume) {
     core.queue.close();
     while let Drained::Items(jobs) = core.queue.drain(LOG_BATCH_BYTES, false) {
         for job in jobs {
-            if let Job::Append { done, .. } | Job::Vote { done, .. } | Job::Barrier { done } | Job::Renew { done, .. } = job {
+            if let Job::Append { done, .. }
+            | Job::Vote { done, .. }
+            | Job::Barrier { done }
+            | Job::Renew { done, .. }
+            | Job::Rewrite { done } = job
+            {
                 done(core.poison.check());
             }
         }
@@ -114,7 +119,12 @@ impl<'a> Writer<'a> {
                 if is_writing { self.add(&records, generation, committed) } else { Ok(()) }
             }
             Job::Renew { step, done } if is_writing => self.renew(step, done),
-            Job::Barrier { done } | Job::Renew { done, .. } => {
+            Job::Rewrite { done } if is_writing => {
+                let _watched = self.core.watchdog.watch();
+                done(self.appender.rewrite());
+                Ok(())
+            }
+            Job::Barrier { done } | Job::Renew { done, .. } | Job::Rewrite { done } => {
                 self.waiting.push(done);
                 Ok(())
             }

@@ -226,7 +226,8 @@ impl Engine {
     }
 
     pub(crate) fn size_on_disk(&self) -> io::Result<u64> {
-        self.db.size_on_disk().map_err(into_io)
+        // The sealer must be able to replace a database whose files were deleted.
+        self.db.size_on_disk().map_err(into_io).or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(0) } else { Err(error) })
     }
 
     pub(crate) fn files(&self) -> EngineFiles {

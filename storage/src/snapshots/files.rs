@@ -3,6 +3,7 @@
 //! A file gets its name only when it is complete and synced, and the directory is synced after each rename. So a crash leaves at most a
 //! `.part` file, which the next opening removes.
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -12,9 +13,10 @@ use super::reader::{SnapshotReader, read_info, read_whole};
 use crate::OpenError;
 use crate::disk::abort;
 use crate::disk::durable_file::sync_dir;
-use crate::disk::files;
+use crate::disk::files::{self, File};
 use crate::disk::frame::is_damage;
 use crate::disk::removal::remove_in_steps;
+use crate::disk::rewrite::{copy_back, despite_deletion, unless_deleted};
 use crate::limits::{SNAPSHOT_SPARE_BYTES, SNAPSHOTS_KEPT};
 use crate::planted::{self, Planted};
 
@@ -44,17 +46,20 @@ struct Inner {
 struct State {
     /// Good snapshots, oldest first.
     good: Vec<SnapshotInfo>,
+    /// Their open files, from which a deleted one is written again.
+    held: BTreeMap<PathBuf, Arc<File>>,
     parts: u64,
 }
 
 impl State {
-    /// Adds a snapshot, and returns the snapshots that are no longer kept.
-    fn add(&mut self, new: SnapshotInfo) -> Vec<SnapshotInfo> {
+    /// Adds a snapshot, and returns the snapshots that are no longer kept, with their files: closing a deleted one takes time.
+    fn add(&mut self, new: SnapshotInfo, file: Arc<File>) -> Vec<(Option<Arc<File>>, SnapshotInfo)> {
+        self.held.insert(new.path.clone(), file);
         self.good.retain(|other| other.path != new.path);
         self.good.push(new);
         self.good.sort_by_key(|info| (info.index, info.term));
         let too_many = self.good.len().saturating_sub(SNAPSHOTS_KEPT);
-        self.good.drain(..too_many).collect()
+        self.good.drain(..too_many).map(|old| (self.held.remove(&old.path), old)).collect()
     }
 }
 
@@ -104,7 +109,8 @@ impl Snapshots {
         found.extend(loaded.as_ref().map(|loaded| loaded.info.clone()));
         // A killed process may have renamed the newest one without syncing its name, and the Raft log will be purged up to it.
         sync_dir(dir).map_err(OpenError::io(dir))?;
-        let state = Mutex::new(State { good: found, parts: 0 });
+        let held = found.iter().filter_map(|info| Some((info.path.clone(), Arc::new(File::open(&info.path).ok()?)))).collect();
+        let state = Mutex::new(State { good: found, held, parts: 0 });
         Ok((Self { inner: Arc::new(Inner { dir: dir.to_owned(), damaged, state, naming: Mutex::default() }) }, loaded))
     }
 
@@ -154,19 +160,43 @@ impl Snapshots {
         SnapshotReader::open(&info.path)
     }
 
-    /// Renames a complete, synced file to its final name, and removes the snapshots that are no longer kept.
-    pub(crate) fn publish(&self, part: &Path, mut info: SnapshotInfo) -> io::Result<SnapshotInfo> {
+    /// The snapshots that are kept and whose files were deleted, oldest first. Blocks on the disk.
+    pub(crate) fn deleted_files(&self) -> Vec<PathBuf> {
+        let mut paths: Vec<PathBuf> = self.state().good.iter().map(|info| info.path.clone()).collect();
+        paths.retain(|path| files::is_gone(path) && self.state().held.contains_key(path));
+        paths
+    }
+
+    /// Writes those files again, the newest first. Blocks on the disk.
+    pub(crate) fn rewrite_files(&self) -> io::Result<()> {
+        let _naming = self.inner.naming.lock().unwrap_or_else(PoisonError::into_inner);
+        for path in self.deleted_files().into_iter().rev() {
+            let Some(deleted) = self.state().held.get(&path).cloned() else { continue };
+            let copy = Arc::new(copy_back(&deleted, &path, PART_SUFFIX)?);
+            self.state().held.insert(path, copy);
+        }
+        Ok(())
+    }
+
+    /// Renames the complete, synced `file` at `part` to its final name, and removes the snapshots that are no longer kept.
+    pub(crate) fn publish(&self, part: &Path, mut file: Arc<File>, mut info: SnapshotInfo) -> io::Result<SnapshotInfo> {
         info.path = self.inner.dir.join(format!("{}-{}.{SUFFIX}", info.index, info.term));
         let _naming = self.inner.naming.lock().unwrap_or_else(PoisonError::into_inner);
         abort::point(abort::Point::SnapshotRename);
-        files::rename(part, &info.path)?;
+        match files::rename(part, &info.path) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {
+                file = Arc::new(despite_deletion(|| copy_back(&file, &info.path, PART_SUFFIX))?);
+            }
+            renamed => renamed?,
+        }
         abort::point(abort::Point::SnapshotNamed);
         if !planted::is(Planted::SnapshotNameNotSynced) {
-            sync_dir(&self.inner.dir)?;
+            despite_deletion(|| sync_dir(&self.inner.dir))?;
         }
-        let replaced = self.state().add(info.clone());
-        for old in replaced {
-            remove_in_steps(&old.path)?;
+        let replaced = self.state().add(info.clone(), file);
+        for (held, old) in replaced {
+            drop(held);
+            unless_deleted(remove_in_steps(&old.path))?;
         }
         Ok(info)
     }

@@ -9,6 +9,7 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use bytes::Bytes;
 
@@ -17,7 +18,8 @@ use super::files::Snapshots;
 use super::info::{Loaded, MAGIC, SnapshotInfo, VERSION};
 use super::reader::{SnapshotReader, read_whole};
 use crate::disk::abort;
-use crate::disk::files;
+use crate::disk::files::{self, File};
+use crate::disk::rewrite::despite_deletion;
 use crate::limits::{SNAPSHOT_CHUNK_BYTES, SNAPSHOT_META_BYTES};
 use crate::planted::{self, Planted};
 
@@ -39,13 +41,15 @@ struct Part {
     snapshots: Snapshots,
     path: PathBuf,
     file: DirectWriter,
+    /// Reads the file even if it is deleted.
+    held: Arc<File>,
     is_durable: bool,
 }
 
 impl Part {
     fn create(snapshots: Snapshots, path: PathBuf) -> io::Result<Self> {
-        match DirectWriter::create(&path) {
-            Ok(file) => Ok(Self { snapshots, path, file, is_durable: false }),
+        match despite_deletion(|| Ok((DirectWriter::create(&path)?, Arc::new(File::open(&path)?)))) {
+            Ok((file, held)) => Ok(Self { snapshots, path, file, held, is_durable: false }),
             Err(error) => Err(io::Error::new(error.kind(), format!("{} could not be created: {error}", path.display()))),
         }
     }
@@ -79,7 +83,7 @@ impl Part {
     fn publish<T>(mut self, read: impl FnOnce(&Path) -> io::Result<Loaded<T>>) -> io::Result<Loaded<T>> {
         self.complete()?;
         let Loaded { info, value } = read(&self.path)?;
-        Ok(Loaded { info: self.snapshots.publish(&self.path, info)?, value })
+        Ok(Loaded { info: self.snapshots.publish(&self.path, Arc::clone(&self.held), info)?, value })
     }
 }
 

@@ -5,11 +5,12 @@
 //! | `order_log` | appends, syncs and reads |
 //! | `changes`, `annotations` | statuses and options of many orders |
 //! | `erased`, `dropped` | erasures; the begin of history |
-//! | `repair` | filling gaps without a peer |
+//! | `repair`, `deleted` | filling gaps without a peer; writing deleted files again |
 //! | `scrub` | removing erased texts from the files of a stopped node |
 
 pub(crate) mod annotations;
 pub(crate) mod changes;
+pub(crate) mod deleted;
 pub(crate) mod dropped;
 pub(crate) mod erased;
 pub(crate) mod order_log;
