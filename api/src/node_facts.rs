@@ -41,6 +41,8 @@ pub struct NodeFacts {
     pub memory_room_orders: Option<u64>,
     /// The kinds of requests that it has kept refusing for half a minute or more, as sentences.
     pub lasting_refusals: Vec<String>,
+    /// What else may stop its callers soon, as sentences, such as a replaced key that is still in use. Empty before release 0.8.0.
+    pub warnings: Vec<String>,
     /// Free bytes on the file system of its data directory.
     pub disk_free_bytes: u64,
     /// Its disk counts as nearly full below this many free bytes.

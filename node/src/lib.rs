@@ -2,7 +2,7 @@
 //!
 //! | crate | holds |
 //! |---|---|
-//! | this one | `cli`, the root; `init` with `enroll` and `install`, `setup`, `deploy`, `serve`, `config_check`, `dev`, `backup` with `restore`, `verify`, `scrub`, `readmit`, `kubernetes`; the generated help |
+//! | this one | `cli`, the root; `init` with `enroll` and `install`, `setup`, `deploy`, `serve`, `config_check`, `dev`, `backup` with `restore`, `verify`, `scrub`, `readmit`, `kubernetes`; `guest`, which spares a node's memory; the generated help |
 //! | `node/cli` | every command that only calls a cluster |
 //! | `node/server` | one node: configuration, start, stop, runtime |
 //! | `node/http`, `node/listen`, `node/access` | the endpoints; connections; keys and tokens |
@@ -18,6 +18,7 @@ mod dev;
 mod failure;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
+mod guest;
 mod init;
 mod kubernetes;
 mod limits;

@@ -156,3 +156,10 @@ pub(crate) const FOLLOW_USUAL_BASES: usize = 3;
 pub(crate) const BACKUP_MARGIN_BYTES: u64 = 24 << 20;
 /// A base also leaves the reserve divided by this.
 pub(crate) const BACKUP_BASE_MARGIN_PART: u64 = 4;
+
+/// Interval at which a tool that loads the state compares the free memory with what the nodes beside it need.
+pub(crate) const GUEST_LOOK: Duration = Duration::from_millis(25);
+/// It stops when less than this is left above their reserves. It may take so much between two looks.
+pub(crate) const GUEST_MARGIN_BYTES: u64 = 48 << 20;
+/// It may always grow by this much: a node's reserve has room for a small command.
+pub(crate) const GUEST_ALLOWED_BYTES: u64 = 24 << 20;

@@ -53,6 +53,7 @@ struct Summary {
 /// Scrubs the directory. Blocks: the program has no other work.
 pub(crate) fn run(args: &ScrubArgs, disk: Disk) -> Result<(), Failure> {
     let began = Instant::now();
+    crate::guest::spare_nodes(args.json());
     let data = stopped::open(&args.data, "scrub")?.on_disk(disk);
     let (mut progress, mut is_copying) = (Progress::of_time("reading the state"), false);
     let scrubbed = scrub(&data, &mut |step| match step {

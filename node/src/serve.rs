@@ -113,12 +113,18 @@ pub(crate) async fn run(args: ServeArgs, disk: Disk, slow_build: Option<&str>) -
     config.cluster.bind_host = args.bind_host.or(config.cluster.bind_host);
     config.require_member(&args.config, node).map_err(of_node)?;
     let test_clock = args.parent.test_clock;
-    if test_clock && !is_of_dev(&config) {
+    if test_clock && !config.is_of_dev() {
         return Err(Failure::Usage("only a cluster of `holdfast dev` can have a test clock".into()));
     }
     holdfast_node_process::log::start(&config.log, &NEEDLESS_LOGS).map_err(Failure::Failed)?;
     for warning in config.warnings().into_iter().chain(slow_build) {
         tracing::warn!("{warning}");
+    }
+    if args.clock_offset_ms != 0 {
+        tracing::warn!(
+            offset_ms = args.clock_offset_ms,
+            "--clock-offset-ms is only for tests: on a majority of the nodes it moves cluster time, which never goes back"
+        );
     }
     let data = args.data.unwrap_or_else(|| data_beside(&args.config, node));
     let (bootstrap, join, clock_offset_ms) = (args.bootstrap, args.join.wanted(), args.clock_offset_ms);
@@ -127,12 +133,6 @@ pub(crate) async fn run(args: ServeArgs, disk: Disk, slow_build: Option<&str>) -
     serve(ServeOptions { config, node, data, disk, bootstrap, join, founding_level, clock_offset_ms, test_clock, release_memory, stop })
         .await
         .map_err(of_node)
-}
-
-/// Whether `holdfast dev` may have written it. Those of `init`, `setup` and the chart never pass, whatever their name.
-fn is_of_dev(config: &Config) -> bool {
-    let is_local = config.members.iter().all(|member| member.peer.starts_with("127.0.0.1:"));
-    config.cluster.name == "dev" && is_local && !config.tls.only && !config.access.required
 }
 
 async fn wait_down(code: i32, stop: &CancellationToken) -> Result<(), Failure> {

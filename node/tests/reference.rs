@@ -78,6 +78,12 @@ fn every_alert_names_metrics_of_the_catalogue_and_a_section_of_the_manual() {
     }
 }
 
+#[test]
+fn at_most_a_dozen_alerts_page() {
+    let alerts = std::fs::read_to_string(top().join("deploy/prometheus/alerts.yml")).unwrap();
+    assert!((1..=12).contains(&alerts.matches("labels: { severity: page }").count()));
+}
+
 /// `increase` and `rate` need two samples, so they miss the event that creates a series.
 #[test]
 fn every_series_whose_growth_alerts_exists_from_the_start() {

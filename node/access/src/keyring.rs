@@ -10,6 +10,7 @@ use crate::key_name::ROOT;
 use crate::limits::MAX_CREDENTIAL_BYTES;
 use crate::policy::{KeyEntry, PolicyDoc};
 use crate::proof::{self, Proof, Prover};
+use crate::replaced::{Grace, ReplacedKey};
 use crate::token::Token;
 use crate::{BadSignature, Mode, Refused, Role, Root, Signature, token};
 
@@ -66,6 +67,8 @@ pub(crate) struct HeldKey {
     /// Checks the tokens that the key signs.
     signer: Prover,
     entry: KeyEntry,
+    /// Only if a rotation has replaced it.
+    grace: Option<Grace>,
 }
 
 impl Keyring {
@@ -77,7 +80,8 @@ impl Keyring {
             _ => AccessSecret::Right,
         };
         let entries = policy.keys.iter().filter(|_| secret == AccessSecret::Right);
-        let keys = root.map(|root| entries.filter_map(|entry| HeldKey::new(entry, root)).map(|key| (Arc::clone(&key.name), key)).collect());
+        let keys = root
+            .map(|root| entries.filter_map(|entry| HeldKey::new(policy, entry, root)).map(|key| (Arc::clone(&key.name), key)).collect());
         Self {
             mode: policy.mode(),
             secret,
@@ -117,6 +121,14 @@ impl Keyring {
     /// When the credential of this header stops being valid, if it is valid at `now_ms` and has an end.
     pub fn ends_ms(&self, authorization: &[u8], now_ms: u64) -> Option<u64> {
         self.authenticate(authorization, now_ms).ok()?.1
+    }
+
+    /// The replaced keys that callers still use, by name. Only in mode `keys` does their end lock anybody out.
+    pub fn replaced_in_use(&self, now_ms: u64) -> Vec<ReplacedKey> {
+        let keys = self.keys.values().filter(|_| self.mode == Mode::Keys);
+        let mut used: Vec<ReplacedKey> = keys.filter_map(|key| key.grace.as_ref()?.in_use(&key.name, now_ms)).collect();
+        used.sort_unstable_by(|one, other| one.name.cmp(&other.name));
+        used
     }
 
     /// Checks that the key of an [`Identity`] which an earlier policy has accepted is still valid.
@@ -179,6 +191,7 @@ impl Keyring {
         if key.proof != *proof {
             return Err(Refused::BadProof);
         }
+        key.note_use(now_ms);
         key.check_valid(now_ms)?;
         Ok((Identity::Key { name: Arc::clone(&key.name), role: key.role.ok_or(Refused::UnknownKey)? }, key.entry.ends_ms))
     }
@@ -210,8 +223,10 @@ impl Keyring {
         if key.signer.prove(signed.as_bytes()) != signature {
             return Err(Refused::BadProof);
         }
+        // A token that has expired anyway says nothing about the key that its shop uses now.
+        let token = token::buyer(claims, now_ms).inspect(|_| key.note_use(now_ms));
         key.check_valid(now_ms)?;
-        let Token { buyer, standing, presale, sale, tag, ends_ms } = token::buyer(claims, now_ms)?;
+        let Token { buyer, standing, presale, sale, tag, ends_ms } = token?;
         if self.refused_buyers.contains(&buyer) {
             return Err(Refused::Unwanted);
         }
@@ -226,12 +241,17 @@ impl Keyring {
 }
 
 impl HeldKey {
-    fn new(entry: &KeyEntry, root: &Root) -> Option<Self> {
+    fn new(policy: &PolicyDoc, entry: &KeyEntry, root: &Root) -> Option<Self> {
         let name = entry.key_name().ok()?.to_string();
         let proof = root.prove(name.as_bytes());
         // The shop signs with the text that it has, not with the bytes behind it.
         let signer = Prover::new(proof::encode(&proof).as_bytes());
-        Some(Self { name: name.into(), role: entry.role.known(), proof, signer, entry: entry.clone() })
+        Some(Self { name: name.into(), role: entry.role.known(), proof, signer, entry: entry.clone(), grace: Grace::of(policy, entry) })
+    }
+
+    /// Call it only for a request that has proved the key.
+    fn note_use(&self, now_ms: u64) {
+        self.grace.iter().for_each(|grace| grace.note_use(now_ms));
     }
 
     fn check_valid(&self, now_ms: u64) -> Result<(), Refused> {

@@ -19,6 +19,7 @@
 //! | `root`, `key_name`, `proof` | the access secret, and keys made from it |
 //! | `policy`, `steps`, `order_limits`, `refusal` | the policy as it is written, and its changes |
 //! | `keyring`, `token`, `signature`, `refused` | who sends a request |
+//! | `replaced` | keys that are still used after a rotation |
 //! | `drand` | the signed public number of a draw |
 //! | `limits` | bounds |
 
@@ -33,6 +34,7 @@ mod policy;
 mod proof;
 mod refusal;
 mod refused;
+mod replaced;
 mod root;
 mod signature;
 mod steps;
@@ -46,5 +48,6 @@ pub use keyring::{Identity, Keyring};
 pub use policy::{PolicyDoc, PolicyError};
 pub use refusal::PolicyRefusal;
 pub use refused::Refused;
+pub use replaced::ReplacedKey;
 pub use root::{Root, RootError};
 pub use signature::{BadSignature, Signature, check_digest};

@@ -41,3 +41,8 @@ pub const MAX_ROOT_KEY_LIFE: Duration = Duration::from_hours(24);
 pub const RESTORE_SKIPS_KEYS: u64 = 1_000;
 /// It also skips a random count below this. After 2,000 restores in a row, JavaScript still reads every number exactly.
 pub const RESTORE_SKIPS_AT_RANDOM: u64 = 1 << 42;
+
+/// A replaced key counts as in use once its uses have gone on for this long. A single try is no alarm.
+pub const REPLACED_USE_LASTS_MS: u64 = 20_000;
+/// It stops counting after this long without a use.
+pub const REPLACED_USE_ENDS_MS: u64 = 5 * 60_000;

@@ -104,6 +104,10 @@ impl PolicyDoc {
         let mut is_known = false;
         for entry in &mut next.keys {
             if entry.name == name || entry.key_name().is_ok_and(|key| key.to_string() == name) {
+                if entry.revoked && self.replaced_at(entry).is_some() {
+                    // It no longer counts as merely replaced, so its use raises no alarm.
+                    entry.ends_ms = None;
+                }
                 (entry.revoked, is_known) = (true, true);
             }
         }

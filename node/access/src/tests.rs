@@ -39,6 +39,37 @@ fn buyer(shop: &str, standing: Option<u32>) -> Identity {
     Identity::Buyer { shop: shop.into(), buyer: "ann".into(), standing, presale: None, sale: None, tag: None }
 }
 
+/// Uses a credential once a second in these seconds after `NOW`, and returns the replaced keys that are then in use.
+fn in_use(keyring: &Keyring, credential: &str, seconds: std::ops::RangeInclusive<u64>) -> Vec<(String, bool)> {
+    seconds.clone().for_each(|second| drop(identify(keyring, credential, NOW + second * 1_000)));
+    keyring.replaced_in_use(NOW + seconds.end() * 1_000).iter().map(|key| (key.name.to_string(), key.has_ended)).collect()
+}
+
+#[test]
+fn a_replaced_key_in_use_is_named_late_in_its_grace_and_after_it_until_its_use_ends() {
+    let (policy, [first, ..]) = policy();
+    for credential in [first.key.reveal(), token("good")] {
+        let keyring = Keyring::new(&policy, Some(&root()));
+        assert_eq!(in_use(&keyring, credential, 0..=29), []);
+        assert_eq!(in_use(&keyring, credential, 30..=59), [("shop-web.1".into(), false)]);
+        assert_eq!(in_use(&keyring, credential, 60..=62), [], "a last request is no lock-out");
+        assert_eq!(in_use(&keyring, credential, 63..=80), [("shop-web.1".into(), true)]);
+        assert_eq!(keyring.replaced_in_use(NOW + 381_000), []);
+    }
+}
+
+#[test]
+fn an_invented_key_and_a_revoked_one_are_never_named() {
+    let (policy, [first, second, _]) = policy();
+    let named = |policy: &PolicyDoc, credential: &str| in_use(&Keyring::new(policy, Some(&root())), credential, 60..=90).len();
+    assert_eq!(named(&policy, &second.key.reveal().replace("shop-web.2", "shop-web.1")), 0);
+    assert_eq!(named(&policy.revoke_key("shop-web.1").unwrap(), first.key.reveal()), 0);
+    assert_eq!(named(&policy.revoke_key("shop-web").unwrap(), second.key.reveal()), 0);
+    let (at_once, _) = policy.rotate_key("shop-web", &RotateKey::default(), Some(&root()), NOW + 1).unwrap();
+    assert_eq!(named(&at_once, second.key.reveal()), 1, "a rotation without grace locks out too");
+    assert_eq!(named(&at_once.revoke_key("shop-web.2").unwrap(), second.key.reveal()), 0);
+}
+
 #[test]
 fn a_key_is_known_with_its_role_until_it_ends() {
     let (policy, [first, second, ops]) = policy();

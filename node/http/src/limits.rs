@@ -115,6 +115,12 @@ pub const WATCH_EVERY: Duration = Duration::from_secs(10);
 pub const WATCH_REPEAT_LOOKS: u64 = 360;
 /// Refusals are a warning when this many looks in a row have found new ones.
 pub const LASTING_LOOKS: u64 = 3;
+/// Failures are an alarm when they are more than this part of the answers in each of those looks. So says the shipped alert too.
+pub const FAILING_PERCENT: u64 = 10;
+/// A node that serves at least this many requests a second is working at its limit, and what it sheds is no failure.
+pub const SERVING_PER_SECOND: u64 = 30;
+/// Least and most time that a buyer is told to wait while disks or memory are short, before the jitter.
+pub const SHORTAGE_WAIT_MS: (u64, u64) = (1_000, 30_000);
 
 /// Rate at which a listener sends large answers to reads, for each worker thread.
 pub const LARGE_ANSWER_BYTES_PER_SECOND: u32 = 128 << 20;

@@ -64,9 +64,14 @@ pub trait Port: Send + Sync + 'static {
     /// This node's estimate of cluster time.
     fn time(&self) -> ClusterTime;
 
-    /// The time by which keys, tokens and signatures expire. It is cluster time, unless a test clock has advanced that.
+    /// The time by which keys, tokens and signatures expire. It is cluster time, unless that is far ahead of a majority of the wall clocks.
     fn credential_time(&self) -> Stamp {
         self.time().now
+    }
+
+    /// A credential that has begun by this time is not from the future. It is later only while cluster time is far from those clocks.
+    fn latest_credential_time(&self) -> Stamp {
+        self.credential_time()
     }
 
     /// This node's id.
@@ -105,6 +110,11 @@ pub trait Port: Send + Sync + 'static {
 
     /// The resource for whose lack new orders are refused, if they are.
     fn shortage(&self) -> Option<Resource>;
+
+    /// How long that has lasted.
+    fn shortage_age(&self) -> Millis {
+        Millis(0)
+    }
 
     /// Whether this node can accept orders now; otherwise the reason.
     fn readiness(&self) -> Result<(), String>;
@@ -309,6 +319,8 @@ pub struct ClusterView {
     pub free_bytes: u64,
     /// Number of damaged order logs and snapshots that are quarantined in the data directory.
     pub set_aside: usize,
+    /// Number of files that this node's next start needs and would not find.
+    pub missing_files: usize,
     /// Number of this node's alarms that have no metric of their own.
     pub alarms: usize,
     /// How this node's digest compares with those of the other members.

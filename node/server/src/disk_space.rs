@@ -47,12 +47,8 @@ pub(crate) fn snapshot_alarm(data: &Path) -> Option<String> {
     earlier.exists().then(|| format!("{what}: {checks}, then delete the empty file {}", earlier.display()))
 }
 
-/// What is wrong with a running node's data directory, apart from its size. Blocks.
-pub(crate) fn directory_alarm(data: &Path) -> Option<String> {
-    if matches!(data.join("identity").try_exists(), Ok(false)) {
-        let way_out = "mount it again if it was unmounted, or else try `holdfast backup --out FILE` and replace this node before it stops";
-        return Some(format!("its data directory {} is gone: {way_out}", data.display()));
-    }
+/// The alarm of a node whose disk has no free inodes. Blocks.
+pub(crate) fn inode_alarm(data: &Path) -> Option<String> {
     let lacks = rustix::fs::statvfs(data).is_ok_and(|stat| lacks_inodes(&stat));
     lacks.then(|| "its disk has no free inodes, so it cannot create files: remove other files from it (`df -i` counts them)".into())
 }
@@ -107,11 +103,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_directory_without_its_files_and_a_disk_without_inodes_are_named() {
+    fn a_disk_without_inodes_is_named() {
         let dir = tempfile::tempdir().unwrap();
-        assert!(directory_alarm(dir.path()).unwrap().contains("is gone"));
-        std::fs::write(dir.path().join("identity"), []).unwrap();
-        assert_eq!(directory_alarm(dir.path()), None);
+        assert_eq!(inode_alarm(dir.path()), None);
         let with = |f_files, f_favail| lacks_inodes(&StatVfs { f_files, f_favail, ..rustix::fs::statvfs(dir.path()).unwrap() });
         assert_eq!([with(900, SPACE_RESERVE_INODES - 1), with(900, SPACE_RESERVE_INODES), with(0, 0)], [true, false, false]);
     }

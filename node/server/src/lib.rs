@@ -14,7 +14,7 @@
 //! | `config`, `wiring` | reads `cluster.toml`; passes its values to the components |
 //! | `runtime` | connects requests, the Desk and Raft |
 //! | `descriptors`, `disk_space`, `last_resort`, `pid_file` | keep a node able to write, and able to end |
-//! | `free_memory`, `memory_room` | measures memory; how much of it a node must keep free |
+//! | `free_memory`, `memory_room`, `neighbours` | measures memory; how much of it a node must keep free; how much that leaves to a tool |
 //! | `simulated` | a node for `tests/cluster-sim/` |
 
 pub mod config;
@@ -25,6 +25,7 @@ pub mod free_memory;
 mod last_resort;
 pub mod limits;
 mod memory_room;
+pub mod neighbours;
 mod options;
 pub mod pid_file;
 pub mod runtime;

@@ -51,6 +51,8 @@ pub const MEMORY_SKU_RESERVE_BYTES: u64 = 512;
 pub const MEMORY_HOLD_RESERVE_BYTES: u64 = 400;
 /// A node that was short of memory has room again when its reserve is free, and the reserve divided by this number more.
 pub const MEMORY_RESUME_PART: u64 = 8;
+/// Lowest value of `orders.memory_limit_bytes`. A number of mebibytes in its place would stop all orders.
+pub const LEAST_MEMORY_LIMIT_BYTES: u64 = 128 << 20;
 /// A process with less memory uses no huge pages, of which many are nearly empty.
 pub const HUGE_PAGES_FROM_BYTES: u64 = 3 << 29;
 

@@ -89,6 +89,12 @@ impl MemoryRoom {
     }
 }
 
+/// The most that a node reserves which takes `own_bytes`, and whose share of the memory is `share_bytes`.
+pub(crate) fn reserve_at_most(own_bytes: u64, share_bytes: u64) -> u64 {
+    let state = StateSize { records: own_bytes / MEMORY_ORDER_BYTES, reloaded_bytes: 0 };
+    MemoryRoom { own_bytes, free_bytes: 0, state, budget: MemoryBudget::of(share_bytes) }.reserve_bytes()
+}
+
 /// The number of configured members on the machine of `node`, itself included.
 pub(crate) fn nodes_beside(config: &Config, node: NodeId) -> u64 {
     let own = config.member(node).map(|member| machine_of(&member.peer));
@@ -102,7 +108,10 @@ fn machine_of(address: &str) -> &str {
 
 /// Sizes caches and buffers for this node's share of the memory. Call it before the stores are opened.
 pub(crate) fn fit(config: &mut Config, node: NodeId) {
-    let Some(memory_bytes) = free_memory::total_bytes().map(|total| total / nodes_beside(config, node)) else { return };
+    let limit = Some(config.orders.memory_limit_bytes).filter(|limit| *limit > 0);
+    free_memory::assume_limit(config.orders.memory_limit_bytes);
+    let share = free_memory::total_bytes().map(|total| total / nodes_beside(config, node));
+    let Some(memory_bytes) = share.into_iter().chain(limit).min() else { return };
     let (budget, http) = (MemoryBudget::of(memory_bytes), &mut config.http);
     if budget != MemoryBudget::current() {
         tracing::info!(memory_bytes, "caches and buffers are reduced to fit this node's memory");
@@ -112,7 +121,9 @@ pub(crate) fn fit(config: &mut Config, node: NodeId) {
         let largest = u64::from(http.max_batch_body_bytes) + u64::from(http.max_head_bytes);
         http.max_request_memory_bytes = budget.fit(http.max_request_memory_bytes).max(largest);
     }
-    avoid_huge_pages(nodes_beside(config, node));
+    if memory_bytes < HUGE_PAGES_FROM_BYTES {
+        holdfast_node_process::disable_huge_pages();
+    }
 }
 
 /// Disables huge pages if this many `processes` have little memory each. Those that the process has already stay.

@@ -58,6 +58,7 @@ pub(crate) fn runtime_config(options: &ServeOptions) -> RuntimeConfig {
         reconcile_every: duration(stock.reconcile_every_ms),
         data: options.data.clone(),
         wall_offset_ms: options.clock_offset_ms,
+        asks_time_service: !config.is_of_dev() && !cfg!(feature = "simulation"),
         named_params: named_params(config),
         election_timeout: config.raft.election_timeout_min_ms,
         tls_only: config.tls.only,

@@ -29,16 +29,12 @@ struct Report {
 
 /// Fails unless the node lacks nothing afterwards.
 pub(crate) async fn run(args: FillArgs) -> Result<(), Failure> {
-    // A replay may need as much memory as a node on this machine. The kernel shall then kill this process, and not that node.
-    std::fs::write("/proc/self/oom_score_adj", "1000").ok();
+    crate::guest::spare_nodes(args.endpoints.json);
     let client = args.endpoints.client()?;
     let id = client.cluster().await?.cluster_id;
     let cluster = id.parse::<ClusterId>().map_err(|_| Failure::Failed(format!("the node names no cluster: {id}")))?;
     let request = |block: &PageBlock| FillHistory::new(id.clone(), &codec::encode(block));
     let before = client.fill_history(&request(&PageBlock::before(LogIndex(0)))).await.map_err(Failure::of_newer_call)?.lacks;
-    if !before.is_empty() && args.backup.is_dir() && !args.endpoints.json {
-        output::warning("note: this may need as much memory as a node. If it is killed, run it on another machine");
-    }
     let clusters = [vec![cluster], predecessors(&client, &before).await].concat();
     let (progress, mut lacks) = (Progress::of_time("searching the backup"), Ok(before.clone()));
     let mut send = |block: &PageBlock| {

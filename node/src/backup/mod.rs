@@ -10,10 +10,12 @@
 //! | `losses` | the names by which a folder remembers a lost part |
 //! | `source` | reads the file or the folder that is restored |
 //! | `restore`, `keys` | writes the data directories of a new cluster; decides about its access policy |
+//! | `consent` | what a restore warns of, and asks at a terminal |
 //! | `lines`, `seats` | the sales that a restore stops, and the draws that it may change |
 //! | `left_out`, `later_orders`, `later_stock`, `lists` | what a restore to an earlier point loses, and the files that list it |
 //! | `summary`, `cost` | what both print about a backup; what a restore gives up |
 
+mod consent;
 mod cost;
 mod download;
 mod draft;

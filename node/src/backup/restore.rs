@@ -18,6 +18,7 @@ use holdfast_storage::{ClusterId, DataDir, OpenMode, create_dir_durably};
 use serde::Serialize;
 use tempfile::TempDir;
 
+use super::consent::{self, Terminal};
 use super::keys::Keys;
 use super::lines::Lines;
 use super::lists::Lists;
@@ -25,6 +26,8 @@ use super::seats::Seats;
 use super::source::{Source, Wanted, open};
 use super::summary::Summary;
 use crate::failure::of_node;
+use crate::guest;
+use crate::init::install::backup::{Kept, kept};
 use crate::init::successors;
 use crate::limits::{RESTORE_NAMED_SKUS, RESTORE_SPARE_BYTES};
 
@@ -53,9 +56,13 @@ pub(crate) struct RestoreArgs {
     /// cluster secret. Never use it in a rehearsal.
     #[arg(long, value_name = "CLUSTER_ID", conflicts_with = "check")]
     supersede: Option<ClusterId>,
-    /// Start with every sale and SKU closed, so that nothing sells before you have put the stock right.
+    /// Start with every sale and SKU closed, so that nothing sells before you have put the stock right. At a terminal, the restore
+    /// asks otherwise.
     #[arg(long)]
     closed: bool,
+    /// Let the cluster sell as soon as it starts, without that question. Units that were sold after the backup are sold again.
+    #[arg(long, conflicts_with_all = ["closed", "check"])]
+    open: bool,
     /// Only check the backup, say what a restore would lose, and list the times that a folder can restore. Writes nothing.
     #[arg(long, conflicts_with_all = ["out", "config", "reset_time", "closed"])]
     check: bool,
@@ -96,6 +103,8 @@ struct Report {
     lines: Lines,
     seats: Seats,
     warning: &'static str,
+    /// What was said before anything was written.
+    warnings: Vec<String>,
 }
 
 impl RestoreArgs {
@@ -110,6 +119,7 @@ impl RestoreArgs {
 
 /// Checks the configuration and the whole backup before it writes anything. Blocks.
 pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
+    guest::spare_nodes(args.json);
     let Some(out) = args.out.as_deref().filter(|_| !args.check) else {
         return args.source()?.summary.show(args.json);
     };
@@ -117,7 +127,8 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
     refuse_members(&config, out)?;
     let source = args.source()?;
     let member_notes = successors::put_in(&args.config, &mut config.members, source.backup.state.member_records());
-    let report = Report { member_notes, ..restore(args, source, &config, out)? };
+    let kept = Vec::from_iter(kept().map(|backup| ("this machine".to_owned(), backup)));
+    let report = Report { member_notes, ..restore(args, source, &config, out, &kept)? };
     if args.json {
         return output::json(&report);
     }
@@ -133,11 +144,12 @@ pub(crate) struct Checked {
 
 impl Checked {
     /// Blocks.
-    pub(crate) fn read(file: &Path, wanted: Wanted, closed: bool) -> Result<Self, Failure> {
+    pub(crate) fn read(file: &Path, wanted: Wanted, closed: bool, open: bool) -> Result<Self, Failure> {
+        guest::spare_nodes(false);
         let source = Source::read(file, wanted, false)?;
         let (file, config, supersede) = (file.to_owned(), PathBuf::new(), Some(source.backup.manifest.cluster));
         Ok(Self {
-            args: RestoreArgs { file, wanted, config, out: None, reset_time: false, supersede, closed, check: false, json: false },
+            args: RestoreArgs { file, wanted, config, out: None, reset_time: false, supersede, closed, open, check: false, json: false },
             source,
         })
     }
@@ -155,15 +167,16 @@ impl Checked {
             .collect()
     }
 
-    /// Writes the directories of a cluster that supersedes the old one, prints the report, and returns the new id. Blocks.
-    pub(crate) fn restore(self, config: &Path, out: &Path) -> Result<String, Failure> {
-        let report = restore(&self.args, self.source, &Config::load(config).map_err(of_node)?, out)?;
+    /// Writes the directories of a cluster that supersedes the old one, prints the report, and returns the new id. `kept` has the
+    /// backups of the new machines, by host. Blocks.
+    pub(crate) fn restore(self, config: &Path, out: &Path, kept: &[(String, Kept)]) -> Result<String, Failure> {
+        let report = restore(&self.args, self.source, &Config::load(config).map_err(of_node)?, out, kept)?;
         report.show()?;
         Ok(report.cluster_id)
     }
 }
 
-fn restore(args: &RestoreArgs, source: Source, config: &Config, out: &Path) -> Result<Report, Failure> {
+fn restore(args: &RestoreArgs, source: Source, config: &Config, out: &Path, kept: &[(String, Kept)]) -> Result<Report, Failure> {
     let Source { backup, base, summary, room_bytes, left_out } = source;
     let supersedes = args.supersede.map(|old| predecessor(old, &backup, config)).transpose()?;
     refuse_members(config, out)?;
@@ -171,28 +184,33 @@ fn restore(args: &RestoreArgs, source: Source, config: &Config, out: &Path) -> R
     let now = super::now();
     let access = Keys::restored(&backup.state, config, now)?;
     let (lines, seats) = (Lines::of(&backup.state), Seats::of(&backup.state));
-    let closed = if args.closed { backup.state.clone().stop_all() } else { Vec::new() };
-    let closed =
-        closed.into_iter().filter_map(|sku| Some(backup.state.sku(sku).filter(|sku| !sku.is_stopped())?.name.to_string())).collect();
     let (ahead, reset_time) = (backup.manifest.clock - now, args.reset_time);
     let time_reset = reset_time && ahead > Millis(0);
     if time_reset {
         access.refuse_old_secret()?;
     }
     let time_note = time_note(&backup, now, reset_time);
+    if !args.json {
+        output::fields(&summary.fields())?;
+        output::line("")?;
+    }
+    let mut terminal = Terminal::new(args.json);
+    if !args.wanted.is_point_in_time() {
+        consent::refuse_older(&mut terminal, &backup.manifest, kept)?;
+    }
+    let is_closed = args.closed || consent::keeps_closed(&mut terminal, &backup.manifest, args.open);
+    let closed = if is_closed { backup.state.clone().stop_all() } else { Vec::new() };
+    let closed =
+        closed.into_iter().filter_map(|sku| Some(backup.state.sku(sku).filter(|sku| !sku.is_stopped())?.name.to_string())).collect();
     let new = |founders| NewCluster {
         name: config.cluster.name.clone(),
         founders,
         policy: Some(access.policy.clone()),
         now,
         reset_time,
-        closed: args.closed,
+        closed: is_closed,
         supersedes,
     };
-    if !args.json {
-        output::fields(&summary.fields())?;
-        output::line("")?;
-    }
     // First, because that frees the later state.
     let lists = create_dir_durably(out, 0o777).and_then(|()| Lists::write(left_out, out));
     let lists = lists.map_err(|error| Failure::Failed(format!("cannot write into {}: {error}", out.display())))?;
@@ -215,6 +233,7 @@ fn restore(args: &RestoreArgs, source: Source, config: &Config, out: &Path) -> R
         lines,
         seats,
         warning: WARNING,
+        warnings: terminal.warnings,
     })
 }
 
@@ -270,6 +289,7 @@ fn refuse_small_disk(room_bytes: u64, config: &Config, out: &Path) -> Result<(),
 /// Order: fill and sync all directories inside a temporary one, close them, move them out, sync `out`.
 fn write(config: &Config, out: &Path, fill: impl FnOnce(Vec<Founder>) -> Result<Restored, BackupError>) -> Result<Restored, BackupError> {
     let draft = TempDir::with_prefix_in(UNFINISHED, out)?;
+    guest::remove_at_stop(draft.path());
     let mut founders = Vec::new();
     for member in &config.members {
         let data = DataDir::open(&directory(draft.path(), member.id), OpenMode::Create)?;

@@ -42,6 +42,7 @@ struct Rest {
 
 /// Blocks.
 pub(super) fn run(data: &Path, before: Option<LogIndex>, out: &Path, json: bool) -> Result<(), Failure> {
+    crate::guest::spare_nodes(json);
     let draft = Draft::of(out)?;
     // The outer error is a fault of the directory, the inner one of the file.
     let (unreadable, rest) = verify::on_copy(data, |place| {

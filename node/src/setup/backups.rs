@@ -83,7 +83,8 @@ async fn start(Contact { client, status, .. }: &Contact, node: &Node<'_>) -> Res
     let now = client.health().await?.now.unwrap_or_default();
     let started: Started = node.machine.ask(&Step::BackUp { cluster: status.cluster_id.clone(), environment })?;
     for place in &started.set_aside {
-        node.machine.say(&format!("the backup of the earlier cluster is in {}: delete it when you no longer need it", place.display()))?;
+        let check = "It may have orders that this cluster lacks: `holdfast restore --check` shows how far it reaches";
+        node.machine.say(&format!("the backup of the earlier cluster is in {}. {check}", place.display()))?;
     }
     let age = if started.was_running { SETUP_BACKUP_REPORTS_WITHIN } else { Duration::ZERO };
     let since = Some(Time(now.0.saturating_sub(age.as_secs() * 1_000)));

@@ -66,9 +66,12 @@ pub(crate) struct SetupArgs {
     restore: Option<PathBuf>,
     #[command(flatten)]
     wanted: Wanted,
-    /// Restore with every sale and SKU closed. --until and --before imply it.
+    /// Restore with every sale and SKU closed. --until and --before imply it. At a terminal, the restore asks otherwise.
     #[arg(long)]
     closed: bool,
+    /// Restore and sell at once, without that question. Units that were sold after the backup are sold again.
+    #[arg(long, conflicts_with_all = ["closed", "until", "before"])]
+    open: bool,
     /// Found an empty cluster, although the folder has founded one. It knows nothing of what that one has sold.
     #[arg(long, conflicts_with_all = ["vote", "replace"])]
     new_cluster: bool,
@@ -95,8 +98,8 @@ pub(crate) async fn run(args: &SetupArgs) -> Result<(), Failure> {
     if args.replace.is_some() && args.hosts.len() > 1 {
         return Err(Failure::Usage("--replace takes one host".into()));
     }
-    if args.restore.is_none() && (args.closed || args.wanted.is_given()) {
-        return Err(Failure::Usage("--until, --before, --may-lack-orders and --closed need --restore".into()));
+    if args.restore.is_none() && (args.closed || args.open || args.wanted.is_given()) {
+        return Err(Failure::Usage("--until, --before, --may-lack-orders, --open and --closed need --restore".into()));
     }
     if args.dir.exists() {
         let name = Top::read(&args.dir)?.config.cluster.name;

@@ -17,7 +17,7 @@ use crate::init::folder::{CERTIFICATE, KEY, PUBLIC, SECRET, replace};
 use crate::init::install::step::{Installed, Step};
 use crate::init::top::Top;
 use crate::init::{edit, founded, host, sync};
-use crate::limits::SETUP_RENEW_BELOW;
+use crate::limits::{CERTIFICATE_BACKDATED, SETUP_RENEW_BELOW};
 
 pub(super) struct Node<'a> {
     pub(super) machine: Machine<'a>,
@@ -95,7 +95,9 @@ impl<'a> Node<'a> {
         let key = str::from_utf8(&self.installed.key).ok().and_then(|text| KeyPair::from_pem(text).ok());
         let key = if self.installed.takes_key { key.map(authority::next_key).transpose()? } else { key };
         let has_key = key.as_ref().is_none_or(|key| authority::certifies(old, key));
-        if has_names && has_key && authority::life_of(old).is_some_and(|has| has.end >= wanted) {
+        // One that a wrong clock has made may not be valid yet.
+        if has_names && has_key && authority::life_of(old).is_some_and(|has| has.start - CERTIFICATE_BACKDATED <= now && has.end >= wanted)
+        {
             return Ok(None);
         }
         let key = key.ok_or_else(|| Failure::Failed(format!("{}: its {KEY} cannot be read", self.machine.host)))?;

@@ -21,6 +21,7 @@ use super::survey::Survey;
 use crate::backup::restore::Checked;
 use crate::init::folder::{CONFIG, Draft, KEY, SECRET, node_folder, read, replace};
 use crate::init::install::Files;
+use crate::init::install::backup::Kept;
 use crate::init::install::step::Step;
 use crate::init::top::Top;
 use crate::init::{self, edit, founded, shell};
@@ -82,7 +83,7 @@ fn progress(dir: &Path) -> Option<Written> {
 
 async fn write(args: &SetupArgs, top: &Top<'_>, backup: &Path, request: String) -> Result<Written, Failure> {
     let closed = args.closed || args.wanted.is_point_in_time();
-    let checked = Checked::read(backup, args.wanted, closed)?;
+    let checked = Checked::read(backup, args.wanted, closed, args.open)?;
     let survey = Survey::search(args, top, &checked.members()).await?;
     if !survey.0.is_empty() {
         return Err(survey.refusal());
@@ -91,8 +92,12 @@ async fn write(args: &SetupArgs, top: &Top<'_>, backup: &Path, request: String) 
     let place = room.path().join(RESTORING);
     init::write_for(&args.hosts, &place, Some(&args.dir), &args.naming, args.life)?;
     let new = Top::read(&place)?;
+    let mut kept = Vec::new();
     for node in &new.config.members {
-        Machine::new(node, &args.user).take(&Step::Receive { node: node.id, files: Files::read(&new.folder(node.id))?, data: None })?;
+        let machine = Machine::new(node, &args.user);
+        machine.take(&Step::Receive { node: node.id, files: Files::read(&new.folder(node.id))?, data: None })?;
+        // The program of an earlier release does not know this step, and says so.
+        kept.extend(machine.ask::<Option<Kept>>(&Step::FindBackup).ok().flatten().map(|backup| (machine.host.clone(), backup)));
     }
     let (old, out) =
         (checked.cluster(), format!("restored-{}", SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()));
@@ -103,7 +108,7 @@ async fn write(args: &SetupArgs, top: &Top<'_>, backup: &Path, request: String) 
         )));
     }
     forget(&args.dir)?;
-    let clusters = [old, checked.restore(&place.join(CONFIG), &args.dir.join(&out))?];
+    let clusters = [old, checked.restore(&place.join(CONFIG), &args.dir.join(&out), &kept)?];
     let written = Written { request, out, clusters };
     replace(&place.join(PROGRESS), serde_json::to_vec(&written).map_err(std::io::Error::from)?, SECRET)?;
     fs::rename(&place, args.dir.join(RESTORING)).and_then(|()| sync_folder(&args.dir))?;

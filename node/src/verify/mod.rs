@@ -40,7 +40,10 @@ impl VerifyArgs {
 /// Runs the check. Fails with the first fault.
 pub(crate) async fn run(args: VerifyArgs) -> Result<(), Failure> {
     let report = match args.data {
-        Some(data) => tokio::task::spawn_blocking(move || data::verify(&data)).await.map_err(io::Error::other)??,
+        Some(data) => {
+            crate::guest::spare_nodes(args.json);
+            tokio::task::spawn_blocking(move || data::verify(&data)).await.map_err(io::Error::other)??
+        }
         None => holdfast_node_cli::verify::running(&list::all(&args.from), &args.ca.trust()).await?,
     };
     report.show(args.json)

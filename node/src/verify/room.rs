@@ -30,6 +30,7 @@ impl Room {
             ))
         };
         let dir = tempfile::tempdir_in(&within).map_err(unusable)?;
+        crate::guest::remove_at_stop(dir.path());
         let room = Self { dir, within, data: data.to_owned(), needed_bytes: directory_bytes(data) + VERIFY_SPARE_BYTES };
         if room.free_bytes() < room.needed_bytes {
             return Err(room.too_small("nothing was checked"));

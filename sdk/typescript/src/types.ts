@@ -1855,6 +1855,8 @@ export interface NodeFacts {
   tls_files_unusable?: boolean;
   /** Whether its HTTP listeners refuse plain requests. */
   tls_only?: boolean;
+  /** What else may stop its callers soon, as sentences, such as a replaced key that is still in use. Empty before release 0.8.0. */
+  warnings?: string[];
 }
 
 /** An order, as it was at log index `index`. */

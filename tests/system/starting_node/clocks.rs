@@ -1,11 +1,14 @@
 //! Wrong wall clocks at the founding of a cluster and after a stop of all its nodes.
 
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::{Cluster, Start};
 use holdfast_tests::command_line::ask;
 use holdfast_tests::http::{self, Call};
+use holdfast_tests::keys::{self, Keys};
 use holdfast_tests::limits::READY_WITHIN;
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{operator, wait};
@@ -74,4 +77,69 @@ async fn one_clock_that_is_a_year_ahead_sets_no_time_at_the_founding_or_after_a_
     })
     .await?;
     cluster.end().await
+}
+
+/// Restarts all nodes two hours ahead, beside a time service that says what the file `said` has.
+async fn boot_ahead(cluster: &mut Cluster, said: &str) -> Result<()> {
+    let (dir, program) = (cluster.dir().display().to_string(), cluster.dir().join("timedatectl"));
+    fs::write(cluster.dir().join("said"), said)?;
+    fs::write(&program, format!("#!/bin/sh\n/bin/cat '{dir}/said'\n"))?;
+    fs::set_permissions(&program, fs::Permissions::from_mode(0o755))?;
+    cluster.kill_all().await?;
+    let how = Start { under: vec!["env".into(), format!("PATH={dir}")], more: vec![format!("--clock-offset-ms={}", 2 * HOUR_MS)] };
+    cluster.ids().into_iter().try_for_each(|id| cluster.spawn_as(id, &how))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn cluster_time_does_not_jump_to_clocks_that_their_time_service_has_not_confirmed() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = Cluster::start(&turn, crate::options()).await?;
+    operator::create_sku(cluster.admin(1), "mug", 10).await?;
+    ensure!(hours_ahead(&cluster, "ann").await? == 0);
+    let waiting = async |cluster: &Cluster| {
+        let says_so = async || ask(cluster, 1, &["status"]).await.ok().filter(|said| said.stdout.contains("for their time services"));
+        wait::until("a leader that waits", READY_WITHIN, says_so).await
+    };
+    boot_ahead(&mut cluster, "NTP=yes\nNTPSynchronized=no\n").await?;
+    waiting(&cluster).await?;
+    cluster.kill_all().await?;
+    cluster.start_all().await?;
+    ensure!(hours_ahead(&cluster, "bob").await? == 0, "the wrong clocks have left a trace");
+
+    boot_ahead(&mut cluster, "NTP=yes\nNTPSynchronized=no\n").await?;
+    waiting(&cluster).await?;
+    fs::write(cluster.dir().join("said"), "NTP=yes\nNTPSynchronized=yes\n")?;
+    ensure!(hours_ahead(&cluster, "cyd").await? == 2, "the cluster had really stood still for two hours");
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn buyers_and_operators_get_in_when_the_clocks_are_right_again() -> Result<()> {
+    let turn = Turn::share().await?;
+    for nodes in [1, 3] {
+        let mut cluster = Cluster::prepare(&turn, crate::options().nodes(nodes).set("access", "secret_file", keys::SECRET_FILE))?;
+        fs::write(cluster.dir().join(keys::SECRET_FILE), "a".repeat(64))?;
+        cluster.start_all().await?;
+        operator::create_sku(cluster.admin(1), "mug", 100).await?;
+        let Keys { shop, .. } = Keys::require(holdfast_tests::program!(), cluster.dir(), cluster.admin(1)).await?;
+        for hours in [-2, 48] {
+            cluster.kill_all().await?;
+            let wrong: Vec<_> = cluster.ids().into_iter().map(|id| (id, hours * HOUR_MS)).collect();
+            start(&mut cluster, &wrong).await?;
+            cluster.kill_all().await?;
+            cluster.start_all().await?;
+            let (root, token) =
+                (keys::root(holdfast_tests::program!(), cluster.dir()).await?, keys::token(&shop, "ann").context("no token")?);
+            for id in cluster.ids() {
+                let order = Call::post("/v1/orders", &json!({ "buyer": "ann", "lines": [{ "sku": "mug", "quantity": 1 }] }));
+                let order = order.header("idempotency-key", format!("{hours}-{id}")).key(&token);
+                for (to, call, status) in [(cluster.api(id), order, 201), (cluster.admin(id), Call::get("/v1/cluster").key(&root), 200)] {
+                    let works = async || http::call(to, &call).await.ok()?.expect(status).ok();
+                    wait::until(&format!("{status} at node {id} after {hours} h"), READY_WITHIN, works).await?;
+                }
+            }
+        }
+        cluster.end().await?;
+    }
+    Ok(())
 }

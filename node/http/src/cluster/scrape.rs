@@ -2,7 +2,7 @@
 
 use axum::response::{IntoResponse, Response};
 use holdfast_api::alarms::wall_clocks::{WallClock, WallClocks};
-use holdfast_inventory::{Inventory, Millis, NodeId, Sku, SkuId, Stamp, Standing};
+use holdfast_inventory::{Inventory, Millis, NodeId, SaleState, Sku, SkuId, Stamp, Standing};
 use holdfast_storage::Missing;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE};
 use std::collections::BTreeSet;
@@ -40,13 +40,13 @@ fn newest_skus<P: Port>(app: &App<P>) -> Vec<SkuId> {
 
 fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) -> Scrape {
     let silent: BTreeSet<NodeId> = view.members.iter().filter(|member| member.is_alive == Some(false)).map(|member| member.node).collect();
-    let newest = newest_skus(caller);
+    let (newest, now) = (newest_skus(caller), caller.port.time().now);
     let (skus, expiry_lag, records, params, gone) = {
         let inventory = caller.port.inventory();
         let session = inventory.session_of(caller.port.node()).filter(|session| session.open).map(|session| session.id);
         let newest: BTreeSet<SkuId> = newest.into_iter().flat_map(|id| inventory.path(id)).collect();
         let skus = newest.into_iter().filter_map(|id| inventory.sku(id));
-        let skus = skus.map(|sku| numbers(&inventory, sku, session.map_or(0, |session| sku.slice(session)))).collect();
+        let skus = skus.map(|sku| numbers(&inventory, sku, session.map_or(0, |session| sku.slice(session)), now)).collect();
         let records = inventory.member_records();
         let gone = records.iter().map(|record| record.node).filter(|node| records.standing(*node) == Some(Standing::Gone)).collect();
         (skus, inventory.expiry_lag(), inventory.gauges(), inventory.params().clone(), gone)
@@ -56,7 +56,6 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
         (inventory.sku_numbers(), inventory.erased().len(), inventory.last_backup().map_or(0, |backup| backup.stamp.0), inventory.level().0)
     };
     let first_pause = caller.port.inventory().paused_skus().map(|(_, since)| since).min();
-    let now = caller.port.time().now;
     let age = |since: Option<Stamp>| Millis(since.map_or(0, |since| now.0.saturating_sub(since.0)));
     let is_leader = view.leader == Some(caller.port.node());
     let (lacks, entries) = (MissingHistory::of(caller), |ranges: Vec<Missing>| ranges.iter().map(|range| range.entries().entries()).sum());
@@ -99,6 +98,8 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
         history_missing: entries(lacks.awaited()),
         history_lost: entries(lacks.lost()),
         set_aside: view.set_aside,
+        replaced_keys: caller.replaced_keys(),
+        missing_files: view.missing_files,
         alarms: view.alarms,
         comparisons: view.comparisons.clone(),
         monitors: super::monitors::read(caller),
@@ -128,11 +129,12 @@ fn members(view: &ClusterView, gone: Vec<NodeId>) -> Vec<MemberVote> {
     present.chain(gone.into_iter().map(|node| MemberVote { node, state: "gone", votes: false })).collect()
 }
 
-fn numbers(inventory: &Inventory, sku: &Sku, own_slice: u64) -> SkuNumbers {
+fn numbers(inventory: &Inventory, sku: &Sku, own_slice: u64, now: Stamp) -> SkuNumbers {
     let route = inventory.seating(sku.id).filter(|seating| seating.map == sku.id).map(|seating| seating.route());
     SkuNumbers {
         sku: sku.name.as_str().into(),
         is_sale: sku.is_sale(),
+        is_closed: inventory.terms(sku.id).is_some_and(|terms| matches!(terms.sale_state(now), SaleState::Closed)),
         stock: (!is_unlimited(&sku.view(None), inventory)).then_some(sku.stock),
         offered: inventory.offer(sku.id).filter(|offer| !is_unlimited(offer, inventory)).map(|offer| offer.available()),
         pool: sku.pool,

@@ -12,7 +12,7 @@ pub(super) fn of(health: &ClusterHealth, level: Level) -> Vec<String> {
         warnings.push(format!("the cluster is at level {}, so {AT_RISK}: finish any upgrade, and run `holdfast level raise`", level.0));
     }
     for (node, facts) in health.members.iter().filter_map(|member| Some((member.id, member.facts.as_ref()?))) {
-        let mut own: Vec<String> = facts.lasting_refusals.clone();
+        let mut own = [&facts.lasting_refusals[..], &facts.warnings].concat();
         if has_journals && !facts.is_journaled {
             own.push(format!("its history from before level 13 is not sealed yet, so {AT_RISK}"));
         }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_REQUIRE;
 use holdfast_api::{AccessSecret, ProblemType};
-use holdfast_node_access::{Identity, Keyring, Mode, PolicyDoc, Role, Root};
+use holdfast_node_access::{Identity, Keyring, Mode, PolicyDoc, Refused, ReplacedKey, Role, Root};
 use http::HeaderMap;
 use http::header::AUTHORIZATION;
 use http::request::Parts;
@@ -140,7 +140,7 @@ impl<P: Port> Gate<P> {
             Err(refusal) => {
                 // Mode `observe` serves this call, but treats the caller as anonymous. Staff are the exception: the audit log must
                 // record their orders even if they come in a batch, which mode `keys` would refuse.
-                let identity = keyring.identify(authorization, self.app.port.credential_time().0).ok();
+                let identity = self.identify(&keyring, authorization).ok();
                 let staff = identity.filter(|identity| matches!(identity, Identity::Key { role: Role::Merchant | Role::Door, .. }));
                 Who::observed(call, staff.unwrap_or(Identity::Nobody), Some(refusal))
             }
@@ -149,9 +149,20 @@ impl<P: Port> Gate<P> {
     }
 
     fn authorize(&self, keyring: &Keyring, call: &Call, authorization: Option<&[u8]>) -> Result<Identity, Refusal> {
-        let now = self.app.port.credential_time().0;
-        let identity = keyring.identify(authorization, now).map_err(Refusal::Credential)?;
+        let identity = self.identify(keyring, authorization).map_err(Refusal::Credential)?;
         if call.may.allows(&identity) { Ok(identity) } else { Err(Refusal::of(&identity, call.may)) }
+    }
+
+    pub(super) fn identify(&self, keyring: &Keyring, authorization: Option<&[u8]>) -> Result<Identity, Refused> {
+        match keyring.identify(authorization, self.app.port.credential_time().0) {
+            Err(Refused::NotYet | Refused::TooLong) => keyring.identify(authorization, self.app.port.latest_credential_time().0),
+            judged => judged,
+        }
+    }
+
+    /// The keys that a rotation has replaced, and that callers still use at this node.
+    pub fn replaced_keys(&self) -> Vec<ReplacedKey> {
+        self.policy.keyring(&self.app.port).replaced_in_use(self.app.port.credential_time().0)
     }
 
     /// Counts a request that mode `keys` would have refused.

@@ -73,6 +73,11 @@ impl<P: Port> Caller<P> {
         Ok(())
     }
 
+    /// See [`Gate::replaced_keys`].
+    pub(crate) fn replaced_keys(&self) -> Vec<holdfast_node_access::ReplacedKey> {
+        self.gate.replaced_keys()
+    }
+
     /// The caller as the author of a command, for the audit log. `None` in mode `open` and on public endpoints, where
     /// callers are anonymous.
     pub(crate) fn author(&self) -> Option<core::Who> {

@@ -5,6 +5,7 @@
 
 use axum::body::Body;
 use holdfast_api::paths;
+use holdfast_inventory::Stamp;
 use holdfast_node_access::{BadSignature, Identity, Keyring, Mode, Signature, check_digest};
 use http::header::AUTHORIZATION;
 use http::request::Parts;
@@ -50,7 +51,7 @@ impl<P: Port> Gate<P> {
             Ok(request)
         };
         let (head, body) = request.into_parts();
-        let (bearer, identity) = match signer(&keyring, &head, self.app.port.credential_time().0) {
+        let (bearer, identity) = match self.signer(&keyring, &head) {
             Ok(signer) => signer,
             Err(bad) => return refuse(Request::from_parts(head, body), bad),
         };
@@ -87,16 +88,18 @@ impl<P: Port> Gate<P> {
         }
         reply
     }
-}
 
-/// The `Authorization` header and the identity of the caller who signed `head`.
-fn signer(keyring: &Keyring, head: &Parts, now_ms: u64) -> Result<(HeaderValue, Identity), BadSignature> {
-    if head.headers.contains_key(AUTHORIZATION) {
-        return Err(BadSignature::WithBearer);
+    /// The `Authorization` header and the identity of the caller who signed `head`.
+    fn signer(&self, keyring: &Keyring, head: &Parts) -> Result<(HeaderValue, Identity), BadSignature> {
+        if head.headers.contains_key(AUTHORIZATION) {
+            return Err(BadSignature::WithBearer);
+        }
+        // A caller may date its signature by its own clock, or by cluster time.
+        let (port, read) = (&self.app.port, |now: Stamp| Signature::read(head, keyring, now.0));
+        let credential = keyring.signer(&read(port.credential_time()).or_else(|_| read(port.latest_credential_time()))?)?;
+        let mut bearer = HeaderValue::try_from(format!("Bearer {}", credential.reveal())).map_err(|_| BadSignature::Malformed)?;
+        bearer.set_sensitive(true);
+        let identity = self.identify(keyring, Some(bearer.as_bytes()))?;
+        Ok((bearer, identity))
     }
-    let credential = keyring.signer(&Signature::read(head, keyring, now_ms)?)?;
-    let mut bearer = HeaderValue::try_from(format!("Bearer {}", credential.reveal())).map_err(|_| BadSignature::Malformed)?;
-    bearer.set_sensitive(true);
-    let identity = keyring.identify(Some(bearer.as_bytes()), now_ms)?;
-    Ok((bearer, identity))
 }

@@ -49,6 +49,8 @@ metrics! {
         "Error answers to any call, by problem type. `apply-before-passed` counts requests whose `Apply-Before` had passed when they arrived: they are answered `overloaded`, but the caller's clock is the cause. So are those of `buyer-share`, whose buyer has too many at once.";
     ACCESS_REFUSALS = "holdfast_access_refusals_total", Counter, "reason",
         "Requests that were refused for their key or token. In mode `observe`, those that mode `keys` would have refused. By reason: `no-key`, `invalid-key`, `signature`, `role`, `other-buyer`, `standing`, or `stale` if the node could not prove that its access policy is current.";
+    REPLACED_KEYS = "holdfast_replaced_key_in_use", Gauge, "key, state",
+        "1 for each key that a rotation has replaced, and that callers have used at this node in the last five minutes. `state` is `ending` in the second half of its grace, and `ended` after it.";
     LIMIT_REFUSALS = "holdfast_limit_refusals_total", Counter, "rule",
         "Orders that a limit refused, by rule: `buyer`, `address`, `key`, `one-at-a-time` or `standing`. `delay` counts orders and reads that were shed, `buyer-share` requests beyond a buyer's share of the node.";
     UNREADABLE_FORWARDED = "holdfast_unreadable_forwarded_total", Counter, "",
@@ -139,6 +141,8 @@ metrics! {
         "Units in confirmed orders of the goods under a sale.";
     LINE_WAITING = "holdfast_line_waiting_places", Gauge, "sku",
         "Places that wait in the line of a SKU.";
+    CLOSED = "holdfast_sku_closed", Gauge, "sku",
+        "1 if goods or a sale are closed, paused or past their closing time, also by a sale above them, else 0.";
     LINE_AWAITS_NUMBER = "holdfast_line_awaits_number", Gauge, "sku",
         "1 from a line's `draw_at` until an operator enters its number, else 0. Nobody is served meanwhile.";
     PLACES = "holdfast_places", Gauge, "",
@@ -227,6 +231,8 @@ metrics! {
         "Log entries whose history this node lacks, and whose loss an operator has accepted.";
     SET_ASIDE = "holdfast_damaged_files", Gauge, "",
         "Damaged order logs and snapshots that starts have set aside in the data directory, until an operator removes them.";
+    MISSING_FILES = "holdfast_missing_files", Gauge, "",
+        "Files that were deleted from the data directory, and that the node has not written again yet. Without them it may not start.";
     ALARMS = "holdfast_other_alarms", Gauge, "",
         "This node's alarms in `holdfast status` that have no metric of their own, such as history that cannot be sealed.";
     DISK_USED = "holdfast_disk_used_bytes", Gauge, "",

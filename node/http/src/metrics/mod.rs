@@ -6,6 +6,7 @@
 mod admission;
 pub mod catalogue;
 mod counted;
+mod failures;
 mod labelled;
 mod listeners;
 mod process;
@@ -97,6 +98,7 @@ pub struct Metrics {
     /// Sessions that this node opened. See [`c::SESSIONS`].
     pub sessions: Counter,
     streaks: Mutex<refusals::Streaks>,
+    failures: Mutex<failures::Failures>,
     handle: PrometheusHandle,
 }
 
@@ -138,6 +140,7 @@ impl Metrics {
             probes: counter(&c::PROBES),
             sessions: counter(&c::SESSIONS),
             streaks: Mutex::default(),
+            failures: Mutex::default(),
             handle,
         })
     }

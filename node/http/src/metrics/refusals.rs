@@ -35,6 +35,7 @@ impl Metrics {
     /// Reads the counters. Call it at intervals of `WATCH_EVERY`.
     pub(crate) fn look_at_refusals(&self) {
         let page = self.handle.render();
+        locked(&self.failures).look(&page);
         let connections = (CONNECTIONS, holdfast_node_listen::refused_connections());
         let counts: Vec<(&str, u64)> =
             series(&page, catalogue::PROBLEMS.name).chain([connections, (NEWCOMERS, self.listeners.shed_connections())]).collect();

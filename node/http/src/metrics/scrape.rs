@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use holdfast_api::{CapacityUse, Monitor};
 use holdfast_inventory::{LogIndex, Millis, NodeId, Params};
+use holdfast_node_access::ReplacedKey;
 use holdfast_raft::Comparison;
 
 use super::catalogue::{Kind, Metric};
@@ -92,6 +93,10 @@ pub struct Scrape {
     pub history_lost: u64,
     /// The number of damaged order logs and snapshots kept in the data directory. See [`c::SET_ASIDE`].
     pub set_aside: usize,
+    /// The replaced keys that callers still use. See [`c::REPLACED_KEYS`].
+    pub replaced_keys: Vec<ReplacedKey>,
+    /// The number of deleted files that are not written again yet. See [`c::MISSING_FILES`].
+    pub missing_files: usize,
     /// The number of alarms that have no metric of their own. See [`c::ALARMS`].
     pub alarms: usize,
     /// How this node's digest compares with each member's digest. See [`c::DIGEST_AGREED`].
@@ -132,6 +137,8 @@ pub struct SkuNumbers {
     pub sku: Box<str>,
     /// Whether it is a sale.
     pub is_sale: bool,
+    /// Whether it takes no orders any more. See [`c::CLOSED`].
+    pub is_closed: bool,
     /// The total stock, or `None` if it is unlimited. See [`c::STOCK`].
     pub stock: Option<u64>,
     /// Units that buyers can still get in a sale, or `None` if they are unlimited. See [`c::SALE_AVAILABLE`].
@@ -209,6 +216,12 @@ impl Scrape {
     }
 
     fn render_checks(&self, page: &mut String) {
+        head(page, &c::REPLACED_KEYS);
+        for ReplacedKey { name, has_ended, .. } in &self.replaced_keys {
+            let state = if *has_ended { "ended" } else { "ending" };
+            line(page, format_args!("{}{{key=\"{}\",state=\"{state}\"}} 1", c::REPLACED_KEYS.name, escaped(name)));
+        }
+        single(page, &c::MISSING_FILES, self.missing_files);
         single(page, &c::ALARMS, self.alarms);
         for (metric, differs) in [(&c::DIGEST_AGREED, false), (&c::DIGEST_DIFFERS, true)] {
             head(page, metric);
@@ -272,6 +285,7 @@ impl Scrape {
         per_sku(page, &c::SALE_AVAILABLE, &sales, |sale| sale.offered);
         per_sku(page, &c::SALE_HELD, &sales, |sale| Some(sale.held));
         per_sku(page, &c::SALE_CONFIRMED, &sales, |sale| Some(sale.confirmed));
+        per_sku(page, &c::CLOSED, &self.skus, |sku| Some(sku.is_closed.into()));
         per_sku(page, &c::LINE_WAITING, &self.skus, |sku| sku.waiting.map(u64::from));
         per_sku(page, &c::LINE_AWAITS_NUMBER, &self.skus, |sku| sku.waiting.map(|_| sku.awaits_number.into()));
         per_sku(page, &c::FREE_SEATS, &self.skus, |sku| sku.free_seats);

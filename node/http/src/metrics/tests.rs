@@ -28,6 +28,7 @@ fn shown() -> String {
     let sku = SkuNumbers {
         sku: "tee-m".into(),
         is_sale: false,
+        is_closed: false,
         stock: Some(10),
         offered: Some(7),
         pool: 4,

@@ -21,7 +21,7 @@ use crate::app::App;
 use crate::capacities;
 use crate::gate::{Admitted, Arrival, Caller, Limited};
 use crate::planted::{self, Planted};
-use crate::port::{Port, Resource};
+use crate::port::Port;
 use crate::reply::{Reply, capacity_problems as room, problem, sale_problems};
 use crate::request::deadline::Deadline;
 use crate::request::{body, json, order_body};
@@ -188,8 +188,7 @@ pub(crate) fn refused<P: Port>(app: &App<P>, answer: &Answer) -> Reply {
         let seat_name = |sku, seat| app.names.seating(sku, || app.port.inventory()).and_then(|it| it.plan.name(seat)).unwrap_or_default();
         let reply = problem::of_refusal(refusal, index, stamp, |sku| app.names.of(sku, || app.port.inventory()), opens_at, seat_name);
         return match refusal {
-            Refusal::Capacity { of_buyer: false } if app.port.shortage() == Some(Resource::Disk) => reply.because(room::disks()),
-            Refusal::Capacity { of_buyer: false } if app.port.shortage().is_some() => reply.because(room::memory()),
+            Refusal::Capacity { of_buyer: false } if app.port.shortage().is_some() => reply.because(room::of_shortage(&app.port)),
             Refusal::Capacity { of_buyer: false } if entered::is_out_of_room(&app.port.inventory()) => {
                 reply.because(room::full(ProblemType::Capacity, &capacities::IMPORTS))
             }

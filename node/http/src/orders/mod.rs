@@ -104,6 +104,7 @@ endpoints! {
     CREATE_ORDERS = "createOrders" POST ORDERS_BATCH => batch::create_many {
         listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: takes::<NewOrders<'_>>(),
         answer: json::<BatchResults>(), sends: &[STAMP, DELIVERY, KEEP_ALIVE, RATE_LIMIT, RATE_POLICY],
+        counter: Some(|metrics| &metrics.orders),
     }
     /// Lists or searches orders, newest first.
     LIST_ORDERS = "listOrders" GET ORDERS => list::list_all | on api list::list_own {
@@ -129,7 +130,7 @@ endpoints! {
     /// Confirms many held orders. Each gets the answer of a single confirm.
     CONFIRM_ORDERS = "confirmOrders" POST ORDERS_CONFIRMS => confirms::confirm_many {
         listener: Both, may: Permission::Sell, headers: &[Header::ApplyBefore], body: takes::<Confirms<'_>>(),
-        answer: json::<BatchResults>(), sends: &[STAMP, DELIVERY, KEEP_ALIVE],
+        answer: json::<BatchResults>(), sends: &[STAMP, DELIVERY, KEEP_ALIVE], counter: Some(|metrics| &metrics.transitions),
     }
     /// Releases a held order, or some of its units: they go back to stock.
     RELEASE_ORDER = "releaseOrder" POST RELEASE => transition::release {

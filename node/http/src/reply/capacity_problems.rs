@@ -1,12 +1,14 @@
 //! The problems for reaching one of the cluster's capacities, such as its maximum number of orders. Each problem names the capacity in its
 //! field `rule`, and a remedy in its text.
 
-use holdfast_api::ProblemType;
+use holdfast_api::{Problem, ProblemType};
 use holdfast_inventory::MAX_PARTS_OF_BUYER;
 use holdfast_node_access::PolicyRefusal;
 
 use super::Reply;
 use crate::capacities::{self, Capacity};
+use crate::limits::SHORTAGE_WAIT_MS;
+use crate::port::{Port, Resource};
 
 /// The problem for reaching the limit of `capacity`. Its type `kind` is a parameter, because endpoints report this with different types,
 /// which must stay for compatibility.
@@ -19,13 +21,19 @@ pub(crate) fn full(kind: ProblemType, capacity: &Capacity) -> Reply {
     )
 }
 
-pub(crate) fn disks() -> Reply {
+/// The problem while disks or memory are short. A shortage may pass in a second, so the buyer waits only as long as it has lasted.
+pub(crate) fn of_shortage(port: &impl Port) -> Reply {
+    let reply = if port.shortage() == Some(Resource::Disk) { disks() } else { memory() };
+    reply.with(|problem| problem.retry_after_ms = Some(port.shortage_age().0.clamp(SHORTAGE_WAIT_MS.0, SHORTAGE_WAIT_MS.1)))
+}
+
+fn disks() -> Reply {
     let detail = "The disks of the cluster are nearly full. To make room, enlarge those that `holdfast status` names, or remove other files. \
                   Then repeat the same request.";
     named(ProblemType::Capacity, "disks", detail.to_owned())
 }
 
-pub(crate) fn memory() -> Reply {
+fn memory() -> Reply {
     let detail = "The memory of the cluster is nearly full. To make room, add memory where `holdfast status` says, or end other programs \
                   there. Then repeat the same request.";
     named(ProblemType::Capacity, "memory", detail.to_owned())
@@ -71,11 +79,12 @@ fn named(kind: ProblemType, rule: &str, detail: String) -> Reply {
 }
 
 impl Reply {
-    /// Replaces the detail and rule with those of `cause`. The state uses one refusal for several causes, which only the handler can tell
-    /// apart.
+    /// Replaces the detail, rule and least wait with those of `cause`. The state uses one refusal for several causes, which only the
+    /// handler can tell apart.
     #[must_use]
     pub(crate) fn because(self, cause: Self) -> Self {
-        self.with(|problem| (problem.detail, problem.rule) = (cause.problem.detail, cause.problem.rule))
+        let Problem { detail, rule, retry_after_ms, .. } = *cause.problem;
+        self.with(|problem| (problem.detail, problem.rule, problem.retry_after_ms) = (detail, rule, retry_after_ms))
     }
 }
 

@@ -126,11 +126,12 @@ impl Reply {
     }
 
     /// Sets `retry_after_ms` if a retry may help, with a random extra wait derived from `jitter`. A problem from a rate limit keeps its
-    /// own, exact time, and `overloaded` may bring its own least time.
+    /// own, exact time, and `overloaded` and `capacity` may bring their own least time.
     #[must_use]
     pub(crate) fn with_retry_after(mut self, jitter: u16) -> Self {
         if let Some(least) = least_wait_ms(self.kind).filter(|_| self.allowance.is_none()) {
-            let least = self.problem.retry_after_ms.filter(|_| self.kind == ProblemType::Overloaded).unwrap_or(least);
+            let may_bring = matches!(self.kind.released(), Some(ProblemType::Overloaded | ProblemType::Capacity));
+            let least = self.problem.retry_after_ms.filter(|_| may_bring).unwrap_or(least);
             self.problem.retry_after_ms = Some(least + least * u64::from(jitter) / u64::from(u16::MAX));
         }
         self

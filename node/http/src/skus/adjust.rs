@@ -5,7 +5,7 @@ use axum::response::Response;
 use holdfast_api::headers::IDEMPOTENCY_REPLAYED;
 use holdfast_api::limits::{MAX_STOCK, MAX_TEXT_CHARS};
 use holdfast_api::{NewAdjustment, ProblemType};
-use holdfast_inventory::{AdjustStock, Command, SkuId};
+use holdfast_inventory::{AdjustStock, Command, Sku, SkuId};
 use http::{HeaderValue, StatusCode};
 
 use super::settings::check_text;
@@ -32,7 +32,8 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let sku = command::named(caller, name).await?;
     let done = if let Some(delta) = body.delta {
         let adjust = AdjustStock { sku, delta, reason: body.reason.into(), reference: body.reference.map(Into::into), key: key.into() };
-        command::run(caller, name, Command::AdjustStock(adjust)).await.map_err(|refusal| explain(caller, sku, refusal))?
+        let done = command::run(caller, name, Command::AdjustStock(adjust)).await;
+        done.map_err(|refusal| explain(caller, sku, unless_free(caller, (name, sku), delta, refusal)))?
     } else if let Some(stock) = body.stock {
         set_stock::run(caller, (name, sku), stock, body, &key).await?
     } else {
@@ -44,6 +45,22 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let mut response = reply::replayed(caller, &done)?;
     response.headers_mut().insert(IDEMPOTENCY_REPLAYED, HeaderValue::from_static("true"));
     Ok(response)
+}
+
+/// The state removes units only from the pool, so it also refuses while free units are in the slice of a node that has not returned them,
+/// such as a dead one. That refusal is not final: the leader is about to reclaim them.
+fn unless_free<P: Port>(caller: &Caller<P>, (name, sku): (&str, SkuId), delta: i64, refusal: Reply) -> Reply {
+    let free = caller.port.inventory().sku(sku).map(Sku::available);
+    match free.filter(|_| refusal.kind == ProblemType::AdjustmentRefused) {
+        None => refusal,
+        Some(free) if free >= delta.unsigned_abs() => {
+            let detail = format!("Enough units of {name} are free, but a node has not returned its share yet. Repeat the request.");
+            Reply::new(ProblemType::Refilling, detail).with(|problem| problem.sku = Some(name.to_owned()))
+        }
+        Some(free) => refusal.with(|problem| {
+            (problem.takeable, problem.detail) = (Some(free), format!("Only {free} units of {name} are free. Remove fewer.").into());
+        }),
+    }
 }
 
 /// Rewords the refusal of an adjustment if the SKU's stock is unlimited. Such stock is stored as the maximum, so the state refuses an

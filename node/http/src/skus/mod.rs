@@ -75,6 +75,7 @@ endpoints! {
         headers: &[Header::Key, Header::IfMatchOptional], body: takes::<NewAdjustment>(), answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, REPLAYED],
         problems: &[
             P::IdempotencyKeyRequired, P::UnknownSku, P::Stale, P::IdempotencyKeyReused, P::AdjustmentRefused, P::Capacity, P::OlderMember,
+            P::Refilling,
         ],
         newer_problems: &[K::SeatTaken, K::UnknownSeat, K::NoPlan, K::StockStale],
     }

@@ -62,7 +62,9 @@ async fn full_disks_and_memory_are_not_blamed_on_the_cap_nor_a_wrong_value_on_th
         *shop.node.shortage.lock().unwrap() = Some(resource);
         for request in [order("k", &one("ann")), join("ann")] {
             refuse_next(&shop, Refusal::Capacity { of_buyer: false });
-            assert_eq!(refusal(&shop.api(request).await), (503, "capacity", rule));
+            let refused = shop.api(request).await;
+            assert_eq!(refusal(&refused), (503, "capacity", rule));
+            assert!((1_000..=2_000).contains(&refused.body["retry_after_ms"].as_u64().unwrap()), "the shortage has just begun");
         }
     }
     assert!(worries(&shop).await.1.to_string().contains("new orders are refused for lack of memory"));

@@ -75,6 +75,12 @@ impl Config {
         self.members.iter().find(|member| member.id == node)
     }
 
+    /// Whether `holdfast dev` may have written it. Those of `init`, `setup` and the chart never pass, whatever their name.
+    pub fn is_of_dev(&self) -> bool {
+        let is_local = self.members.iter().all(|member| member.peer.starts_with("127.0.0.1:"));
+        self.cluster.name == "dev" && is_local && !self.tls.only && !self.access.required
+    }
+
     /// The replicated parameters of a new cluster.
     pub fn params(&self) -> Params {
         let (stock, orders) = (&self.stock, &self.orders);

@@ -13,6 +13,8 @@ pub struct OrdersSection {
     pub max_waiting: u32,
     /// Whether this node's lack of memory counts towards stopping new orders. Its alarm does not depend on this.
     pub reserve_memory: bool,
+    /// Most memory that one node may take, for a limit that the kernel hides from it. 0 for none.
+    pub memory_limit_bytes: u64,
     /// How long an order is held before it expires, if its SKU has no hold time of its own. Read when the cluster is created;
     /// `holdfast settings set` changes it later.
     pub default_hold_ttl_ms: Millis,
@@ -57,6 +59,7 @@ impl Default for OrdersSection {
             request_ttl_ms: Millis(2_000),
             max_waiting: 65_536,
             reserve_memory: true,
+            memory_limit_bytes: 0,
             default_hold_ttl_ms: params.default_hold_ttl,
             max_hold_ttl_ms: params.max_hold_ttl,
             idempotency_ttl_ms: params.idempotency_ttl,

@@ -156,6 +156,9 @@ fn orders(config: &Config) -> Checked {
     let orders = &config.orders;
     within("orders.request_ttl_ms", orders.request_ttl_ms.0, 10, 60_000)?;
     at_least("orders.max_waiting", orders.max_waiting.into(), 1)?;
+    if orders.memory_limit_bytes > 0 {
+        at_least("orders.memory_limit_bytes", orders.memory_limit_bytes, crate::limits::LEAST_MEMORY_LIMIT_BYTES)?;
+    }
     // This also validates the replicated parameters of [stock]. The state applies the same bounds to later changes.
     config.params().check().map_err(|flaw| Flaw::new(flaw.key(), flaw.to_string()))
 }

@@ -10,6 +10,7 @@ use holdfast_node_process::locks::locked;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::message::{Message, NodeReport, Refill, Reply};
+use super::peer_reports::NO_WALL;
 use super::readiness::lossy_link_to_leader;
 use super::{AppliedReadIndex, Runtime, limits};
 
@@ -212,7 +213,7 @@ impl Runtime {
         Some(NodeReport {
             report,
             refills,
-            wall: self.clock.wall(),
+            wall: self.clock.vouched_wall().unwrap_or(NO_WALL),
             asked: self.asked.swap(false, Ordering::AcqRel),
             version: env!("CARGO_PKG_VERSION").into(),
         })

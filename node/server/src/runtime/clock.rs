@@ -6,10 +6,12 @@
 //! Every order reads cluster time twice, on any thread. So readers take no mutex: they copy the value from a sequence lock, and spin only
 //! while a writer is storing a new one.
 
+mod credentials;
 pub(super) mod keeper;
 #[cfg(feature = "simulation")]
 pub(crate) mod simulated;
 mod test_clock;
+mod time_service;
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -22,6 +24,7 @@ use holdfast_node_process::locks::locked;
 use holdfast_raft::StampSource;
 use tokio::time::Instant;
 
+use self::time_service::Trust;
 use super::steering::{Steered, Steering};
 
 /// Maximum drift between two nodes' hardware clocks, in parts per million. A generous bound.
@@ -37,6 +40,9 @@ pub(crate) struct Clock {
     wall_offset_ms: i64,
     /// How far the test clock of `holdfast dev` has advanced the wall clock.
     advanced_ms: AtomicU64,
+    /// What a majority of the wall clocks says that the time was at `began`. 0 while cluster time is close to them.
+    agreed_start_ms: AtomicU64,
+    trust: AtomicCell<Trust>,
     inner: AtomicCell<Inner>,
     /// Held while `inner` is changed, so that no change is lost.
     changing: Mutex<()>,
@@ -64,7 +70,8 @@ impl Clock {
         let began = Instant::now();
         let steering = Steering::new(Stamp(0), MonotonicTime(0));
         let inner = AtomicCell::new(Inner { steering, leads: false, reading: None });
-        Self { began, wall_offset_ms, advanced_ms: AtomicU64::new(0), inner, changing: Mutex::new(()) }
+        let (agreed_start_ms, trust) = (AtomicU64::new(0), AtomicCell::new(Trust::Given));
+        Self { began, wall_offset_ms, advanced_ms: AtomicU64::new(0), agreed_start_ms, trust, inner, changing: Mutex::new(()) }
     }
 
     fn change<R>(&self, change: impl FnOnce(&mut Inner) -> R) -> R {
@@ -92,12 +99,6 @@ impl Clock {
 
     fn advance_wall_to(&self, target: Stamp) {
         self.advanced_ms.fetch_max(target.0.saturating_sub(self.real_wall().0), Ordering::AcqRel);
-    }
-
-    /// Cluster time, or real time once a test clock has advanced: the shop under test still signs its tokens by its own clock.
-    pub(crate) fn for_credentials(&self) -> Stamp {
-        let now = self.cluster().now;
-        if self.advanced_ms.load(Ordering::Acquire) == 0 { now } else { self.real_wall() }
     }
 
     fn real_wall(&self) -> Stamp {

@@ -1,7 +1,7 @@
 //! The facts that each node reports about its configuration and its machine. The commands `status` and `doctor` evaluate them; nothing here
 //! raises an alarm.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -43,6 +43,12 @@ impl Runtime {
         facts.read()
     }
 
+    /// A sentence for each replaced key that is still in use here, and that has ended or has not.
+    pub(super) fn replaced_keys(&self, has_ended: bool) -> Vec<String> {
+        let keys = self.gate.get().and_then(Weak::upgrade).map(|gate| gate.replaced_keys()).unwrap_or_default();
+        keys.iter().filter(|key| key.has_ended == has_ended).map(ToString::to_string).collect()
+    }
+
     /// The answer to [`Message::Facts`].
     pub(super) async fn sent_facts(&self, raft: &RaftNode) -> Reply {
         let facts = self.own_facts(raft).await;
@@ -62,6 +68,7 @@ impl Runtime {
         facts.disk_reserve_bytes = self.space_view().reserve_bytes;
         facts.memory_room_orders = locked(&self.memory).room.map(MemoryRoom::further_orders);
         facts.lasting_refusals = self.metrics.lasting_refusals();
+        facts.warnings = self.replaced_keys(false);
         if let Some(tls) = self.metrics.listeners.tls() {
             (facts.certificate_ends_at, facts.tls_files_unusable) = (Some(tls.expires), tls.has_unusable_files);
             facts.certificate_alarm_at = Some(tls.alarm_at);

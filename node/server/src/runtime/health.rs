@@ -17,7 +17,7 @@ use tokio::time::timeout;
 use super::Runtime;
 use super::message::{Message, Reply};
 use super::superseded::meeting_alarm;
-use crate::disk_space::{directory_alarm, snapshot_alarm};
+use crate::disk_space::{inode_alarm, snapshot_alarm};
 
 impl Runtime {
     /// What each member says about itself, ordered by id. Waits at most `within` for each.
@@ -60,6 +60,7 @@ impl Runtime {
     /// The alarms that only this node can detect, as texts for operators.
     async fn own_alarms(&self, raft: &RaftNode) -> Vec<String> {
         let mut alarms = self.other_alarms(raft).await;
+        alarms.extend(self.metrics.failure_alarms().into_iter().chain(self.replaced_keys(true)));
         alarms.extend(locked(&self.memory).alarm());
         alarms.extend(meeting_alarm(raft).into_iter().chain(self.link_alarms(raft)));
         alarms.extend(Self::comparisons(raft).into_iter().filter_map(|compared| self.alarm_of(compared)));
@@ -85,11 +86,12 @@ impl Runtime {
     /// The alarms that have no metric of their own.
     pub(super) async fn other_alarms(&self, raft: &RaftNode) -> Vec<String> {
         let mut alarms = raft.alarms();
+        alarms.extend(raft.files_alarm().into_iter().chain(self.clock.alarm()));
         // Simulated disks are not in the file system.
         if !cfg!(feature = "simulation") {
             let data = self.config.data.clone();
             alarms.extend(
-                holdfast_raft::blocking(move || [directory_alarm(&data), snapshot_alarm(&data)])
+                holdfast_raft::blocking(move || [inode_alarm(&data), snapshot_alarm(&data)])
                     .await
                     .unwrap_or_default()
                     .into_iter()

@@ -107,3 +107,18 @@ pub const COMPARE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// A backup counts as sharing the node's disk for this long after it has said so. Its rounds are at most two minutes apart.
 pub const SHARED_DISK_KNOWN: Duration = Duration::from_mins(5);
+
+/// After a start, a wall clock that is this far ahead of cluster time counts only if no time service calls it unsynchronized.
+pub const LARGE_JUMP: Millis = Millis(5 * 60_000);
+/// A node waits at most this long for its time service.
+pub const TIME_SERVICE_WAIT: Duration = Duration::from_mins(2);
+/// Interval at which a waiting node asks its time service.
+pub const TIME_SERVICE_LOOK: Duration = Duration::from_secs(1);
+/// Interval at which a node that has stopped waiting asks, to end its alarm.
+pub const TIME_SERVICE_LATER_LOOK: Duration = Duration::from_secs(15);
+/// Longest wait for the answer of `timedatectl`.
+pub const TIME_SERVICE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Credentials also follow the voters' wall clocks if cluster time is further from them than this.
+pub const CREDENTIAL_SKEW: Millis = Millis(5_000);
+/// Interval at which a node compares the two.
+pub const CREDENTIAL_LOOK: Duration = Duration::from_secs(2);

@@ -107,6 +107,8 @@ pub struct RuntimeConfig {
     pub data: std::path::PathBuf,
     /// Added to the wall clock, to simulate clock faults in tests.
     pub wall_offset_ms: i64,
+    /// Whether a restarted node asks its time service before it lets cluster time jump.
+    pub asks_time_service: bool,
     /// The replicated parameters that the configuration file sets explicitly, each with the file's value.
     pub named_params: Vec<(&'static str, u64)>,
     /// The shortest election timeout. Only reported to operators.
@@ -268,6 +270,11 @@ impl Runtime {
         }
         // The Desk did not see the entries that were applied so far, so it starts from the current state.
         self.desk_reloaded();
+        // A new cluster has no time that a jump could spoil.
+        if self.config.asks_time_service && desk.incarnation.0 > 1 {
+            self.await_time_service();
+        }
+        self.spawn(Self::run_credential_time(Arc::clone(self)));
         self.spawn(Self::run_superseded(Arc::clone(self)));
         self.spawn(Self::run_alarm(Arc::clone(self)));
         self.spawn(Self::run_proposer(Arc::clone(self), intake.proposals));

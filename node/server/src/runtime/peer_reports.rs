@@ -6,6 +6,9 @@ use holdfast_inventory::{LogIndex, Millis, MonotonicTime, NodeId, SkuId, Stamp};
 
 use super::limits;
 
+/// The wall clock in the report of a member that does not vouch for it. A leader of an older build takes it for a clock that is behind.
+pub(super) const NO_WALL: Stamp = Stamp(0);
+
 /// The last reports of the members.
 #[derive(Debug, Default)]
 pub(crate) struct PeerReports {
@@ -33,8 +36,8 @@ impl PeerReport {
     /// it may have been set in between, and all other clocks would then seem to have moved with it.
     ///
     /// A report that was delayed shows a clock that is behind, so the later of the last two readings counts.
-    pub(crate) fn wall_at(&self, now: MonotonicTime) -> Stamp {
-        self.wall.max(self.wall_before) + now.since(self.at)
+    pub(crate) fn wall_at(&self, now: MonotonicTime) -> Option<Stamp> {
+        (self.wall != NO_WALL).then(|| self.wall.max(self.wall_before) + now.since(self.at))
     }
 }
 
@@ -62,14 +65,16 @@ mod tests {
     /// Records a report at `ms`, and returns the clock that the leader then assumes.
     fn after(reports: &mut PeerReports, ms: u64, wall: u64) -> u64 {
         reports.record(NodeId(2), MonotonicTime(ms * 1_000), LogIndex(1), Stamp(wall), String::new());
-        reports.last[&NodeId(2)].wall_at(MonotonicTime(ms * 1_000)).0
+        reports.last[&NodeId(2)].wall_at(MonotonicTime(ms * 1_000)).unwrap().0
     }
 
     #[test]
     fn another_nodes_clock_does_not_follow_this_nodes_wall_clock() {
         let mut reports = PeerReports::default();
         assert_eq!(after(&mut reports, 2_000, 1_000_000), 1_000_000);
-        assert_eq!(reports.last[&NodeId(2)].wall_at(MonotonicTime(5_500_000)), Stamp(1_003_500));
+        assert_eq!(reports.last[&NodeId(2)].wall_at(MonotonicTime(5_500_000)), Some(Stamp(1_003_500)));
+        reports.record(NodeId(2), MonotonicTime(6_000_000), LogIndex(1), NO_WALL, String::new());
+        assert_eq!(reports.last[&NodeId(2)].wall_at(MonotonicTime(6_000_000)), None);
     }
 
     #[test]

@@ -118,7 +118,11 @@ impl Port for Serving {
     }
 
     fn credential_time(&self) -> Stamp {
-        self.runtime.clock.for_credentials()
+        self.runtime.clock.for_credentials()[0]
+    }
+
+    fn latest_credential_time(&self) -> Stamp {
+        self.runtime.clock.for_credentials()[1]
     }
 
     fn node(&self) -> NodeId {
@@ -163,6 +167,10 @@ impl Port for Serving {
 
     fn shortage(&self) -> Option<Resource> {
         self.runtime.shortage()
+    }
+
+    fn shortage_age(&self) -> Millis {
+        self.runtime.shortage_age()
     }
 
     fn admission(&self) -> &Admission {

@@ -39,7 +39,8 @@ impl Runtime {
             return Err(format!("there is no leader: {}", raft.why_no_leader()));
         }
         if self.clock.is_settling() {
-            return Err("this leader has no cluster time yet: it waits for the wall clocks of a majority of the voters".into());
+            let waits = "it waits for the wall clocks of a majority of the voters, which wait up to two minutes for their time services";
+            return Err(format!("this leader has no cluster time yet: {waits}"));
         }
         if !self.has_recent_read_index() {
             let is_behind = self.is_behind.load(Ordering::Acquire);

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::{Level, NodeId};
+use holdfast_inventory::{Level, Millis, MonotonicTime, NodeId};
 use holdfast_node_http::port::Resource;
 use holdfast_node_process::locks::locked;
 use serde::{Deserialize, Serialize};
@@ -34,6 +34,7 @@ pub(super) struct Space {
     stopped_for: Option<Resource>,
     /// The same at the check before, for the refusals that are still on their way when orders resume.
     was_stopped_for: Option<Resource>,
+    stopped_at: Option<MonotonicTime>,
 }
 
 /// What the leader knows about one resource of the members. Nodes exchange this type, so its layout is frozen: never add a field.
@@ -148,6 +149,9 @@ impl Runtime {
         let (before, shortage) = {
             let space = &mut *locked(&self.space);
             (space.was_stopped_for, space.stopped_for) = (space.stopped_for, space.shortage(voters));
+            if space.was_stopped_for.is_none() {
+                space.stopped_at = Some(self.clock.moment());
+            }
             (space.was_stopped_for, space.stopped_for)
         };
         if shortage == before {
@@ -165,6 +169,11 @@ impl Runtime {
     pub(super) fn shortage(&self) -> Option<Resource> {
         let space = locked(&self.space);
         space.stopped_for.or(space.was_stopped_for)
+    }
+
+    /// How long new orders have been refused, while they are.
+    pub(super) fn shortage_age(&self) -> Millis {
+        locked(&self.space).stopped_at.map_or(Millis(0), |at| self.clock.moment().since(at))
     }
 
     /// Answers [`Message::Space`] and [`Message::Memory`].

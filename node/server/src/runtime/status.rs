@@ -49,6 +49,7 @@ impl Runtime {
             used_bytes,
             free_bytes,
             set_aside: self.set_aside().await.len(),
+            missing_files: raft.missing_files(),
             alarms: self.other_alarms(raft).await.len(),
             comparisons: Self::comparisons(raft),
             space: self.space_view(),
@@ -110,7 +111,7 @@ impl Runtime {
                 node,
                 is_alive: report.is_some() || node == self.config.node,
                 lag: report.map(|report| committed.0.saturating_sub(report.applied.0)),
-                clock_offset_ms: report.zip(cluster).map(|(report, cluster)| offset_ms(report.wall_at(now), cluster)),
+                clock_offset_ms: report.and_then(|report| Some(offset_ms(report.wall_at(now)?, cluster?))),
                 version: report.map(|report| report.version.clone()),
             }
         };

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use holdfast_api::Time;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::monitor;
 use holdfast_node_cli::whole_file::sync_folder;
@@ -28,6 +29,21 @@ pub(crate) struct Started {
     pub(crate) set_aside: Vec<PathBuf>,
     pub(crate) host_name: String,
     pub(crate) copies_offsite: bool,
+}
+
+/// How far the continuous backup of a machine reaches.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Kept {
+    pub(crate) cluster: String,
+    pub(crate) index: u64,
+    pub(crate) as_of: Time,
+}
+
+/// None if this machine has no backup that can be read. Reads only the heads of its files. Blocks.
+pub(crate) fn kept() -> Option<Kept> {
+    let folder = Folder::read(Path::new(FOLDER)).ok()?;
+    let (cluster, index) = (folder.cluster().ok()??, folder.reach()?);
+    Some(Kept { cluster: cluster.to_string(), index: index.0, as_of: Time(folder.state_at(index).ok()??.clock.0) })
 }
 
 /// Variables that `environment` does not set stay. A needless restart would break a base off.

@@ -36,6 +36,8 @@ pub(crate) enum Step {
     Renew { key: Option<Vec<u8>> },
     /// Starts the continuous backup, and returns [`backup::Started`].
     BackUp { cluster: String, environment: String },
+    /// Returns how far the machine's continuous backup reaches, as [`backup::Kept`], if it has one.
+    FindBackup,
     /// Installs a restored node, whose data follows the line. Without `data` it only checks that it could.
     Receive { node: NodeId, files: Files, data: Option<Vec<data::Entry>> },
 }
@@ -87,6 +89,7 @@ pub(crate) async fn run() -> Result<(), Failure> {
         Step::Start { node, restarts } => answer(service::enable(&service::unit(node), restarts)),
         Step::Renew { key } => answer(renewal::set(key)),
         Step::BackUp { cluster, environment } => answer(backup::start(&cluster, &environment)),
+        Step::FindBackup => answer(Ok(backup::kept())),
         Step::Receive { node, files, data } => {
             let files = files.checked()?;
             data::require_vacant(node, &files)?;

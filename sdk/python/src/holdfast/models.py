@@ -1413,6 +1413,8 @@ class NodeFacts(Model):
     """Whether its certificate or key file has changed and cannot be used, so that it would not start again."""
     tls_only: bool | None = None
     """Whether its HTTP listeners refuse plain requests."""
+    warnings: list[str] = field(default_factory=list)
+    """What else may stop its callers soon, as sentences, such as a replaced key that is still in use. Empty before release 0.8.0."""
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -192,6 +192,7 @@ impl Port for Arc<Fake> {
             used_bytes: 1,
             free_bytes: 2,
             set_aside: 0,
+            missing_files: 0,
             alarms: 0,
             comparisons: Vec::new(),
             space: holdfast_api::Space::default(),

@@ -80,8 +80,8 @@ impl Runtime {
     fn measure(&self, raft: &RaftNode) -> Vec<Measured> {
         let members = raft.status().members;
         let (reports, now) = (locked(&self.reports), self.clock.moment());
-        let reported = |node| reports.recent(node, now).map(|report| report.wall_at(now));
-        let wall = |node| if node == self.config.node { Some(self.clock.wall()) } else { reported(node) };
+        let reported = |node| reports.recent(node, now).and_then(|report| report.wall_at(now));
+        let wall = |node| if node == self.config.node { self.clock.vouched_wall() } else { reported(node) };
         members.iter().map(|(node, member)| (*node, member.voter, wall(*node))).collect()
     }
 }
