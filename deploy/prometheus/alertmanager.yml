@@ -18,6 +18,13 @@ route:
       group_wait: 5s
       group_interval: 1m
 
+# The page names these causes, so they open no tickets of their own.
+inhibit_rules:
+  - source_matchers: [alertname="HoldfastNotSelling"]
+    target_matchers:
+      - alertname=~"Holdfast(MajorityLost|NoLeader|NothingSells|NothingCommits|OrdersStopped|CapacityFull|RequestsFail|NodeNotReady|StrandedUnits)"
+    equal: [job, cluster]
+
 receivers:
   - name: page
     webhook_configs: [{ url: "PAGE_URL" }]

@@ -31,7 +31,7 @@ tests:
       - eval_time: 2m
         alertname: HoldfastNodeNotReady
         exp_alerts:
-          - exp_labels: {severity: page, node: "4", member: "4", instance: d, job: holdfast}
+          - exp_labels: {severity: ticket, node: "4", member: "4", instance: d, job: holdfast}
             exp_annotations: {summary: "Node 4 is meant to sell, but cannot take orders.", manual: "docs/operating/alerts.md#holdfastnodenotready"}
       - {eval_time: 2m, alertname: HoldfastVoterNotScraped, exp_alerts: []}
   # Node 4 has replaced node 2 at its address, and the target kept its label. It is unready, and dies after 3 minutes; node 3 after 10.
@@ -50,7 +50,7 @@ tests:
       - eval_time: 2m
         alertname: HoldfastNodeNotReady
         exp_alerts:
-          - exp_labels: {severity: page, node: "2", member: "4", instance: b, job: holdfast}
+          - exp_labels: {severity: ticket, node: "2", member: "4", instance: b, job: holdfast}
             exp_annotations: {summary: "Node 4 is meant to sell, but cannot take orders.", manual: "docs/operating/alerts.md#holdfastnodenotready"}
       - eval_time: 9m
         alertname: HoldfastNodeDown
@@ -62,7 +62,7 @@ tests:
       - eval_time: 11m
         alertname: HoldfastMajorityLost
         exp_alerts:
-          - exp_labels: {severity: page, job: holdfast}
+          - exp_labels: {severity: ticket, job: holdfast}
             exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
   # Voter 3 and learner 4 have no target, and node 2 is down.
   - interval: 1m
@@ -93,7 +93,7 @@ tests:
       - eval_time: 2m
         alertname: HoldfastMajorityLost
         exp_alerts:
-          - exp_labels: {severity: page, job: holdfast}
+          - exp_labels: {severity: ticket, job: holdfast}
             exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
   # The standby, node 4, goes down in a quiet shop at minute 2, and is back at minute 8. Node 2 is a little behind in a large sale.
   - interval: 30s
@@ -111,6 +111,7 @@ tests:
   # A continuous backup stops at minute 0, and goes on at minute 10.
   - interval: 1m
     input_series:
+      - {series: 'up{job="holdfast",node="1"}', values: '1x30'}
       - {series: 'holdfast_last_backup_timestamp_seconds{node="1"}', values: '0x9 600+60x5'}
       - {series: 'holdfast_level{node="1"}', values: '12x15'}
     alert_rule_test:
@@ -126,6 +127,7 @@ tests:
   # At level 11 the last base is three hours old at minute 5. From minute 10 on it is an hour old.
   - interval: 1m
     input_series:
+      - {series: 'up{job="holdfast",node="1"}', values: '1x30'}
       - {series: 'holdfast_last_backup_timestamp_seconds{node="1"}', values: '-10500x9 -3000x5'}
       - {series: 'holdfast_level{node="1"}', values: '11x15'}
     alert_rule_test:
@@ -202,7 +204,7 @@ tests:
       - eval_time: 6m
         alertname: HoldfastCapacityFull
         exp_alerts:
-          - exp_labels: {severity: page, capacity: orders}
+          - exp_labels: {severity: ticket, capacity: orders}
             exp_annotations:
               summary: "Buyers are refused, because the capacity `orders` is full."
               manual: "docs/operating/alerts.md#holdfastcapacityfull"
@@ -222,7 +224,7 @@ tests:
       - eval_time: 2m
         alertname: HoldfastMajorityLost
         exp_alerts:
-          - exp_labels: {severity: page, job: holdfast}
+          - exp_labels: {severity: ticket, job: holdfast}
             exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
   # Node 1 gets no history, until the gap is accepted. Node 2 fetches it after damage.
   - interval: 30s
@@ -246,6 +248,7 @@ tests:
   # Node 1 loses 100 MB a minute and node 2 one; then orders stop.
   - interval: 1m
     input_series:
+      - {series: 'up{job="holdfast",node="1"}', values: '1x30'}
       - {series: 'holdfast_disk_free_bytes{node="1"}', values: '20000000000-100000000x30'}
       - {series: 'holdfast_disk_free_bytes{node="2"}', values: '20000000000-1000000x30'}
       - {series: 'holdfast_disk_reserve_bytes{node="1"}', values: '100000000x30'}
@@ -261,7 +264,7 @@ tests:
       - eval_time: 22m
         alertname: HoldfastOrdersStopped
         exp_alerts:
-          - exp_labels: {severity: page}
+          - exp_labels: {severity: ticket}
             exp_annotations: {summary: "New orders are refused, because disks or memory are nearly full.", manual: "docs/operating/alerts.md#holdfastordersstopped"}
   # Node 1's clock is an hour ahead. From minute 5 node 3 is down, and from minute 10 all clocks agree and cluster time is ahead.
   - interval: 1m
@@ -284,7 +287,7 @@ tests:
       - eval_time: 9m
         alertname: HoldfastClocksDisagree
         exp_alerts:
-          - exp_labels: {severity: page, job: holdfast}
+          - exp_labels: {severity: ticket, job: holdfast}
             exp_annotations:
               summary: "No majority of the voters' clocks agrees, so cluster time may be wrong."
               manual: "docs/operating/alerts.md#holdfastclocksdisagree"
@@ -306,14 +309,14 @@ tests:
       - eval_time: 1m
         alertname: HoldfastNoLeader
         exp_alerts:
-          - exp_labels: {severity: page, job: holdfast}
+          - exp_labels: {severity: ticket, job: holdfast}
             exp_annotations:
               summary: "The cluster has no leader and cannot sell."
               manual: "docs/operating/alerts.md#holdfastnoleader"
       - eval_time: 1m
         alertname: HoldfastNothingCommits
         exp_alerts:
-          - exp_labels: {severity: page, job: holdfast}
+          - exp_labels: {severity: ticket, job: holdfast}
             exp_annotations:
               summary: "Orders are waiting, but nothing commits: the leader reaches no majority, or its disks hang."
               manual: "docs/operating/alerts.md#holdfastnothingcommits"
@@ -335,18 +338,18 @@ tests:
       - eval_time: 2m
         alertname: HoldfastMajorityLost
         exp_alerts:
-          - exp_labels: {severity: page, job: holdfast-east}
+          - exp_labels: {severity: ticket, job: holdfast-east}
             exp_annotations:
               summary: "Half of the voters or more are down. The cluster cannot sell."
               manual: "docs/operating/alerts.md#holdfastmajoritylost"
       - eval_time: 4m
         alertname: HoldfastMajorityLost
         exp_alerts:
-          - exp_labels: {severity: page, job: holdfast-east}
+          - exp_labels: {severity: ticket, job: holdfast-east}
             exp_annotations:
               summary: "Half of the voters or more are down. The cluster cannot sell."
               manual: "docs/operating/alerts.md#holdfastmajoritylost"
-          - exp_labels: {severity: page, job: west}
+          - exp_labels: {severity: ticket, job: west}
             exp_annotations: {summary: "Half of the voters or more are down. The cluster cannot sell.", manual: "docs/operating/alerts.md#holdfastmajoritylost"}
   # The memory of a small node fills, and then orders stop.
   - interval: 1m
@@ -360,13 +363,13 @@ tests:
       - eval_time: 3m
         alertname: HoldfastMemoryLow
         exp_alerts:
-          - exp_labels: {severity: page, node: "1"}
+          - exp_labels: {severity: ticket, node: "1"}
             exp_annotations: {summary: "Node 1 has only 256MiB of memory left. New orders may stop soon.", manual: "docs/operating/alerts.md#holdfastmemorylow"}
       - {eval_time: 3m, alertname: HoldfastOrdersStopped, exp_alerts: []}
       - eval_time: 5m
         alertname: HoldfastOrdersStopped
         exp_alerts:
-          - exp_labels: {severity: page}
+          - exp_labels: {severity: ticket}
             exp_annotations: {summary: "New orders are refused, because disks or memory are nearly full.", manual: "docs/operating/alerts.md#holdfastordersstopped"}
   # Node 1 runs out of memory and file descriptors at minute 3. So does a program that is no node.
   - interval: 1m
@@ -384,14 +387,14 @@ tests:
       - eval_time: 5m
         alertname: HoldfastMemoryLow
         exp_alerts:
-          - exp_labels: {severity: page, node: "1"}
+          - exp_labels: {severity: ticket, node: "1"}
             exp_annotations:
               summary: "Node 1 has only 256MiB of memory left. New orders may stop soon."
               manual: "docs/operating/alerts.md#holdfastmemorylow"
       - eval_time: 5m
         alertname: HoldfastFileDescriptorsLow
         exp_alerts:
-          - exp_labels: {severity: page, node: "1"}
+          - exp_labels: {severity: ticket, node: "1"}
             exp_annotations:
               summary: "Node 1 uses or reserves 90% of its file descriptors."
               manual: "docs/operating/alerts.md#holdfastfiledescriptorslow"
@@ -459,7 +462,7 @@ tests:
       - eval_time: 3m
         alertname: HoldfastNothingSells
         exp_alerts:
-          - exp_labels: {severity: page}
+          - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "No node takes orders."
               manual: "docs/operating/alerts.md#holdfastnothingsells"
@@ -516,6 +519,7 @@ tests:
   # One sender of two is overdue from minute 5 to 10. Node 2 is behind, and knows only an older report of the other.
   - interval: 1m
     input_series:
+      - {series: 'up{job="holdfast",node="1"}', values: '1x30'}
       - {series: 'holdfast_monitor_due_timestamp_seconds{node="1",kind="webhook",name="a"}', values: '300x9 1200x3'}
       - {series: 'holdfast_monitor_due_timestamp_seconds{node="1",kind="webhook",name="b"}', values: '600+60x13'}
       - {series: 'holdfast_monitor_due_timestamp_seconds{node="2",kind="webhook",name="b"}', values: '0x13'}
@@ -566,7 +570,7 @@ tests:
       - eval_time: 61m
         alertname: HoldfastSalePaused
         exp_alerts:
-          - exp_labels: {severity: page}
+          - exp_labels: {severity: ticket}
             exp_annotations:
               summary: "A sale has been paused for an hour."
               manual: "docs/operating/alerts.md#holdfastsalepaused"
@@ -585,3 +589,114 @@ tests:
               summary: "The cluster is at level 12, at which a power cut in a rush can destroy orders."
               manual: "docs/operating/alerts.md#holdfastlevelunsafe"
       - {eval_time: 64m, alertname: HoldfastLevelUnsafe, exp_alerts: []}
+  # A rush sheds nine of ten orders and sells on. Ten seconds of an election fail at minute 1.
+  - interval: 5s
+    input_series:
+      - {series: 'up{job="holdfast",node="1"}', values: '1x200'}
+      - {series: 'holdfast_orders_total{job="holdfast",node="1",outcome="accepted"}', values: '0+5000x60'}
+      - {series: 'holdfast_orders_total{job="holdfast",node="1",outcome="overloaded"}', values: '0+45000x60'}
+      - {series: 'holdfast_transitions_total{job="holdfast",node="1",outcome="changed"}', values: '0+5000x60'}
+      - {series: 'holdfast_transitions_total{job="holdfast",node="1",outcome="no-leader"}', values: '0x12 5000 10000x47'}
+    alert_rule_test:
+      - {eval_time: 100s, alertname: HoldfastRequestsFail, exp_alerts: []}
+      - {eval_time: 110s, alertname: HoldfastRequestsFail, exp_alerts: []}
+      - {eval_time: 3m, alertname: HoldfastRequestsFail, exp_alerts: []}
+      - {eval_time: 2m, alertname: HoldfastNotSelling, exp_alerts: []}
+  # A node sheds, and hardly sells.
+  - interval: 5s
+    input_series:
+      - {series: 'up{job="holdfast",node="1"}', values: '1x200'}
+      - {series: 'holdfast_orders_total{job="holdfast",node="1",outcome="accepted"}', values: '0+50x60'}
+      - {series: 'holdfast_orders_total{job="holdfast",node="1",outcome="overloaded"}', values: '0+450x60'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: HoldfastRequestsFail
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: holdfast, calls: orders}
+            exp_annotations: {summary: "90% of the orders fail with 5xx.", manual: "docs/operating/alerts.md#holdfastrequestsfail"}
+      - eval_time: 1m
+        alertname: HoldfastNotSelling
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations: {summary: "Buyers are not served: HoldfastRequestsFail.", manual: "docs/operating/alerts.md#holdfastnotselling"}
+  # Half of the confirms fail until minute 2, beside a sell-out and a flood of invented keys.
+  - interval: 5s
+    input_series:
+      - {series: 'up{job="holdfast",node="1"}', values: '1x200'}
+      - {series: 'holdfast_orders_total{job="holdfast",node="1",outcome="sold-out"}', values: '0+90000x60'}
+      - {series: 'holdfast_transitions_total{job="holdfast",node="1",outcome="unauthorized"}', values: '0+90000x60'}
+      - {series: 'holdfast_transitions_total{job="holdfast",node="1",outcome="changed"}', values: '0+5x60'}
+      - {series: 'holdfast_transitions_total{job="holdfast",node="1",outcome="outcome-unknown"}', values: '0+5x24 120x36'}
+    alert_rule_test:
+      - {eval_time: 40s, alertname: HoldfastNotSelling, exp_alerts: []}
+      - eval_time: 1m
+        alertname: HoldfastRequestsFail
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: holdfast, calls: steps}
+            exp_annotations: {summary: "50% of the steps fail with 5xx.", manual: "docs/operating/alerts.md#holdfastrequestsfail"}
+      - eval_time: 3m
+        alertname: HoldfastNotSelling
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations: {summary: "Buyers are not served: HoldfastRequestsFail.", manual: "docs/operating/alerts.md#holdfastnotselling"}
+      - {eval_time: 4m, alertname: HoldfastNotSelling, exp_alerts: []}
+  # A cluster without a leader is one page, although it then records no backup and no webhook.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="holdfast",node="1"}', values: '1x15'}
+      - {series: 'holdfast_raft_has_leader{job="holdfast",node="1"}', values: '0x15'}
+      - {series: 'holdfast_ready{job="holdfast",node="1"}', values: '0x15'}
+      - {series: 'holdfast_level{job="holdfast",node="1"}', values: '13x15'}
+      - {series: 'holdfast_last_backup_timestamp_seconds{job="holdfast",node="1"}', values: '0x15'}
+      - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="webhook",name="a"}', values: '60x15'}
+      - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="offsite",name="b"}', values: '60x15'}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: HoldfastNotSelling
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations: {summary: "Buyers are not served: HoldfastNoLeader HoldfastNothingSells.", manual: "docs/operating/alerts.md#holdfastnotselling"}
+      - {eval_time: 10m, alertname: HoldfastBackupBehind, exp_alerts: []}
+      - {eval_time: 10m, alertname: HoldfastWebhookBehind, exp_alerts: []}
+      - {eval_time: 10m, alertname: HoldfastOffsiteBehind, exp_alerts: []}
+      - eval_time: 10m
+        alertname: HoldfastNoLeader
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: holdfast}
+            exp_annotations: {summary: "The cluster has no leader and cannot sell.", manual: "docs/operating/alerts.md#holdfastnoleader"}
+      - eval_time: 10m
+        alertname: HoldfastNothingSells
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: holdfast}
+            exp_annotations: {summary: "No node takes orders.", manual: "docs/operating/alerts.md#holdfastnothingsells"}
+  # A replaced key ends at minute 2, and is used until minute 4. Files are gone from minute 3 on.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_replaced_key_in_use{job="holdfast",node="1",key="web.1",state="ending"}', values: '1 1 stale'}
+      - {series: 'holdfast_replaced_key_in_use{job="holdfast",node="1",key="web.1",state="ended"}', values: '_ _ 1 1 stale'}
+      - {series: 'holdfast_missing_files{job="holdfast",node="1"}', values: '0x2 4x2'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: HoldfastKeyEnding
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: holdfast, key: web.1}
+            exp_annotations:
+              summary: "The replaced key web.1 is still used, and half of its grace is over."
+              manual: "docs/operating/alerts.md#holdfastkeyending"
+      - {eval_time: 1m, alertname: HoldfastKeyEnded, exp_alerts: []}
+      - eval_time: 2m
+        alertname: HoldfastKeyEnded
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast, key: web.1}
+            exp_annotations:
+              summary: "The replaced key web.1 has ended, and callers that still use it are refused."
+              manual: "docs/operating/alerts.md#holdfastkeyended"
+      - {eval_time: 4m, alertname: HoldfastKeyEnded, exp_alerts: []}
+      - {eval_time: 3m, alertname: HoldfastFilesGone, exp_alerts: []}
+      - eval_time: 4m
+        alertname: HoldfastFilesGone
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast, node: "1"}
+            exp_annotations:
+              summary: "Files of node 1 are gone. Keep it running: it may not start again."
+              manual: "docs/operating/alerts.md#holdfastfilesgone"

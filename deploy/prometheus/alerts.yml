@@ -5,8 +5,8 @@
 #
 # The labels `job` and `cluster` tell clusters apart, and either is enough. Every aggregation and every `on` must keep both.
 #
-# severity: page    Sales have stopped or will stop soon. Act now.
-# severity: ticket  Look at it within a working day.
+# severity: page    Buyers or their orders suffer, or will within hours. Act now. At most a dozen alerts page, and one incident raises one.
+# severity: ticket  Look at it within a working day. One that stops sales also raises the page HoldfastNotSelling.
 # severity: none    Always fires. Send it to a dead man's switch, as alertmanager.yml does.
 
 groups:
@@ -18,6 +18,24 @@ groups:
         expr: >-
           count_values without () ("member", last_over_time(holdfast_node_id[1d])) * ignoring (member) group_left () up
           or ignoring (member) label_replace(up{job="holdfast"} or up{job=~"holdfast-.+",node!=""}, "member", "$1", "node", "(.*)")
+
+      # The answers to buyers in a second, by outcome.
+      - record: holdfast:answers
+        expr: >-
+          (label_replace(rate(holdfast_orders_total[30s]), "calls", "orders", "", "")
+          or label_replace(rate(holdfast_transitions_total[30s]), "calls", "steps", "", "")
+          or label_replace(rate(holdfast_joins_total[30s]), "calls", "joins", "", "")) > 0
+
+      # Those that are the cluster's fault. A node that serves 30 requests a second and sheds further orders works at its limit.
+      # `capacity` has alerts of its own, and one buyer can cause it. `holdfast status` has the same rule.
+      - record: holdfast:failures
+        expr: >-
+          holdfast:answers{outcome=~"no-leader|stale|outcome-unknown|internal|refilling"}
+          or holdfast:answers{outcome="overloaded",calls="steps"}
+          or holdfast:answers{outcome="overloaded"} unless on (job, cluster, node, instance) sum by (job, cluster, node, instance) (
+            holdfast:answers{outcome!="unauthorized",
+              outcome!~"no-leader|stale|outcome-unknown|internal|refilling|overloaded|capacity|draining|apply-before-passed|buyer-share"}
+          ) >= 30
 
       - alert: HoldfastWatchdog
         expr: vector(1)
@@ -55,7 +73,7 @@ groups:
           or count by (job, cluster) (last_over_time(holdfast:member_up[15m])) unless on (job, cluster) holdfast:member_up
           or absent(last_over_time(holdfast:member_up[15m]))
         for: 10s
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "Half of the voters or more are down. The cluster cannot sell."
           manual: docs/operating/alerts.md#holdfastmajoritylost
@@ -63,7 +81,7 @@ groups:
       - alert: HoldfastNoLeader
         expr: max by (job, cluster) (holdfast_raft_has_leader) == 0
         for: 10s
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "The cluster has no leader and cannot sell."
           manual: docs/operating/alerts.md#holdfastnoleader
@@ -72,7 +90,7 @@ groups:
         # Also when the nodes that run are all drained, which no other alert reports.
         expr: max by (job, cluster) (holdfast_ready) == 0
         for: 10s
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "No node takes orders."
           manual: docs/operating/alerts.md#holdfastnothingsells
@@ -82,10 +100,61 @@ groups:
           sum by (job, cluster) (holdfast_waiting_requests) > 0
           and max by (job, cluster) (increase(holdfast_raft_committed_index[30s])) == 0
         for: 10s
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "Orders are waiting, but nothing commits: the leader reaches no majority, or its disks hang."
           manual: docs/operating/alerts.md#holdfastnothingcommits
+
+      - alert: HoldfastRequestsFail
+        # Anybody can send requests with an invented key, and must not hide failures with them. An election fills only one window.
+        expr: >-
+          sum by (job, cluster, calls) (holdfast:failures) / sum by (job, cluster, calls) (holdfast:answers{outcome!="unauthorized"}) > 0.1
+        for: 45s
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the {{ $labels.calls }} fail with 5xx."
+          manual: docs/operating/alerts.md#holdfastrequestsfail
+
+      # The alerts that mean that buyers are not served. Each counts for a minute after its end, so that a new cause is no new page.
+      - record: holdfast:stops_sales
+        expr: >-
+          group by (job, cluster, cause) (label_replace(last_over_time(ALERTS{alertstate="firing",
+            alertname=~"Holdfast(MajorityLost|NoLeader|NothingSells|NothingCommits|OrdersStopped|CapacityFull|RequestsFail)"
+          }[1m]), "cause", "$1", "alertname", "(.*)"))
+
+      - alert: HoldfastNotSelling
+        expr: group by (job, cluster) (holdfast:stops_sales)
+        labels: { severity: page }
+        annotations:
+          summary: >-
+            Buyers are not served:
+            {{- range printf "holdfast:stops_sales{job=%q,cluster=%q}" $labels.job $labels.cluster | query | sortByLabel "cause" }}
+            {{ .Labels.cause }}{{ end }}.
+          manual: docs/operating/alerts.md#holdfastnotselling
+
+      - alert: HoldfastKeyEnded
+        # The node reports a key only after it was used for 20 s.
+        expr: max by (job, cluster, key) (holdfast_replaced_key_in_use{state="ended"})
+        labels: { severity: page }
+        annotations:
+          summary: "The replaced key {{ $labels.key }} has ended, and callers that still use it are refused."
+          manual: docs/operating/alerts.md#holdfastkeyended
+
+      - alert: HoldfastKeyEnding
+        expr: max by (job, cluster, key) (holdfast_replaced_key_in_use{state="ending"})
+        labels: { severity: ticket }
+        annotations:
+          summary: "The replaced key {{ $labels.key }} is still used, and half of its grace is over."
+          manual: docs/operating/alerts.md#holdfastkeyending
+
+      - alert: HoldfastFilesGone
+        # A node usually writes them again in seconds, and then raises HoldfastNodeAlarm.
+        expr: holdfast_missing_files > 0
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: "Files of node {{ $labels.node }} are gone. Keep it running: it may not start again."
+          manual: docs/operating/alerts.md#holdfastfilesgone
 
       - alert: HoldfastNodeNotReady
         expr: >-
@@ -93,7 +162,7 @@ groups:
           or holdfast:member_up == 0 and on (job, cluster, member) holdfast_member_votes{state="member"})
           unless on (job, cluster, member) holdfast_member_votes{state!="member"}
         for: 10s
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "Node {{ $labels.member }} is meant to sell, but cannot take orders."
           manual: docs/operating/alerts.md#holdfastnodenotready
@@ -150,14 +219,14 @@ groups:
       - alert: HoldfastStrandedUnits
         expr: max by (job, cluster) (holdfast_stranded_units) > 0
         for: 30s
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "{{ $value }} units are in slices of unreachable nodes, and the leader has not reclaimed them."
           manual: docs/operating/alerts.md#holdfaststrandedunits
 
       - alert: HoldfastUnitsDoNotAddUp
         expr: holdfast_stock_units != holdfast_pool_units + holdfast_slice_units + holdfast_held_units + holdfast_confirmed_units
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "The units of {{ $labels.sku }} do not add up on node {{ $labels.node }}. Close the SKU and keep the data directories."
           manual: docs/operating/alerts.md#holdfastunitsdonotaddup
@@ -180,7 +249,7 @@ groups:
 
       - alert: HoldfastSalePaused
         expr: max by (job, cluster) (holdfast_longest_pause_seconds) >= 3600
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "A sale has been paused for an hour."
           manual: docs/operating/alerts.md#holdfastsalepaused
@@ -226,7 +295,7 @@ groups:
           sum by (job, cluster, node, instance) (rate(holdfast_problems_total{type="overloaded"}[1m])) > 1
           or sum by (job, cluster, node, instance) (rate(holdfast_connections_shed_total[1m])) > 1
         for: 1m
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "Node {{ $labels.node }} is overloaded and refuses {{ $value }} requests a second."
           manual: docs/operating/alerts.md#holdfastoverloaded
@@ -280,7 +349,7 @@ groups:
         expr: >-
           max by (job, cluster, capacity)
           (max_over_time(holdfast_capacity_alarm[1m]) and on (job, cluster, instance) holdfast_raft_is_leader == 1) == 1
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "Buyers are refused, because the capacity `{{ $labels.capacity }}` is full."
           manual: docs/operating/alerts.md#holdfastcapacityfull
@@ -319,7 +388,7 @@ groups:
       - alert: HoldfastClocksDisagree
         expr: max by (job, cluster) (holdfast_clocks_disagree) == 1
         for: 1m
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "No majority of the voters' clocks agrees, so cluster time may be wrong."
           manual: docs/operating/alerts.md#holdfastclocksdisagree
@@ -357,9 +426,11 @@ groups:
 
       - alert: HoldfastBackupBehind
         # A continuous backup reports every 30 seconds, and below level 12 once an hour. Below level 9 the cluster records nothing.
+        # Nor does one that has stopped, which has paged already.
         expr: >-
-          time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 300 and max by (job, cluster) (holdfast_level) >= 12
-          or time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 3 * 3600 and max by (job, cluster) (holdfast_level) >= 9
+          (time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 300 and max by (job, cluster) (holdfast_level) >= 12
+          or time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 3 * 3600 and max by (job, cluster) (holdfast_level) >= 9)
+          unless on (job, cluster) holdfast:stops_sales
         for: 2m
         labels: { severity: page }
         annotations:
@@ -401,7 +472,9 @@ groups:
           manual: docs/operating/alerts.md#holdfastbackupdamaged
 
       - alert: HoldfastOffsiteBehind
-        expr: time() > max by (job, cluster, name) (holdfast_monitor_due_timestamp_seconds{kind="offsite"})
+        expr: >-
+          time() > max by (job, cluster, name) (holdfast_monitor_due_timestamp_seconds{kind="offsite"})
+          unless on (job, cluster) (holdfast:stops_sales or ALERTS{alertname="HoldfastBackupBehind"})
         for: 2m
         labels: { severity: page }
         annotations:
@@ -409,7 +482,9 @@ groups:
           manual: docs/operating/alerts.md#holdfastoffsitebehind
 
       - alert: HoldfastWebhookBehind
-        expr: time() > max by (job, cluster, name) (holdfast_monitor_due_timestamp_seconds{kind="webhook"})
+        expr: >-
+          time() > max by (job, cluster, name) (holdfast_monitor_due_timestamp_seconds{kind="webhook"})
+          unless on (job, cluster) holdfast:stops_sales
         for: 2m
         labels: { severity: page }
         annotations:
@@ -444,7 +519,7 @@ groups:
       - alert: HoldfastMemoryLow
         expr: holdfast_memory_free_bytes < process_resident_memory_bytes / 2 or holdfast_memory_free_bytes and holdfast_memory_fill_ratio >= 0.8
         for: 1m
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "Node {{ $labels.node }} has only {{ $value | humanize1024 }}B of memory left. New orders may stop soon."
           manual: docs/operating/alerts.md#holdfastmemorylow
@@ -453,7 +528,7 @@ groups:
         # A node reserves 512 for its files and peers. Other programs export these metrics too.
         expr: (process_open_fds + 512) / process_max_fds > 0.8 and holdfast_ready
         for: 1m
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "Node {{ $labels.node }} uses or reserves {{ $value | humanizePercentage }} of its file descriptors."
           manual: docs/operating/alerts.md#holdfastfiledescriptorslow
@@ -461,13 +536,15 @@ groups:
       - alert: HoldfastDiskFilling
         expr: holdfast_disk_free_bytes < holdfast_disk_used_bytes / 2
         for: 5m
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "The disk of node {{ $labels.node }} is filling up: {{ $value }} bytes are free. A full disk stops the node."
           manual: docs/operating/alerts.md#holdfastdiskfilling
 
       - alert: HoldfastDiskFullSoon
-        expr: predict_linear(holdfast_disk_free_bytes[30m], 4 * 3600) < holdfast_disk_reserve_bytes
+        expr: >-
+          predict_linear(holdfast_disk_free_bytes[30m], 4 * 3600) < holdfast_disk_reserve_bytes
+          unless on (job, cluster) holdfast:stops_sales
         for: 10m
         labels: { severity: page }
         annotations:
@@ -476,7 +553,7 @@ groups:
 
       - alert: HoldfastOrdersStopped
         expr: max by (job, cluster) (holdfast_disk_orders_stopped == 1 or holdfast_memory_orders_stopped == 1)
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "New orders are refused, because disks or memory are nearly full."
           manual: docs/operating/alerts.md#holdfastordersstopped
