@@ -99,7 +99,7 @@ fn the_consensus_crates_are_pinned_to_one_version() {
 #[test]
 fn every_locked_package_comes_from_the_public_registry() {
     let locks: Vec<_> = pages_ending("Cargo.lock").iter().map(table).collect();
-    assert_eq!(locks.len(), 3, "the workspace, the fuzz targets and the simulation have a lock each");
+    assert_eq!(locks.len(), 4, "the workspace, the fuzz targets, the simulation and the checker of histories have a lock each");
     let elsewhere = locks.iter().flat_map(|lock| lock["package"].as_array().unwrap()).filter_map(|package| {
         let source = package.get("source")?.as_str()?;
         (source != "registry+https://github.com/rust-lang/crates.io-index").then(|| format!("{}: {source}", package["name"]))
@@ -111,7 +111,7 @@ fn every_locked_package_comes_from_the_public_registry() {
 pub(crate) fn packages() -> Vec<(String, Table)> {
     let manifests = pages_ending("/Cargo.toml")
         .into_iter()
-        .filter(|page| !["tests/fuzz/", "tests/cluster-sim/"].iter().any(|apart| page.path.starts_with(apart)));
+        .filter(|page| !["tests/fuzz/", "tests/cluster-sim/", "tests/linearizability/"].iter().any(|apart| page.path.starts_with(apart)));
     manifests.map(|page| (page.path.clone(), table(&page))).filter(|(_, manifest)| manifest.contains_key("package")).collect()
 }
 
