@@ -94,18 +94,21 @@ def lose_the_folder(checks: Checks, operator: Operator, machines: dict[int, Mach
 
 
 def restore(checks: Checks, operator: Operator, machines: dict[int, Machine], shop_key: str) -> None:
-    write, move_folder = steps("Restore the cluster")
+    write, reopen, move_folder = steps("Restore the cluster")
     operator.forgets()
     name = shop_key.rpartition(".")[0]
     checks.that(f"{name} (shop)" in operator.types(write).split("valid keys:")[1].splitlines()[0], "the restore keeps the shop's key")
     operator.types(". cluster/operator.sh")
+    refused = operator.types("! holdfast buy tee-m --buyer early 2>&1")
+    checks.that("closed" in refused, "the restored cluster sells nothing until it is opened")
+    operator.types(reopen)
     machines[AROUND].types(move_folder)
     checks.that(machines[ELSEWHERE[0]].types("systemctl is-active holdfast-backup") == "active", "setup gives the restored cluster a backup")
 
 
 def main() -> None:
     args, checks = arguments(__doc__).parse_args(), Checks()
-    assert (TOP / PAGE).read_text().count("```console") == 4, "a block of the page is not typed"
+    assert (TOP / PAGE).read_text().count("```console") == 5, "a block of the page is not typed"
     isolate()
     with Site(args.holdfast, args.base_port) as site:
         network = Network(site)
