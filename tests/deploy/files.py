@@ -79,7 +79,7 @@ def no_alert_mixes_clusters() -> None:
 def every_panel_shows_one_cluster() -> None:
     queries = [target["expr"] for panel in json.loads(text("grafana/holdfast.json"))["panels"] for target in panel.get("targets", [])]
     for query in queries:
-        selectors = re.findall(r"\b(?:holdfast|process)_\w+({[^}]*})?", query)
+        selectors = re.findall(r"\b(?:(?:holdfast|process)_\w+|ALERTS)({[^}]*})?", query)
         assert selectors and all(selector.startswith('{job="$job",cluster="$cluster"') for selector in selectors), query
 
 

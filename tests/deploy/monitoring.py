@@ -99,9 +99,13 @@ def alerts_hold_beside_a_sound_cluster(site: Site) -> int:
     scraped = prometheus(site, "query", query='{job="holdfast",__name__!~".*:.*|ALERTS.*"}')["result"]
     (group,) = yaml.safe_load((FILES / "alerts.yml").read_text())["groups"]
     tests = yaml.safe_load((FILES / "alerts.test.yml").read_text())["tests"]
+    (stops_sales,) = (rule["expr"] for rule in group["rules"] if rule.get("record") == "holdfast:stops_sales")
+    causes = {rule["alert"] for rule in group["rules"] if "alert" in rule and rule["alert"].removeprefix("Holdfast") in stops_sales}
     for test in tests:
         # Only what the test reads, because promtool is slow.
         alerts = {None, *(expected["alertname"] for expected in test["alert_rule_test"])}
+        if any("stops_sales" in rule["expr"] for rule in group["rules"] if rule.get("alert", "") in alerts):
+            alerts |= causes
         rules = [rule for rule in group["rules"] if rule.get("alert") in alerts]
         (site.dir / "some.yml").write_text(json.dumps({"groups": [{**group, "rules": rules}]}))
         names, series = set(re.findall(r"\w+", " ".join(rule["expr"] for rule in rules))), list(test["input_series"])
@@ -141,9 +145,11 @@ def main() -> None:
         cluster = site.ask("status")["cluster"]["cluster_id"]
         call(f"{site.url(1, 'admin')}/v1/monitors/webhook", {"name": "shop", "cluster_id": cluster, "next": "1-0", "within_ms": 3_600_000})
         start_prometheus(site)
+        (of_alerts,) = (query for query, _ in queries() if "ALERTS" in query)
         for query, labels in queries():
-            until(f"a series of {query}", lambda: has_value_in_a_sale(site, query, labels))
-        print(f"ok: each of {len(queries())} queries returns a series")
+            if query != of_alerts:
+                until(f"a series of {query}", lambda: has_value_in_a_sale(site, query, labels))
+        print(f"ok: each of {len(queries()) - 1} queries of a sound cluster returns a series")
         print(f"ok: ten seconds at {FLASH_RATE} orders a second peak at {peak_of_a_flash_sale(site):.0f} on the dashboard")
         rules = [rule for group in prometheus(site, "rules")["groups"] for rule in group["rules"]]
         assert rules and all(rule["health"] == "ok" for rule in rules), rules
@@ -160,6 +166,7 @@ def main() -> None:
         assert "HoldfastMajorityLost" not in firing(site)
         site.kill(2)
         until("HoldfastMajorityLost", lambda: "HoldfastMajorityLost" in firing(site))
+        until("the page on the dashboard", lambda: "HoldfastNotSelling" in str(prometheus(site, "query", query=of_alerts)["result"]))
         print(f"ok: {len(rules)} rules are evaluated; a dead node, its dead replacement and a lost majority raise their alerts")
 
 
