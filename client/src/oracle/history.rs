@@ -21,9 +21,15 @@ pub struct History {
     acts: Vec<Act>,
     /// The initial value of each cluster setting that the oracle checks.
     pub(super) founded: BTreeMap<&'static str, u64>,
+    pub(super) has_outage: bool,
 }
 
 impl History {
+    /// Notes that the cluster has reported an outage. Holds may then outlast their deadlines where the feed has a long gap.
+    pub fn note_outage(&mut self) {
+        self.has_outage = true;
+    }
+
     /// Stores the body of an order request, and returns an id for its attempts to share. Merges lines of the same SKU, as a node does.
     ///
     /// # Panics

@@ -12,7 +12,7 @@ use super::outages::Gaps;
 pub(super) fn check(case: &Case<'_>, judgement: &mut Judgement) {
     let is_held = |number: &u32| case.replay.phases(*number).first().is_some_and(|first| first.status == OrderStatus::Held);
     let held: Vec<u32> = (0u32..).take(case.ledger.orders().len()).filter(is_held).collect();
-    let gaps = Gaps::between(case.ledger.entries().iter().map(|entry| entry.at_ms));
+    let gaps = Gaps::of(case.history, case.ledger);
     let sweeps = Sweeps::of(case, &held, &gaps);
     for number in held {
         check_order(case, number, (&sweeps, &gaps), judgement);

@@ -1,5 +1,7 @@
 //! How much longer a hold may last because of outages. The change feed does not show them, but each lies in a gap between its entries.
 
+use super::history::History;
+use super::ledger::Ledger;
 use super::limits::OUTAGE_GAP_MS;
 
 /// The gaps in a feed that are long enough for an outage.
@@ -8,8 +10,12 @@ use super::limits::OUTAGE_GAP_MS;
 pub struct Gaps(Vec<(u64, u64)>);
 
 impl Gaps {
-    /// Takes the times of the feed's entries, in milliseconds of cluster time.
-    pub fn between(times: impl Iterator<Item = u64> + Clone) -> Self {
+    /// There are none unless the history has [noted](History::note_outage) an outage.
+    pub fn of(history: &History, ledger: &Ledger) -> Self {
+        Self::between(ledger.entries().iter().filter(|_| history.has_outage).map(|entry| entry.at_ms))
+    }
+
+    fn between(times: impl Iterator<Item = u64> + Clone) -> Self {
         Self(times.clone().zip(times.skip(1)).filter(|(from, to)| to.saturating_sub(*from) > OUTAGE_GAP_MS).collect())
     }
 

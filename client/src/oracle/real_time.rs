@@ -17,7 +17,7 @@ pub(super) fn check(case: &Case<'_>, settled: &Settled, causes: &Causes, judgeme
     for call in case.history.calls() {
         check_call(case, call, judgement);
     }
-    let gaps = Gaps::between(case.ledger.entries().iter().map(|entry| entry.at_ms));
+    let gaps = Gaps::of(case.history, case.ledger);
     for (number, first_us) in (0u32..).zip(&settled.first_us) {
         let Some(first_us) = *first_us else { continue };
         let known = case.known.index_before(first_us);

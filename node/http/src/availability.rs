@@ -20,7 +20,7 @@ use holdfast_api::{
 use holdfast_inventory::{Inventory, Journey, Presale, Sku, SkuId, Stamp, StoppedGoods};
 
 use crate::app::App;
-use crate::app::builds::{BuildKind, SharedResponse};
+use crate::app::builds::{BuildKind, News, SharedResponse};
 use crate::gate::Caller;
 use crate::gate::endpoints;
 use crate::limits::UNCACHED_BEFORE_OPENING;
@@ -35,15 +35,6 @@ use crate::spec::{Listener, Permission, json, query};
 
 /// The `Cache-Control` of a response that shows units on sale.
 pub(crate) const BRIEFLY: &str = "max-age=1";
-
-/// The worst news for a buyer in a response. The worse it is, the newer the state must be.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum News {
-    OnSale,
-    /// Something is closed, paused or not open yet.
-    NotSelling,
-    SoldOut,
-}
 
 endpoints! {
     /// Reads how many units of a SKU are left, and of all SKUs under it if it is a sale. For a train it counts the seats of a journey.
@@ -253,7 +244,9 @@ fn news(now: &AvailabilityInfo) -> News {
     if now.sold_out || now.skus.iter().any(|sku| sku.sold_out) || now.presales.iter().any(is_full) {
         return News::SoldOut;
     }
-    if now.state == SaleState::Open && now.skus.iter().all(|sku| sku.state == SaleState::Open) { News::OnSale } else { News::NotSelling }
+    let in_presale = now.presales.iter().any(|presale| presale.state == SaleState::Open);
+    let sells = |state| state == SaleState::Open || in_presale && state == SaleState::NotOpen;
+    if sells(now.state) && now.skus.iter().all(|sku| sells(sku.state)) { News::OnSale } else { News::NotSelling }
 }
 
 /// Chooses the `Cache-Control` for the availability `now`, if the request did not ask for a linearizable read.

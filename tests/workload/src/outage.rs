@@ -9,9 +9,12 @@ use crate::{Actor, Request};
 /// Most time that a hold gains beyond the length of its outages.
 const MAX_BONUS_MS: u64 = 600_000;
 
-/// The last outage, unless its report covers several.
+/// Tells the oracle of an outage. Returns the last one, unless its report covers several.
 pub(crate) async fn last(actor: &Actor) -> Result<Option<Outage>> {
     let health: ClusterHealth = actor.get(&Request::get(paths::HEALTH).admin()).await?;
+    if health.last_outage.is_some() {
+        actor.recorder.book().history.note_outage();
+    }
     Ok(health.last_outage.filter(|outage| outage.count == 1))
 }
 

@@ -19,7 +19,6 @@ use serde::Serialize;
 use tokio::sync::OnceCell;
 
 use super::lane::Lane;
-use crate::availability::News;
 use crate::reply::{Reply, json_bytes};
 
 /// Which response about a SKU to build.
@@ -67,6 +66,15 @@ struct Joinable<'a> {
     builds: &'a Builds,
     key: &'a (SkuId, BuildKind),
     build: &'a Arc<Build>,
+}
+
+/// The worst news for a buyer in a response. The worse it is, the newer the state must be.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum News {
+    OnSale,
+    /// Something is closed, paused or not open yet.
+    NotSelling,
+    SoldOut,
 }
 
 impl SharedResponse {

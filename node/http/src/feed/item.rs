@@ -7,7 +7,7 @@ use axum::response::sse::Event as Frame;
 use holdfast_api::{ChangeEvent, EventId, FeedChange, FeedEvent, GapEvent, HistoryGap, Time, hex};
 use holdfast_inventory::history::{Ending, Origin, StockMove};
 use holdfast_inventory::{self as core, EventKind, LogIndex, OrderLines, OrderOptions, OrderRef, SkuId, Stamp, Status};
-use holdfast_storage::{Annotations, LogPosition};
+use holdfast_storage::{Annotations, LogPosition, StoredRefund};
 
 use super::history::after;
 use crate::app::{App, MissingHistory};
@@ -41,11 +41,13 @@ pub(super) struct Content {
     options: OrderOptions,
     /// The SKUs in this event that are retired now, when the event is read from history.
     retired: Vec<SkuId>,
+    /// The refund of a cancelled order that has replaced another. Its own `payment` is at most that of a difference.
+    refund: Option<StoredRefund>,
 }
 
 impl Content {
     fn new(order: Arc<core::Order>, options: OrderOptions) -> Self {
-        Self { order, options, retired: Vec::new() }
+        Self { order, options, retired: Vec::new(), refund: None }
     }
 }
 
@@ -125,6 +127,10 @@ pub(super) fn reported<P: Port>(
         }
         if let Some(mut content) = content? {
             content.retired = retired(app, &content.order, &update);
+            let is_exchanged = content.options.replaces().is_some() && content.options.replaced_by().is_none();
+            if status == Status::Cancelled && is_exchanged && app.port.inventory().refunds_begin().is_some_and(|begin| begin < log_position.0) {
+                content.refund = refund_of(app, &content.order, log_position)?;
+            }
             return Ok(Reported::Event(ItemKind::Order(Box::new(content), status, update)));
         }
         let (accepted, end) = ((order.index, order.position), after(after(log_position)));
@@ -166,6 +172,19 @@ pub(super) fn reported<P: Port>(
     };
     let is_retired = app.port.inventory().sku_or_removed(sku).is_some_and(|sku| sku.removed);
     Ok(Reported::Event(ItemKind::Stock { change: Box::new(change), is_retired, moved }))
+}
+
+/// The record of the cancel at `at`, which follows it in the same entry. None if it names another buyer's payment: buyers read this event.
+fn refund_of<P: Port>(app: &App<P>, order: &core::Order, at: LogPosition) -> io::Result<Option<StoredRefund>> {
+    let log = app.port.orders();
+    let refunds = log.order_history(order.at)?.map(|history| history.refunds).unwrap_or_default();
+    let Some(stored) = refunds.into_iter().find(|stored| stored.log_position.0 == at.0 && stored.log_position > at) else { return Ok(None) };
+    for paid in &stored.refund.payments {
+        if log.order_at(paid.order, at)?.is_none_or(|paid_for| paid_for.order.buyer != order.buyer) {
+            return Ok(None);
+        }
+    }
+    Ok(Some(stored))
 }
 
 /// The retired SKUs among an order's lines, including lines that this event has returned completely.
@@ -275,6 +294,7 @@ fn change<P: Port>(app: &App<P>, index: LogIndex, kind: &ItemKind) -> Option<Fee
     let mut order = orders::to_api(app, (&content.order, &[]), &content.options, status, index).ok()?;
     // Fill `retired` here, because it may name a SKU whose units this event has all returned, and which is thus no longer in the order.
     order.retired = content.retired.iter().map(|sku| name(app, *sku)).collect();
+    order.refund = content.refund.as_ref().and_then(|stored| orders::refunds::to_api(app, stored).ok()).map(Into::into);
     Some(match update {
         OrderUpdate::Status => FeedChange::of_status(order),
         OrderUpdate::Reduced(returned) => {

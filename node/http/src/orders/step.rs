@@ -1,8 +1,10 @@
-//! The four steps of an order, and what differs between them.
+//! The four steps of an order, what differs between them, and their bodies.
 
-use holdfast_inventory::{Refusal, Request, Status, Transition};
+use holdfast_inventory::{OrderOptions, Refusal, Request, Stamp, Status, Transition};
 
-use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER};
+use super::part::Returned;
+use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, payment};
+use crate::reply::Reply;
 use crate::spec::Call;
 
 /// A step in the life of an order.
@@ -57,5 +59,31 @@ impl Step {
             (Self::Cancel, Status::Confirmed) | (_, Status::Held { .. }) => Err(Refusal::UnknownOrder),
             _ => Err(Refusal::OrderState { status }),
         }
+    }
+}
+
+/// The parsed body of a step.
+#[derive(Default)]
+pub(crate) struct StepBody {
+    pub(super) part: Option<Returned>,
+    pub(super) any_age: bool,
+    pub(super) options: OrderOptions,
+    /// Whether to omit the order's payment id from the response. It is set if a confirm names the payment of another order in the chain,
+    /// because clients reject a response whose payment id differs from the id that they sent.
+    pub(super) hides_payment: bool,
+    /// The units that the payment of a confirm was made for.
+    pub(super) if_units: Option<u32>,
+    /// The time until which an extension is to last.
+    pub(super) until: Option<Stamp>,
+}
+
+/// A body without a payment. It is used instead of a confirm's own body if another order of the chain already has that payment.
+pub(super) static REPEATED: StepBody =
+    StepBody { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true, if_units: None, until: None };
+
+impl StepBody {
+    /// Parses the body of a confirm. An empty body gives `StepBody::default()`, which is also valid for a release, cancel or extension.
+    pub(crate) fn of_confirm(body: &[u8]) -> Result<Self, Reply> {
+        payment::parse(body)
     }
 }

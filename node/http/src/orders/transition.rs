@@ -17,9 +17,10 @@ use holdfast_node_access::Identity;
 use http::HeaderMap;
 
 use super::find::{self, Found};
-use super::part::{self, PartLines, Returned, rest};
+use super::part::{self, PartLines, rest};
 use super::payment::Notice;
-pub(crate) use super::step::Step;
+use super::step::REPEATED;
+pub(crate) use super::step::{Step, StepBody};
 use super::{any_age, confirm, create, extension, payment, refunds, replace, reply, seat_preferences};
 use crate::app::App;
 use crate::gate::Caller;
@@ -52,32 +53,6 @@ pub(crate) async fn cancel<P: Port>(caller: Caller<P>, id: PathParam, request: H
 pub(crate) async fn extend<P: Port>(caller: Caller<P>, id: PathParam, request: HttpRequest) -> Response {
     let (head, content) = request.into_parts();
     respond(&caller, &id, &head.headers, content, Step::Extend).await
-}
-
-/// The parsed body of a step.
-#[derive(Default)]
-pub(crate) struct StepBody {
-    pub(super) part: Option<Returned>,
-    pub(super) any_age: bool,
-    pub(super) options: OrderOptions,
-    /// Whether to omit the order's payment id from the response. It is set if a confirm names the payment of another order in the chain,
-    /// because clients reject a response whose payment id differs from the id that they sent.
-    pub(super) hides_payment: bool,
-    /// The units that the payment of a confirm was made for.
-    pub(super) if_units: Option<u32>,
-    /// The time until which an extension is to last.
-    pub(super) until: Option<Stamp>,
-}
-
-/// A body without a payment. It is used instead of a confirm's own body if another order of the chain already has that payment.
-static REPEATED: StepBody =
-    StepBody { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true, if_units: None, until: None };
-
-impl StepBody {
-    /// Parses the body of a confirm. An empty body gives `StepBody::default()`, which is also valid for a release, cancel or extension.
-    pub(crate) fn of_confirm(body: &[u8]) -> Result<Self, Reply> {
-        payment::parse(body)
-    }
 }
 
 /// An order after a step.

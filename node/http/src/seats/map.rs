@@ -13,7 +13,8 @@ use http::header::CACHE_CONTROL;
 use http::{HeaderValue, StatusCode};
 
 use crate::app::App;
-use crate::availability::{BRIEFLY, News, read_as_asked};
+use crate::app::builds::News;
+use crate::availability::{BRIEFLY, read_as_asked};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::{NO_STORE, Reply, json_answer, seat_problems};

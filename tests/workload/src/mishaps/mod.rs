@@ -96,7 +96,7 @@ impl Mishaps {
     pub(crate) async fn check(&self, node: u64, feed: &Feed) -> Result<()> {
         let acts = keys::all_acts(&self.actor, node).await?;
         let (halts, end) = (Halts::of(&acts), (feed.end, feed.end_ms));
-        let gaps = holdfast_client::oracle::Gaps::between(feed.ledger.entries().iter().map(|entry| entry.at_ms));
+        let gaps = holdfast_client::oracle::Gaps::of(&self.actor.recorder.book().history, &feed.ledger);
         let seen = judge::judge(&self.heard.borrow(), &halts, (&feed.mishaps, gaps), end)?;
         self.actor.count_once(&seen);
         let raffles: Vec<Raffle> = self.sales.borrow().iter().map(|(_, raffle)| raffle.clone()).collect();
