@@ -26,6 +26,7 @@ enum MetadataError {
 
 /// Place an order, or replace one.
 #[derive(Debug, Args)]
+#[allow(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct BuyArgs {
     /// What to buy: one or more SKUs, each with a number of units (1 if omitted).
     #[arg(required = true, value_name = "SKU[:UNITS]", value_parser = read_line)]

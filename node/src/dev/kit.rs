@@ -25,6 +25,7 @@ pub(super) const OPERATOR_KEY: &str = "operator.key";
 
 /// The options for tests.
 #[derive(Debug, Args)]
+#[allow(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(super) struct KitArgs {
     /// Let `POST /clock/advance` at the base port move the time of this temporary cluster forward.
     #[arg(long, conflicts_with_all = ["data", "demo", "restart"])]
