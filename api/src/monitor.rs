@@ -95,6 +95,9 @@ pub struct WebhookReport {
     /// Whether the sender also sends the events of `sales=true`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sales: bool,
+    /// Whether the sender also sends the events of `refunds=true`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub refunds: bool,
 }
 
 /// Query of `DELETE /v1/monitors`.
@@ -188,7 +191,7 @@ impl WorkReport {
 impl WebhookReport {
     /// The report of a sender at this position.
     pub fn new(name: String, cluster_id: String, next: String, within_ms: u64) -> Self {
-        Self { name, cluster_id, next, within_ms, sales: false }
+        Self { name, cluster_id, next, within_ms, sales: false, refunds: false }
     }
 }
 

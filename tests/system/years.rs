@@ -165,9 +165,10 @@ async fn an_old_event_is_called_off_and_retired_with_its_line() -> Result<()> {
     shop.is_refused("sale retire drop --apply", "--status held").await?;
     cluster.stop_all().await?;
 
-    // The offer expires only now, and its key outlasts that.
+    // The year is an outage, which the offer outlasts.
     start_a_year_later(&mut cluster, &[1], "", 1).await?;
     let shop = Operator(&cluster, "");
+    prints(&shop, "order cancel --sku m --apply", "1 released").await?;
     shop.run_all(&["buyer erase ann --apply", "buy gig --buyer fay --confirm"]).await?;
     prints(&shop, "order cancel --sku gig", "3 orders to cancel, 0 to release, 1 refused.").await?;
     let said = shop.enter("order cancel --sku gig --apply").await?;
@@ -194,7 +195,7 @@ async fn an_old_event_is_called_off_and_retired_with_its_line() -> Result<()> {
     ensure!(shop.run("sku show day").await?["available"] == 5);
 
     let sheet = shop.enter("line export drop").await?.stdout;
-    ensure!(sheet.contains(r#""expired","m","m""#) && !sheet.contains("won"), "{sheet}");
+    ensure!(sheet.contains(r#""returned","m","m""#) && !sheet.contains("won"), "{sheet}");
     shop.is_refused("sale retire men --apply", "holdfast line end").await?;
     let retired = shop.run("sale retire drop --apply").await?;
     ensure!([0, 1, 2].map(|turn| retired[turn]["sku"].clone()) == ["m", "men", "drop"] && retired[2]["waiting"] == 1, "{retired}");

@@ -139,7 +139,9 @@ impl Failure {
 
     fn sentence(&self) -> String {
         match (self, self.problem()) {
-            (Self::RefundDue(refused, refund), _) => format!("{} Refund {}", refused.sentence(), crate::order::refunds::in_words(refund)),
+            (Self::RefundDue(refused, refund), _) => {
+                format!("{} Refund {}", refused.sentence(), holdfast_node_export::refunds::in_words(refund))
+            }
             (Self::Client(ClientError::Refused(_)), Some(problem)) => {
                 let name = problem.urn.rsplit(':').next().unwrap_or_default();
                 // The node's message does not say how to give the command line a key, so add that.

@@ -73,3 +73,20 @@ pub fn rows(refund: &Refund) -> impl Iterator<Item = Vec<Cell<'_>>> {
         ]
     })
 }
+
+/// What a person must know besides the amount. Mostly empty.
+pub fn note(refund: &RefundRecord) -> String {
+    let notes = [
+        refund.check.as_ref().map(|check| format!("CHECK: {check}")),
+        (refund.check.is_none() && refund.payments.is_empty()).then(|| "Holdfast knows no payment, so this moves no money.".to_owned()),
+        (!refund.earlier.is_empty()).then(|| format!("It pays for {}.", refund.earlier.join(", "))),
+        refund.only_here.then(|| "No list has this refund: note it now.".to_owned()),
+    ];
+    notes.into_iter().flatten().collect::<Vec<_>>().join(" ")
+}
+
+/// A record on one line, which begins with its id.
+pub fn in_words(refund: &RefundRecord) -> String {
+    let payments = if refund.payments.is_empty() { String::new() } else { format!(", paid by {}", refund.payments.join(" ")) };
+    format!("{} ({}): {}{payments}. {}", refund.id, refund.reason, due(refund), note(refund)).trim_end().to_owned()
+}

@@ -1,10 +1,10 @@
-//! `holdfast order refunds`: lists or exports the refunds that are due. Other commands show a record in the same words.
+//! `holdfast order refunds`: lists or exports the refunds that are due.
 
 use clap::Args;
 use holdfast_client::api::{RefundRecord, RefundRecords, RefundSearch, Time};
 use holdfast_client::{Client, ClientError, Holdfast};
 use holdfast_inventory::Level;
-use holdfast_node_export::refunds::{RECORD_HEADINGS, due, record_row};
+use holdfast_node_export::refunds::{RECORD_HEADINGS, due, note, record_row};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
@@ -75,23 +75,6 @@ fn table(rows: &[[String; 7]]) -> Result<(), Failure> {
 fn row(refund: &RefundRecord) -> [String; 7] {
     let payments = output::or_dash(Some(refund.payments.join(" ")).filter(|text| !text.is_empty()));
     [refund.id.clone(), refund.at.to_string(), refund.order.clone(), refund.reason.to_string(), payments, due(refund), note(refund)]
-}
-
-/// What a person must know besides the amount. Mostly empty.
-fn note(refund: &RefundRecord) -> String {
-    let notes = [
-        refund.check.as_ref().map(|check| format!("CHECK: {check}")),
-        (refund.check.is_none() && refund.payments.is_empty()).then(|| "Holdfast knows no payment, so this moves no money.".to_owned()),
-        (!refund.earlier.is_empty()).then(|| format!("It pays for {}.", refund.earlier.join(", "))),
-        refund.only_here.then(|| "No list has this refund: note it now.".to_owned()),
-    ];
-    notes.into_iter().flatten().collect::<Vec<_>>().join(" ")
-}
-
-/// A record on one line, which begins with its id.
-pub(crate) fn in_words(refund: &RefundRecord) -> String {
-    let payments = if refund.payments.is_empty() { String::new() } else { format!(", paid by {}", refund.payments.join(" ")) };
-    format!("{} ({}): {}{payments}. {}", refund.id, refund.reason, due(refund), note(refund)).trim_end().to_owned()
 }
 
 /// The refunds of an order and its chain, oldest first. It asks only the admin listener, because the other one would raise the level.

@@ -1,9 +1,9 @@
 //! Prints an order as text.
 
 use holdfast_client::api::{LineInfo, OrderInfo, RefundRecord};
+use holdfast_node_export::refunds::in_words;
 use serde_json::Value;
 
-use super::refunds::in_words;
 use crate::failure::Failure;
 use crate::{output, seats};
 

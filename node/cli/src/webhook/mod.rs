@@ -162,7 +162,7 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     let only = list::all(&args.only);
     let sales = args.sales || only.iter().any(|name| name.starts_with("sale-"));
     let refunds = args.refunds || only.iter().any(|name| name == REFUND_DUE);
-    let (reports, saved) = (Reports { name, cluster: cluster.cluster_id, within: args.within, sales }, cursor.watch());
+    let (reports, saved) = (Reports { name, cluster: cluster.cluster_id, within: args.within, sales, refunds }, cursor.watch());
     let ended = tokio::select! {
         ended = Box::pin(Relay::new(courier, cursor, Wanted { only, imported: args.imported, sales, refunds }, aside).run(&client)) => ended,
         never = Box::pin(reports.run(&client, saved)) => never,

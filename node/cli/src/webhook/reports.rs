@@ -16,6 +16,7 @@ pub(super) struct Reports {
     pub(super) cluster: String,
     pub(super) within: Duration,
     pub(super) sales: bool,
+    pub(super) refunds: bool,
 }
 
 impl Reports {
@@ -25,7 +26,7 @@ impl Reports {
         loop {
             let next = saved.borrow().to_string();
             let mut report = WebhookReport::new(self.name.clone(), self.cluster.clone(), next, millis(self.within));
-            report.sales = self.sales;
+            (report.sales, report.refunds) = (self.sales, self.refunds);
             let error = client.report_webhook(&report).await.err();
             let error = error.filter(|error| error.problem().is_none_or(|problem| problem.kind() != Some(ProblemType::NotFound)));
             if let (false, Some(error)) = (std::mem::replace(&mut has_failed, error.is_some()), error) {

@@ -113,7 +113,7 @@ async fn take_webhook<P: Port>(caller: &Caller<P>, request: Request) -> Result<b
         return Ok(false);
     }
     feed::refuse_future(caller, next, "/next")?;
-    let done = feed::first_stamp(Arc::clone(caller), next, report.sales).await?.map_or(now, |waiting| waiting.min(now));
+    let done = feed::first_stamp(Arc::clone(caller), next, &report).await?.map_or(now, |waiting| waiting.min(now));
     set(
         caller,
         vec![Monitor { kind: MonitorKind::Webhook, name: report.name.into(), done: Some(done), due: done + Millis(report.within_ms) }],

@@ -128,7 +128,10 @@ pub(super) fn reported<P: Port>(
         if let Some(mut content) = content? {
             content.retired = retired(app, &content.order, &update);
             let is_exchanged = content.options.replaces().is_some() && content.options.replaced_by().is_none();
-            if status == Status::Cancelled && is_exchanged && app.port.inventory().refunds_begin().is_some_and(|begin| begin < log_position.0) {
+            if status == Status::Cancelled
+                && is_exchanged
+                && app.port.inventory().refunds_begin().is_some_and(|begin| begin < log_position.0)
+            {
                 content.refund = refund_of(app, &content.order, log_position)?;
             }
             return Ok(Reported::Event(ItemKind::Order(Box::new(content), status, update)));
@@ -178,7 +181,9 @@ pub(super) fn reported<P: Port>(
 fn refund_of<P: Port>(app: &App<P>, order: &core::Order, at: LogPosition) -> io::Result<Option<StoredRefund>> {
     let log = app.port.orders();
     let refunds = log.order_history(order.at)?.map(|history| history.refunds).unwrap_or_default();
-    let Some(stored) = refunds.into_iter().find(|stored| stored.log_position.0 == at.0 && stored.log_position > at) else { return Ok(None) };
+    let Some(stored) = refunds.into_iter().find(|stored| stored.log_position.0 == at.0 && stored.log_position > at) else {
+        return Ok(None);
+    };
     for paid in &stored.refund.payments {
         if log.order_at(paid.order, at)?.is_none_or(|paid_for| paid_for.order.buyer != order.buyer) {
             return Ok(None);

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use holdfast_api::WebhookReport;
 use holdfast_inventory::Stamp;
 use holdfast_storage::LogPosition;
 
-use super::history::{self, Rest, Selection};
+use super::history::{self, Refunds, Rest, Selection};
 use super::item::ItemKind;
 use crate::app::App;
 use crate::limits::MAX_LAG_CHUNKS;
@@ -33,10 +34,12 @@ pub(crate) fn refuse_future<P: Port>(app: &App<P>, next: LogPosition, pointer: &
 }
 
 /// The cluster time of the feed's first event at or after `next`. `None` if the next [`MAX_LAG_CHUNKS`] chunks of history have no event.
-pub(crate) async fn first_stamp<P: Port>(app: Arc<App<P>>, mut next: LogPosition, sales: bool) -> Result<Option<Stamp>, Reply> {
+pub(crate) async fn first_stamp<P: Port>(app: Arc<App<P>>, mut next: LogPosition, report: &WebhookReport) -> Result<Option<Stamp>, Reply> {
+    let selection =
+        Selection { sales: report.sales, refunds: if report.refunds { Refunds::Also } else { Refunds::No }, ..Selection::USUAL };
     let find = move || {
         for _ in 0..MAX_LAG_CHUNKS {
-            let chunk = history::read(&app, next, Selection { sales, ..Selection::USUAL })?;
+            let chunk = history::read(&app, next, selection)?;
             // Ignore gap items. The client may have read that history before it was dropped, so a gap does not show that it is behind.
             match (chunk.events.iter().find(|event| !matches!(event.kind, ItemKind::Gap(..))), chunk.rest) {
                 (Some(first), _) => return Ok(Some(Some(first.at))),

@@ -27,7 +27,8 @@ async fn listed(shop: &Shop, query: &str) -> Vec<Value> {
 
 async fn events(shop: &Shop, query: &str) -> Vec<Value> {
     let body = shop.raw(get(&format!("/v1/events?from=1&follow=false{query}"))).await.into_body().collect().await.unwrap().to_bytes();
-    let data = std::str::from_utf8(&body).unwrap().lines().filter_map(|line| serde_json::from_str::<Value>(line.strip_prefix("data:")?).ok());
+    let data =
+        std::str::from_utf8(&body).unwrap().lines().filter_map(|line| serde_json::from_str::<Value>(line.strip_prefix("data:")?).ok());
     data.filter(|event| event["type"].is_string()).collect()
 }
 
@@ -65,7 +66,11 @@ pub(super) async fn responses_the_list_and_the_feed_have_the_same_records() {
     assert_eq!(rows(&told[0].clone().into(), "reason payments whole_payment"), due, "the payments of the chain");
     assert_eq!([&listed(&shop, "").await, &feed(&shop, "&refunds=true").await, &told[1]], [&told[0]; 3], "history");
     assert_eq!(feed(&shop, "").await, [Value::Null; 0]);
-    assert_eq!(events(&shop, "").await.iter().rfind(|event| event["type"] == "order-cancelled").unwrap()["order"]["refund"], told[0][3], "the cancel of an exchanged order");
+    assert_eq!(
+        events(&shop, "").await.iter().rfind(|event| event["type"] == "order-cancelled").unwrap()["order"]["refund"],
+        told[0][3],
+        "the cancel of an exchanged order"
+    );
     assert_eq!(listed(&shop, &format!("?order={first}")).await, told[0][1..]);
     assert_eq!([listed(&shop, "?sku=cap").await.len(), listed(&shop, "?sku=tee").await.len()], [4, 0]);
 }

@@ -277,7 +277,18 @@ mod tests {
     fn partial_returns_references_and_acts_are_found_by_their_keys_and_no_key_names_another() {
         let order = OrderRef { index: LogIndex(1), position: 0 };
         let lines = || [OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect();
-        let refund = holdfast_inventory::RefundDue { id: holdfast_inventory::RefundId(2), order, reason: holdfast_inventory::RefundReason::Return, payments: Vec::new(), is_whole: false, lines: lines(), seats: [].into(), earlier: Vec::new(), doubt: None, key: None };
+        let refund = holdfast_inventory::RefundDue {
+            id: holdfast_inventory::RefundId(2),
+            order,
+            reason: holdfast_inventory::RefundReason::Return,
+            payments: Vec::new(),
+            is_whole: false,
+            lines: lines(),
+            seats: [].into(),
+            earlier: Vec::new(),
+            doubt: None,
+            key: None,
+        };
         let events = [
             EventKind::Noted { order, reference: Some("A-1".into()), metadata: None },
             EventKind::Reduced { order, returned: lines(), left: lines(), status: Status::Confirmed, content: None },
