@@ -79,8 +79,8 @@ pub enum Doubt {
     Lost,
     /// The payment may have been refused before history had records of refunds.
     Unrecorded,
-    /// The chain's first order has no payment, and the state has forgotten it. A later notice of its payment has left no trace.
-    Forgotten,
+    /// The chain's first order has no payment, and no later notice of that payment would settle this refund.
+    FirstUnpaid,
 }
 
 /// The payments of an order and of those that it has replaced, as a node has read them for a cancel.

@@ -30,9 +30,9 @@ impl Outages {
             if let Status::Held { until, extended } = sold.status()
                 && until > began
             {
-                let had = self.bonuses.entry(*order).or_default();
-                let bonus = away.0.min(MOST_BONUS - *had);
-                *had += bonus;
+                let gained = self.bonuses.entry(*order).or_default();
+                let bonus = away.0.min(MOST_BONUS - *gained);
+                *gained += bonus;
                 sold.statuses.push((applied.index, Status::Held { until: until + away + Millis(bonus), extended }));
                 tally.saw(Seen::KeptThroughOutage);
             }

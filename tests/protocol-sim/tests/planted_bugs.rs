@@ -24,7 +24,7 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         }
         Planted::EvictKeysEarly => &[Invariant::KeysKept],
         Planted::KeepProvisional | Planted::StrandSlices => &[Invariant::NothingStranded],
-        Planted::ConfirmPastDeadline => &[Invariant::LogTime],
+        Planted::ConfirmPastDeadline | Planted::OutageTakesHolds => &[Invariant::LogTime],
         Planted::SellWhatIsNotThere => &[Invariant::NoOversell],
         Planted::AdmitBeyondSlice => &[Invariant::LocalBound],
         Planted::ApplyTooLate => &[Invariant::NoPhantom],
@@ -86,10 +86,10 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         Planted::HashReadAt => &[Invariant::OneOrderPerKey],
         Planted::RenewHold => &[Invariant::NoRenewal],
         Planted::RefundReplaced => &[Invariant::OneSuccessor],
-        // Not in `Planted::ALL`: this simulator has no files to delete and no imports. Tests of `inventory` catch them.
-        Planted::RecallDropped | Planted::TakeBackKeepsUnits => &[],
-        // Not in `Planted::ALL` either: these runs have no long outages, no staff and no new choices. The tests in `inventory` catch them.
-        Planted::BonusUnbounded
+        // Not in `Planted::ALL`: this simulator has no files to delete, no staff and no new choices. Tests of `inventory` catch them.
+        Planted::RecallDropped
+        | Planted::TakeBackKeepsUnits
+        | Planted::BonusUnbounded
         | Planted::RestoreIsOutage
         | Planted::PostponingTakesOffers
         | Planted::UntilUnbounded
@@ -98,7 +98,6 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         | Planted::HonourRefused
         | Planted::DropLiveChoice
         | Planted::NewChoiceNotQueued => &[],
-        Planted::OutageTakesHolds => &[Invariant::LogTime],
         Planted::ReturnWithoutRefund | Planted::RefundMissesPayment => &[Invariant::OneRefund],
     }
 }

@@ -73,7 +73,9 @@ impl Run {
             SEATED => venue.create("seated", 0, &[inside.clone(), plan.clone()]).unwrap(),
             _ => venue.create(&format!("kind-{kind}"), STOCK[kind], std::slice::from_ref(&inside)).unwrap(),
         });
-        goods.iter().for_each(|goods| venue.set_hold(*goods, MINUTE));
+        for kind in goods {
+            venue.set_hold(kind, MINUTE);
+        }
         venue.open_line(sale, LineOrder::Arrival, None);
         Self { venue, sale, goods, capacity, buyers: Vec::new() }
     }

@@ -137,7 +137,11 @@ fn ending_a_close_ends_no_call_off_and_no_pause() {
         for closes_first in [true, false] {
             let (mut venue, cap) = caps(1);
             for closes in [closes_first, !closes_first] {
-                if closes { venue.set_sale(cap, false) } else { change.into_iter().for_each(|change| venue.halt(cap, change).unwrap()) }
+                if closes {
+                    venue.set_sale(cap, false);
+                } else if let Some(change) = change {
+                    venue.halt(cap, change).unwrap();
+                }
             }
             for _ in 0..2 {
                 venue.operate(Command::Operate(Box::new(OperatorCommand::EndClose { sku: cap }))).unwrap();

@@ -16,10 +16,10 @@ use crate::request::deadline::Deadline;
 
 /// Confirms one order.
 pub(super) async fn take<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, body: &StepBody) -> Result<Stepped, Reply> {
-    let older;
+    let plain;
     let body = if is_newer(body) && !caller.try_level(Level::REFUND_RECORDS).await {
-        older = for_older_level(body);
-        &older
+        plain = for_older_level(body);
+        &plain
     } else {
         body
     };

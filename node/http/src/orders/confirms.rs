@@ -50,7 +50,9 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
         }
     }
     if confirms.iter().any(|one| confirm::is_newer(&one.body)) && !caller.try_level(Level::REFUND_RECORDS).await {
-        confirms.iter_mut().for_each(|one| one.body = confirm::for_older_level(&one.body));
+        for one in &mut *confirms {
+            one.body = confirm::for_older_level(&one.body);
+        }
     }
     let orders: Vec<OrderRef> = confirms.iter().map(|confirm| confirm.order).collect();
     let (mut holds, mut others) = (Vec::with_capacity(confirms.len()), Vec::new());

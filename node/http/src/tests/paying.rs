@@ -89,7 +89,9 @@ async fn an_honoured_payment_is_a_repeat_at_any_age() {
         let shop = shop(Level::L15_PAYMENTS);
         let id = hold(&shop, "ann", 1).await;
         assert_eq!(post(&shop, &id, "honour", &value!({ "payment": "p" })).await.problem(), "order-state");
-        [MINUTE, days * DAY, days * DAY].into_iter().for_each(|millis| wait(&shop, millis));
+        for millis in [MINUTE, days * DAY, days * DAY] {
+            wait(&shop, millis);
+        }
         for _ in 0..2 {
             assert_eq!(
                 fields(&post(&shop, &id, "honour", &value!({ "payment": "p" })).await.body, "status payment"),

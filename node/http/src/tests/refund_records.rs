@@ -132,7 +132,7 @@ async fn play(shop: &Shop, is_held: bool, ops: &[Op]) -> u64 {
         match op {
             Op::Notice(payment) => drop(post(shop, &first, "confirm", &value!({ "payment": payment.to_string(), "if_units": 3 })).await),
             Op::Exchange if units(&newest).await > 0 => {
-                newest = exchange(shop, &newest, units(&newest).await.try_into().unwrap()).await.unwrap()
+                newest = exchange(shop, &newest, units(&newest).await.try_into().unwrap()).await.unwrap();
             }
             Op::ReturnUnit => drop(cancel(shop, &newest, &number.to_string(), ONE_CAP).await),
             Op::Cancel => drop(cancel(shop, &newest, "", WHOLE).await),

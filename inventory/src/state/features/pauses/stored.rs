@@ -57,7 +57,9 @@ impl Inventory {
     /// Moves all pauses earlier by `by`, like the holds. A call-off keeps its time, which history has too. Use it only in a restore.
     pub(in crate::state) fn set_pauses_back(&mut self, by: Millis) {
         for (id, ended) in Arc::make_mut(&mut self.pauses.by_sku) {
-            ended.iter_mut().for_each(|pause| pause.set_back(by));
+            for pause in ended {
+                pause.set_back(by);
+            }
             if let Some(Sku { halt: Some(Halt::Paused(began)), .. }) = self.skus.get_mut(*id) {
                 began.stamp = began.stamp.before(by);
             }

@@ -66,7 +66,7 @@ fn advice(doubt: Doubt) -> &'static str {
         Doubt::Lost => {
             "A part of this order's history is lost or dropped. Look its payments up in your shop, and refund what is not refunded yet."
         }
-        Doubt::Forgotten => "The first order of this chain names no payment. If it was paid, refund from that what is not refunded yet.",
+        Doubt::FirstUnpaid => "The first order of this chain names no payment. If it was paid, refund from that what is not refunded yet.",
         Doubt::Unrecorded => "This payment may have been refused before Holdfast recorded refunds. Refund it unless your shop has done so.",
     }
 }

@@ -128,7 +128,7 @@ fn due<P: Port>(caller: &Caller<P>, books: &Books, notice: Notice<'_>) -> Option
         }
         (Some(_), _) if has_bought || books.records.iter().any(pays_a_part) && !notice.is_refund_required() => {
             // A payment for a later order of the chain covers only a difference.
-            let doubt = (notice.order > returns[0].order).then_some(Doubt::Forgotten);
+            let doubt = (notice.order > returns[0].order).then_some(Doubt::FirstUnpaid);
             for_returns(notice, &returns).map(|due| RefundDue { doubt, ..due })
         }
         (_, Some(refusal)) if notice.is_refund_required() || payment::is_undecided(refusal) => {
