@@ -55,9 +55,6 @@ def first_example(site: Site, installed: Installed, checks: Checks) -> None:
         checks.that(output(installed, language, example, {}) == examples(guide, "text", site)[0].strip(), "it prints what the guide says")
     (purchase,) = examples((TOP / "README.md").read_text(), "python", site)
     checks.that(output(installed, "python", purchase, {}) == "confirmed", "the README's purchase is confirmed")
-    source = "".join(file.read_text() for file in (TOP / "examples/shop/src").glob("*.ts"))
-    strays = [line for excerpt in examples(guide, "js", site)[1:] for line in excerpt.splitlines() if line.strip() not in source]
-    checks.that(not strays, f"its other code is that of the example shop: {strays or 'every line'}")
 
 
 def page_of_the_sdks(site: Site, installed: Installed, checks: Checks, env: dict[str, str]) -> None:

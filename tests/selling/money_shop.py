@@ -1,4 +1,4 @@
-"""The shop of money.py. It follows docs/shops.md, changes.md and webhooks.md to the letter, and takes no precaution that they do not name.
+"""The shop of money.py. It follows the manual's older refund rules to the letter, and takes no precaution that they do not name.
 
 It locks no chain while it calls Holdfast, so notices, changes and cancels of one chain race with each other.
 """

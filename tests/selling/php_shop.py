@@ -104,6 +104,7 @@ def main() -> None:
     stock, port = args.buyers * 9 // 10, args.base_port
     with running(args.holdfast, port, access_secret=True) as cluster:
         call(f"{cluster.url(1, 'admin')}/v1/skus", {"sku": SKU, "stock": stock, "hold_ttl_ms": 1000 * HOLD_SECONDS})
+        cluster.run("sku", "create", "spare", "--stock", 1)
         shop = Shop(cluster, cluster.ask_for_keys())
         (cluster.dir / "webhook.secret").touch(0o600)
         (cluster.dir / "webhook.secret").write_text(f"whsec_{base64.b64encode(secret).decode()}\n")
@@ -112,6 +113,7 @@ def main() -> None:
         forged = [deliver(port, b"other"), deliver(port, secret, age_seconds=600), deliver(port, secret, sent=b'{"type":"x"}')]
         checks.that(forged == [401] * 3, "a webhook with another secret, an old time or another body is refused")
         sender = ["webhook", "--url", f"http://{HOST}:{port}/", "--secret-file", "webhook.secret", "--cursor", "cursor", "--from", 0]
+        sender.append("--refunds")
         cluster.start("webhook", "env", "-i", *(f"{name}={value}" for name, value in cluster.environment().items()), args.holdfast, *sender)
 
         pool = ThreadPoolExecutor(AT_ONCE)
@@ -120,13 +122,20 @@ def main() -> None:
         disturb(cluster, buyers)
         for buyer in buyers:
             buyer.result()
-        paid, refunded = paid_orders(cluster), shop.noted("refunded")
+        paid = paid_orders(cluster)
+        cancelled = shop.request("hold", "cart", "returning", "spare")
+        shop.request("confirm", cancelled, "returned-1")
+        shop.payments.append("returned-1")
+        cluster.run("order", "cancel", cancelled)
+        until("the refund of a cancel", lambda: any(line.endswith("/returned-1") for line in shop.noted("refunded")))
+        refunded = [line.partition("/")[2] for line in shop.noted("refunded")]
         told = f"of {len(shop.payments)} payments, {len(paid)} have goods and the other {len(refunded)} a refund"
         checks.that(sorted([*paid, *refunded]) == sorted(shop.payments), told)
         checks.that(stock // 2 < len(paid) <= stock, f"most of the {stock} units are sold")
-        checks.that({payment.split("-")[0] for payment in refunded} == {"card", "wallet"}, "late and second payments were among them")
+        kinds = {payment.split("-")[0] for payment in refunded}
+        checks.that(kinds == {"card", "wallet", "returned"}, "late and second payments were among them, and a cancel")
         until("the webhooks", lambda: shop.noted("shipped") >= set(paid))
-        checks.that(shop.noted("shipped") == set(paid), "the webhooks ship exactly the paid orders")
+        checks.that(shop.noted("shipped") == {*paid, "returned-1"}, "the webhooks ship exactly the paid orders")
     checks.end()
 
 

@@ -12,14 +12,15 @@ const NOTES = new Map([
   ["order-state", "That order was paid or ended meanwhile, so we did nothing."],
   ["no-size", "Choose one of the sizes."],
   ["no-name", "Enter a name of up to 40 characters."],
-  ["paid-twice", "You paid twice. We kept one payment and refunded the other."],
-  ["too-late", "A payment came after its order had ended or changed size, so it bought nothing. We refunded it."],
+  ["second_payment", "You paid twice. We kept one payment and refunded the other."],
+  ["late_payment", "A payment came after its order had ended or changed size, so it bought nothing. We refunded it."],
 ]);
 
 type View = { sale: Availability; price: string; user?: User; order?: Order; refunds: string[]; note: string };
 
 export function front({ sale, price, user, order, refunds, note }: View): Response {
-  const notes = [...new Set([note, ...refunds])].filter(Boolean).map((code) => NOTES.get(code) ?? "That did not work.");
+  const refunded = refunds.map((reason) => NOTES.get(reason) ?? "We refunded your payment.");
+  const notes = [...new Set([note && (NOTES.get(note) ?? "That did not work."), ...refunded])].filter(Boolean);
   const account = user && html`<form method="post" action="/sign-out">
     <bdi>${user.name}</bdi> <button class="plain">Sign out</button></form>`;
   return page(sale.title ?? sale.sku, html`<header><b>Example shop</b>${account}</header>

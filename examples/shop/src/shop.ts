@@ -1,5 +1,6 @@
-// The shop: holds a pair, changes its size, sends the buyer to the checkout, and confirms or refunds each payment. It stores nothing.
+// The shop: holds a pair, changes its size, sends the buyer to the checkout, confirms each payment and follows the refunds.
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { Holdfast, HoldfastError, type Order, RefusedError, signBuyerToken } from "holdfast-sdk";
 import { front, tryAgain } from "./pages.js";
 import { signIn, signOut, type User, userOf } from "./stand-ins/accounts.js";
@@ -12,6 +13,22 @@ const HOME = `http://127.0.0.1:${PORT}/`;
 
 const holdfast = new Holdfast({ api: process.env.HOLDFAST_API, key: KEY });
 const checkout = await Checkout.start({ port: PORT + 1, noticeUrl: `${HOME}notice`, returnUrl: HOME });
+// An order is one pair, and a change of size costs nothing. So each record is for one whole payment.
+const payments = holdfast.payments({
+  since: "start",
+  refund: (record) => checkout.refund(record.payments[0] ?? "", record.reason, { idempotencyKey: record.id }),
+  review: ({ id, text }) => console.error(`For staff: ${id}: ${text}`),
+});
+// Store it in your database. This shop forgets it, as its checkout forgets the payments.
+let position: string | undefined;
+
+function save(next: string): void {
+  position = next;
+}
+
+function makeRefunds(follow: boolean): Promise<void> {
+  return payments.follow({ position, save, follow });
+}
 
 async function show(call: Call): Promise<Response> {
   const user = userOf(call);
@@ -72,15 +89,10 @@ async function takeNotice(call: Call): Promise<Response> {
   const notice = checkout.verifyNotice(call);
   if (!notice) return new Response("The signature is wrong.", { status: 400 });
   if (notice.paymentStatus === "unpaid") return new Response("Waiting for the money.");
-  try {
-    await holdfast.orders.confirm(notice.reference, { payment: notice.payment });
-  } catch (error) {
-    // This payment has bought a pair, which was changed or cancelled since.
-    if (error instanceof RefusedError && error.problem.refund_required === false) return new Response("Done.");
-    // Any other error says nothing about the payment. It becomes a 500, and the notice comes again.
-    if (!(error instanceof RefusedError && error.refundRequired)) throw error;
-    checkout.refund(notice.payment, error.problem.order_status === "confirmed" ? "paid-twice" : "too-late");
-  }
+  // An error becomes a 500, and the notice comes again.
+  const order = await payments.confirm(notice.reference, { payment: notice.payment, if_units: 1 });
+  // The loop at the end of this file would make the refund too. This way the buyer sees it when she returns.
+  if (!order) await makeRefunds(false);
   return new Response("Done.");
 }
 
@@ -117,3 +129,9 @@ await serve(PORT, {
   "POST /notice": takeNotice,
 });
 console.log(`shop     ${HOME}`);
+
+// It ends with an error if no node serves it, or if a refund fails.
+for (;;) {
+  await makeRefunds(true).catch((error) => console.error(String(error)));
+  await sleep(1000);
+}

@@ -33,7 +33,7 @@ interface Session extends Terms {
   /** With a bank debit, only some time after it is complete. */
   isPaid: boolean;
   noticesTaken: number;
-  refundReason?: string;
+  refund?: { reason: string; idempotencyKey: string };
 }
 
 export class Checkout {
@@ -62,15 +62,17 @@ export class Checkout {
     return this.#signer.hasSigned(body, headers["checkout-signature"]) ? JSON.parse(body) : undefined;
   }
 
-  /** Refunds a payment once, however often it is called. A real provider needs an idempotency key for that: use the payment's id. */
-  refund(payment: string, reason: string): void {
+  /** Refunds a whole payment. Like a real provider, it ignores a key that it knows, and refuses to refund more than was paid. */
+  refund(payment: string, reason: string, { idempotencyKey }: { idempotencyKey: string }): void {
     const session = this.#sessions.get(payment);
-    if (session) session.refundReason ??= reason;
+    if (!session || session.refund?.idempotencyKey === idempotencyKey) return;
+    if (session.refund) throw new Error(`${payment} is refunded already.`);
+    session.refund = { reason, idempotencyKey };
   }
 
   /** The reasons of a customer's refunds. */
   refundsOf(customerId: string): string[] {
-    return [...this.#sessions.values()].flatMap(({ customer, refundReason }) => (customer.id === customerId && refundReason) || []);
+    return [...this.#sessions.values()].flatMap(({ customer, refund }) => (customer.id === customerId && refund?.reason) || []);
   }
 
   async #act(call: Call): Promise<Response> {
@@ -92,9 +94,9 @@ export class Checkout {
   #show(call: Call): Response {
     const session = this.#sessions.get(call.field("session"));
     if (!session) return trouble("There is no such checkout.", 404);
-    const { id, customer, reference, price, isComplete, isPaid, noticesTaken, refundReason, endsAt } = session;
+    const { id, customer, reference, price, isComplete, isPaid, noticesTaken, refund, endsAt } = session;
     const isOpen = !isComplete && Date.now() < endsAt;
-    const state = refundReason ? "refunded" : isPaid ? "paid" : "on its way";
+    const state = refund ? "refunded" : isPaid ? "paid" : "on its way";
     const title = isComplete ? `${price} ${state}` : isOpen ? `Pay ${price}` : "This checkout has expired";
     const pay = html`<button name="notice" value="now">Pay</button>
       <button name="notice" value="later" class="plain">Pay, but delay the notice</button>

@@ -1,0 +1,1 @@
+"""STAND-INS for what your shop already has."""

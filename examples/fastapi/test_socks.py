@@ -1,0 +1,139 @@
+"""The shop's routes at a real cluster, with a shop's rights. Each test has its own cluster, and advances its clock instead of waiting."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+from fastapi.testclient import TestClient
+from holdfast.testing import DevCluster
+from socks.app import app
+from socks.stand_ins import database, provider
+
+
+@dataclass
+class Shop:
+    cluster: DevCluster
+    web: TestClient
+
+    def buy(self, buyer: str, pairs: int) -> str:
+        """Returns where the shop sends her."""
+        bought = self.web.post("/buy", data={"cart": "cart-1", "pairs": str(pairs)}, headers={"cookie": f"buyer={buyer}"})
+        return str(bought.headers["location"])
+
+    def cancel(self, buyer: str, payment: provider.Payment) -> None:
+        self.web.post("/cancel", data={"order": payment.order}, headers={"cookie": f"buyer={buyer}"})
+
+    def notify(self, payment: provider.Payment) -> None:
+        assert self.web.post("/notice", data={"payment": payment.id}).status_code == 204
+
+    def pay(self, checkout: str) -> provider.Payment:
+        """Pays, and sends the notice twice."""
+        payment = payment_at(checkout)
+        provider.pay(payment)
+        for _ in range(2):
+            self.notify(payment)
+        return payment
+
+    def deliver(self, event_type: str) -> None:
+        """Delivers the next webhook of this type twice."""
+        webhook = self.cluster.next_webhook(event_type)
+        for _ in range(2):
+            assert self.web.post("/hooks", content=webhook.body, headers=webhook.headers).status_code == 204
+
+    def status_of(self, payment: provider.Payment) -> str:
+        return self.cluster.client.orders.get(payment.order).status
+
+
+@pytest.fixture
+def shop(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Shop]:
+    with DevCluster(keys=True, refunds=True) as cluster:
+        cluster.client.skus.create(sku="socks", stock=3, max_hold_ttl_ms=3_600_000)
+        for name, value in (cluster.env | {"SHOP_DATA": str(tmp_path)}).items():
+            monkeypatch.setenv(name, value)
+        with TestClient(app, follow_redirects=False) as web:
+            yield Shop(cluster, web)
+
+
+def payment_at(checkout: str) -> provider.Payment:
+    payment = provider.payment(checkout.removeprefix("/provider/"))
+    assert payment, f"{checkout} is no checkout"
+    return payment
+
+
+def refunds() -> list[tuple[str, int]]:
+    return [(row["payment"], row["cents"]) for row in database.rows("provider-refunds")]
+
+
+def test_a_payment_in_the_checkouts_last_minute_is_shipped_once(shop: Shop) -> None:
+    checkout = shop.buy("ann", 3)
+    shop.cluster.advance(timedelta(minutes=29))
+    assert shop.buy("bob", 1) == "/?note=sold-out"
+    payment = shop.pay(checkout)
+    shop.deliver("order-confirmed")
+    assert (database.rows("shipments"), refunds()) == ([{"buyer": "ann", "payment": payment.id}], [])
+    assert "3 × socks: confirmed" in shop.web.get("/", headers={"cookie": "buyer=ann"}).text
+
+
+def test_a_late_payment_is_refunded_once_although_its_notice_and_its_record_arrive_twice(shop: Shop) -> None:
+    checkout = shop.buy("ann", 2)
+    shop.cluster.advance(timedelta(minutes=36))
+    payment = shop.pay(checkout)
+    shop.deliver("refund-due")
+    assert (shop.status_of(payment), refunds()) == ("expired", [(payment.id, 2400)])
+
+
+def test_a_second_payment_is_refunded(shop: Shop) -> None:
+    checkouts = shop.buy("ann", 1), shop.buy("ann", 1)
+    shop.pay(checkouts[0])
+    second = shop.pay(checkouts[1])
+    shop.deliver("refund-due")
+    assert (shop.status_of(second), refunds()) == ("confirmed", [(second.id, 1200)])
+
+
+def test_a_payment_for_other_units_than_the_order_has_is_refunded(shop: Shop) -> None:
+    checkout = shop.buy("ann", 2)
+    shop.cluster.shop_client.orders.release_units(payment_at(checkout).order, [{"sku": "socks", "quantity": 1}])
+    payment = shop.pay(checkout)
+    shop.deliver("refund-due")
+    assert (shop.status_of(payment), refunds()) == ("held", [(payment.id, 2400)])
+
+
+def test_a_return_and_a_cancel_each_refund_their_own_units(shop: Shop) -> None:
+    payment = shop.pay(shop.buy("ann", 3))
+    shop.cluster.client.orders.cancel_units(payment.order, [{"sku": "socks", "quantity": 1}])
+    shop.deliver("refund-due")
+    assert refunds() == [(payment.id, 1200)]
+    shop.cancel("ann", payment)
+    shop.deliver("refund-due")
+    shop.notify(payment)
+    assert (shop.status_of(payment), provider.refunded_cents(payment.id)) == ("cancelled", 3600)
+
+
+def test_an_unpaid_notice_a_forged_webhook_and_another_buyer_change_nothing(shop: Shop) -> None:
+    checkout = shop.buy("ann", 1)
+    shop.notify(payment_at(checkout))
+    assert shop.status_of(payment_at(checkout)) == "held"
+    payment = shop.pay(checkout)
+    webhook = shop.cluster.next_webhook("order-confirmed")
+    forged = shop.web.post("/hooks", content=webhook.body.replace(b"ann", b"bob"), headers=webhook.headers)
+    shop.cancel("bob", payment)
+    assert (forged.status_code, database.rows("shipments"), shop.status_of(payment)) == (401, [], "confirmed")
+
+
+def test_a_record_that_holdfast_cannot_decide_goes_to_staff(shop: Shop) -> None:
+    payment = shop.pay(shop.buy("ann", 1))
+    shop.cluster.advance(timedelta(days=2))
+    shop.cluster.client.erase_buyer(buyer="ann")
+    shop.cluster.client.orders.cancel(payment.order, any_age=True)
+    shop.deliver("refund-due")
+    assert ([row["order"] for row in database.rows("for-staff")], refunds()) == ([payment.order], [])
+
+
+def test_the_refund_of_a_payment_that_the_provider_does_not_know_goes_to_staff(shop: Shop) -> None:
+    orders = shop.cluster.client.orders
+    order = orders.confirm(orders.create(buyer="bob", lines=[{"sku": "socks", "quantity": 1}]).id, payment="cash")
+    orders.cancel(order.id)
+    shop.deliver("refund-due")
+    assert ([row["order"] for row in database.rows("for-staff")], refunds()) == ([order.id], [])

@@ -1,0 +1,131 @@
+// The shop's routes at a real cluster, with a shop's rights. Each test has its own cluster, and advances its clock instead of waiting.
+
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Order } from "holdfast-sdk";
+import { DevCluster } from "holdfast-sdk/testing";
+import { beforeEach, expect, test, vi } from "vitest";
+import { POST as buyRoute } from "./app/buy/route";
+import { POST as cancelRoute } from "./app/cancel/route";
+import { POST as hooksRoute } from "./app/hooks/route";
+import { POST as noticeRoute } from "./app/notice/route";
+import * as database from "./lib/stand-ins/database";
+import * as provider from "./lib/stand-ins/provider";
+
+const MINUTE = 60_000;
+let cluster: DevCluster;
+vi.setConfig({ hookTimeout: MINUTE, testTimeout: MINUTE });
+
+beforeEach(async () => {
+  const data = await mkdtemp(join(tmpdir(), "socks-"));
+  cluster = await DevCluster.start({ keys: true, refunds: true });
+  globalThis.holdfastClient = cluster.shopClient;
+  Object.assign(process.env, cluster.env, { SHOP_DATA: data });
+  await cluster.client.skus.create({ sku: "socks", stock: 3, max_hold_ttl_ms: 60 * MINUTE });
+  return () => Promise.all([cluster.stop(), rm(data, { recursive: true })]);
+});
+
+function form(fields: Record<string, string>, buyer = "ann"): Request {
+  return new Request("http://shop.test/", { method: "POST", body: new URLSearchParams(fields), headers: { cookie: `buyer=${buyer}` } });
+}
+
+/** Returns where the shop sends her. */
+async function buy(buyer: string, pairs: number): Promise<string> {
+  return (await buyRoute(form({ cart: "cart-1", pairs: String(pairs) }, buyer))).headers.get("location") ?? "";
+}
+
+async function paymentAt(checkout: string): Promise<provider.Payment> {
+  return (await provider.payment(checkout.replace("/provider/", ""))) ?? expect.unreachable(`${checkout} is no checkout`);
+}
+
+const notify = ({ id }: provider.Payment) => noticeRoute(form({ payment: id }));
+const statusOf = async ({ order }: provider.Payment) => (await cluster.client.orders.get(order)).status;
+const refunds = () => database.all<provider.Refund>("provider-refunds");
+
+/** Pays, and sends the notice twice. */
+async function pay(checkout: string): Promise<provider.Payment> {
+  const payment = await paymentAt(checkout);
+  await provider.pay(payment);
+  for (const _ of [1, 2]) expect((await notify(payment)).status).toBe(204);
+  return payment;
+}
+
+/** Delivers the next webhook of this type twice. */
+async function deliver(type: string): Promise<void> {
+  const webhook = await cluster.nextWebhook(type);
+  for (const _ of [1, 2]) expect((await hooksRoute(new Request("http://shop.test/", { method: "POST", ...webhook }))).status).toBe(204);
+}
+
+test("a payment in the checkout's last minute is shipped once", async () => {
+  const checkout = await buy("ann", 3);
+  await cluster.advance(29 * MINUTE);
+  expect(await buy("bob", 1)).toBe("/?note=sold-out");
+  const payment = await pay(checkout);
+  await deliver("order-confirmed");
+  expect((await database.all<Order>("shipments")).map((order) => order.payment)).toEqual([payment.id]);
+  expect(await refunds()).toEqual([]);
+});
+
+test("a late payment is refunded once, although its notice and its record arrive twice", async () => {
+  const checkout = await buy("ann", 2);
+  await cluster.advance(36 * MINUTE);
+  const payment = await pay(checkout);
+  await deliver("refund-due");
+  expect([await statusOf(payment), await refunds()]).toEqual(["expired", [{ payment: payment.id, cents: 2400 }]]);
+});
+
+test("a second payment is refunded", async () => {
+  const checkouts = [await buy("ann", 1), await buy("ann", 1)];
+  await pay(checkouts[0]);
+  const second = await pay(checkouts[1]);
+  await deliver("refund-due");
+  expect([await statusOf(second), await refunds()]).toEqual(["confirmed", [{ payment: second.id, cents: 1200 }]]);
+});
+
+test("a payment for other units than the order has is refunded", async () => {
+  const checkout = await buy("ann", 2);
+  await cluster.shopClient.orders.releaseUnits((await paymentAt(checkout)).order, [{ sku: "socks", quantity: 1 }]);
+  const payment = await pay(checkout);
+  await deliver("refund-due");
+  expect([await statusOf(payment), await refunds()]).toEqual(["held", [{ payment: payment.id, cents: 2400 }]]);
+});
+
+test("a return and a cancel each refund their own units", async () => {
+  const payment = await pay(await buy("ann", 3));
+  await cluster.client.orders.cancelUnits(payment.order, [{ sku: "socks", quantity: 1 }]);
+  await deliver("refund-due");
+  expect(await refunds()).toEqual([{ payment: payment.id, cents: 1200 }]);
+  await cancelRoute(form({ order: payment.order }));
+  await deliver("refund-due");
+  await notify(payment);
+  expect([await statusOf(payment), await provider.refundedCents(payment.id)]).toEqual(["cancelled", 3600]);
+});
+
+test("an unpaid notice, a forged webhook and another buyer change nothing", async () => {
+  const checkout = await buy("ann", 1);
+  await notify(await paymentAt(checkout));
+  expect(await statusOf(await paymentAt(checkout))).toBe("held");
+  const payment = await pay(checkout);
+  const { body, headers } = await cluster.nextWebhook("order-confirmed");
+  const forged = await hooksRoute(new Request("http://shop.test/", { method: "POST", body: body.replace("ann", "bob"), headers }));
+  await cancelRoute(form({ order: payment.order }, "bob"));
+  expect([forged.status, await database.all("shipments"), await statusOf(payment)]).toEqual([401, [], "confirmed"]);
+});
+
+test("a record that Holdfast cannot decide goes to staff", async () => {
+  const payment = await pay(await buy("ann", 1));
+  await cluster.advance(48 * 60 * MINUTE);
+  await cluster.client.eraseBuyer({ buyer: "ann" });
+  await cluster.client.orders.cancel(payment.order, { anyAge: true });
+  await deliver("refund-due");
+  expect([await database.all("for-staff"), await refunds()]).toMatchObject([[{ order: payment.order }], []]);
+});
+
+test("the refund of a payment that the provider does not know goes to staff", async () => {
+  const { id } = await cluster.client.orders.create({ buyer: "bob", lines: [{ sku: "socks", quantity: 1 }] });
+  await cluster.client.orders.confirm(id, { payment: "cash" });
+  await cluster.client.orders.cancel(id);
+  await deliver("refund-due");
+  expect([await database.all("for-staff"), await refunds()]).toMatchObject([[{ order: id }], []]);
+});
