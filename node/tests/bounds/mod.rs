@@ -38,6 +38,7 @@ const TOPICS: [(&str, &[Limit]); 6] = [
             ("Units of stock of one SKU", "api/src", "MAX_STOCK"),
             ("Lines in one order", "api/src", "MAX_LINES"),
             ("Units in one line", "api/src", "MAX_QUANTITY"),
+            ("Refused payments of one order whose refund records history keeps", "node/http/src", "MAX_REFUSED_PAYMENTS"),
             ("Orders in one batch call", "api/src", "MAX_BATCH_ORDERS"),
             ("Orders in one period of a rate limit", "api/src", "MAX_RATE_ORDERS"),
             ("SKUs that ask for a standing", "api/src", "MAX_STANDING_SKUS"),
