@@ -3,8 +3,6 @@
 Whenever the winners differ, `line verify --frozen` must warn. Left alone, it must be silent, although winners change their offers.
 """
 
-import base64
-import hmac
 import json
 import random
 import secrets
@@ -18,6 +16,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any
 
+from caller import token
 from harness import NODES, Checks, Cluster, Refused, arguments, call, http, running, until
 
 BUYERS, HOUR = 8, 3_600
@@ -26,13 +25,6 @@ ROWS = [{"name": row, "seats": ["1", "2", "3", "4"]} for row in "AB"]
 
 def later(seconds: float) -> str:
     return datetime.fromtimestamp(time.time() + seconds, UTC).isoformat(timespec="seconds")
-
-
-def token(key: str, buyer: str) -> str:
-    name, proof = key.rsplit(".", 1)
-    parts = ({"alg": "HS256", "kid": name}, {"sub": buyer, "exp": int(time.time()) + 600})
-    signed = b".".join(base64.urlsafe_b64encode(json.dumps(part).encode()).rstrip(b"=") for part in parts)
-    return (signed + b"." + base64.urlsafe_b64encode(hmac.digest(proof.encode(), signed, "sha256")).rstrip(b"=")).decode()
 
 
 @dataclass

@@ -1,15 +1,12 @@
 """A long history costs little: memory, disk and look-ups at two sizes, and a new visitor's holdings at a node with the larger one."""
 
-import base64
-import hmac
-import json
 import re
 import shutil
-import time
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
 
+from caller import token
 from harness import NODES, SKU, TOP, Checks, Cluster, arguments, run, running
 
 MEMORY_BYTES_AN_ORDER = 15
@@ -38,16 +35,6 @@ def measure(checks: Checks, example: Path, folder: Path, orders: int) -> tuple[f
         p99 = max(first[f"{name}_p99_us"], second[f"{name}_p99_us"])
         checks.aim(p99 <= LOOK_UP_P99_US, f"{orders} orders: p99 {name} {p99 / 1000:.1f} ms")
     return second["opened_bytes"], restart
-
-
-def token(shop_key: str, buyer: str) -> str:
-    def encoded(part: bytes) -> str:
-        return base64.urlsafe_b64encode(part).decode().rstrip("=")
-
-    name, secret = shop_key.rsplit(".", 1)
-    parts = ({"alg": "HS256", "kid": name}, {"sub": buyer, "exp": int(time.time()) + 1_800})
-    signed = ".".join(encoded(json.dumps(part).encode()) for part in parts)
-    return f"{signed}.{encoded(hmac.digest(secret.encode(), signed.encode(), 'sha256'))}"
 
 
 def give_history(cluster: Cluster, example: Path, store: Path) -> None:

@@ -80,15 +80,6 @@ class Shop(Cluster):
         self.variables: dict[str, str] = {}
         self.first_term = 0
 
-    def entry(self, node: int, peer_host: str) -> str:
-        return super().entry(node, peer_host) if node in self.members else ""
-
-    def urls(self, listener: str) -> str:
-        return ",".join(self.url(node, listener) for node in self.members)
-
-    def up(self) -> list[int]:
-        return [node for node in self.members if self.processes[node].returncode is None]
-
     def environment(self) -> dict[str, str]:
         return super().environment() | self.variables
 

@@ -4,18 +4,20 @@
 """
 
 import argparse
+import itertools
 import json
 import math
 import os
 import re
 import secrets
+import shutil
 import signal
 import ssl
 import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import ExitStack, closing, contextmanager, suppress
 from http.client import HTTPConnection, HTTPSConnection
 from pathlib import Path
@@ -51,8 +53,13 @@ class Checks:
         self.failed = 0
 
     def that(self, holds: bool, what: str) -> None:
-        print(f"{'ok' if holds else 'FAILED':6} {what}", flush=True)
+        # One write, because threads may share the checks.
+        print(f"{'ok' if holds else 'FAILED':6} {what}\n", end="", flush=True)
         self.failed += not holds
+
+    def none(self, found: Collection[object], what: str) -> None:
+        """Counts what must not exist, and shows the first few."""
+        self.that(not found, f"{what}: {len(found)}" + "".join(f"\n       {one}" for one in itertools.islice(found, 3)))
 
     def median_at_most(self, most: float, what: str, measure: Callable[[], list[float]]) -> None:
         """A bound of speed, judged as `compare` does: by the 95 % interval of the median. If that has the bound in it, measures again."""
@@ -168,6 +175,7 @@ class Site(ExitStack):
         self.dir = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="holdfast-")))
         # Holds the configuration, the secrets and the directories of the nodes.
         self.data = self.dir / "cluster"
+        self.members: tuple[int, ...] = NODES
         self.operator_key = ""
         self.tls: ssl.SSLContext | None = None
         self.push(lambda failure, *_: self.print_logs() if failure else None)
@@ -189,7 +197,7 @@ class Site(ExitStack):
         return f"{'https' if self.tls else 'http'}://{self.address(node, listener)}"
 
     def urls(self, listener: str) -> str:
-        return ",".join(self.url(node, listener) for node in NODES)
+        return ",".join(self.url(node, listener) for node in self.members)
 
     def endpoints(self) -> list[str]:
         return [f"--api={self.urls('api')}", f"--admin={self.urls('admin')}"]
@@ -231,7 +239,7 @@ class Site(ExitStack):
 
 
 class Cluster(Site):
-    """Three nodes with a configuration of the script's choice, each of which it can stop and start."""
+    """Three nodes, or other `members`, with a configuration of the script's choice. It can stop and start each of them."""
 
     def __init__(self, program: Path, base_port: int) -> None:
         super().__init__(program, base_port)
@@ -244,8 +252,13 @@ class Cluster(Site):
 
     def configure(self, settings: str, peer_host: str = HOST) -> None:
         """`settings` begin in the section `cluster`. `{node}` in `peer_host` stands for the id."""
-        members = "".join(self.entry(node, peer_host) for node in NODES)
+        members = "".join(self.entry(node, peer_host) for node in self.members)
         (self.dir / "cluster.toml").write_text(f'[cluster]\nsecret = "{self.secret}"\n{settings}\n{members}')
+
+    def new_access_secret(self) -> str:
+        """Returns the settings that name it."""
+        self.run("access", "init")
+        return '\n[access]\nsecret_file = "access.secret"'
 
     def entry(self, node: int, peer_host: str) -> str:
         text = f'[[members]]\nid = {node}\napi = "{self.address(node)}"\nadmin = "{self.address(node, "admin")}"\n'
@@ -275,7 +288,7 @@ class Cluster(Site):
 
     def open(self) -> None:
         """Starts all nodes, and creates one SKU with ample stock."""
-        self.serve(*NODES)
+        self.serve(*self.members)
         self.run("sku", "create", SKU, "--stock", "1000000000")
 
     def kill(self, node: int) -> None:
@@ -285,6 +298,23 @@ class Cluster(Site):
     def kill_all(self) -> None:
         for node in self.processes:
             self.kill(node)
+
+    def upgrade(self, program: Path) -> None:
+        """Restarts one node after the other with this program."""
+        self.program = program.resolve()
+        for node in self.members:
+            self.serve(node)
+
+    def restore(self, backup: Path, *options: object) -> Path:
+        """Puts a restored cluster in place of this one. Returns the folder with the lists of the restore."""
+        self.kill_all()
+        out = Path(tempfile.mkdtemp(dir=self.dir)) / "restored"
+        self.run("restore", backup, *options, "--out", out, seconds=10 * PATIENCE_SECONDS)
+        for node in self.members:
+            shutil.rmtree(self.dir / f"node-{node}")
+            (out / f"node-{node}").rename(self.dir / f"node-{node}")
+        self.serve(*self.members)
+        return out
 
     def is_ready(self, node: int) -> bool:
         if self.processes[node].poll() is not None:
@@ -306,7 +336,7 @@ class Cluster(Site):
 
     def up(self) -> list[int]:
         """The nodes that were not killed."""
-        return [node for node in NODES if self.processes[node].returncode is None]
+        return [node for node in self.members if self.processes[node].returncode is None]
 
     def leader(self) -> int:
         leaders: list[int] = []
@@ -339,12 +369,12 @@ class Cluster(Site):
 
 
 @contextmanager
-def running(program: Path, base_port: int, settings: str = "", access_secret: bool = False) -> Iterator[Cluster]:
+def running(
+    program: Path, base_port: int, settings: str = "", access_secret: bool = False, members: tuple[int, ...] = NODES
+) -> Iterator[Cluster]:
     """A new cluster with ample stock of one SKU."""
     with Cluster(program, base_port) as cluster:
-        if access_secret:
-            cluster.run("access", "init")
-            settings += '\n[access]\nsecret_file = "access.secret"'
-        cluster.configure(settings)
+        cluster.members = members
+        cluster.configure(settings + (cluster.new_access_secret() if access_secret else ""))
         cluster.open()
         yield cluster

@@ -42,7 +42,7 @@ def selling(cluster: Cluster, slowness: Slowness) -> Iterator[Buyers]:
 
 
 @contextmanager
-def slow_cluster(args: argparse.Namespace, slowness: Slowness, peer_host: str = HOST) -> Iterator[Cluster]:
+def slow_cluster(args: argparse.Namespace, slowness: Slowness, peer_host: str = HOST, access_secret: bool = False) -> Iterator[Cluster]:
     """A new cluster that has been slow since before its bootstrap."""
     with ExitStack() as outer, Cluster(args.holdfast, args.base_port) as cluster:
         library = cluster.dir / "surroundings.so"
@@ -53,11 +53,12 @@ def slow_cluster(args: argparse.Namespace, slowness: Slowness, peer_host: str = 
             "SLOW_SYNC_FILE": str(cluster.dir / "sync-ms"),
             "RESOLVER_DOWN_FILE": str(cluster.dir / "resolver-down"),
         }
+        access = cluster.new_access_secret() if access_secret else ""
         if slowness.round_trip_ms:
             ports = [cluster.port(node, "peer") for node in (*NODES, NEWCOMER)]
             outer.enter_context(relays(ports, slowness.round_trip_ms / 1000))
-            cluster.configure(f'bind_host = "{HOST}"', RELAY_HOST)
+            cluster.configure(f'bind_host = "{HOST}"{access}', RELAY_HOST)
         else:
-            cluster.configure("", peer_host)
+            cluster.configure(access, peer_host)
         cluster.open()
         yield cluster
