@@ -136,21 +136,23 @@ class Caller:
         for first in range(0, count, ORDERS_IN_BATCH):
             buyers = (f"{prefix}-{number}" for number in range(first, min(count, first + ORDERS_IN_BATCH)))
             orders = [{"idempotency_key": buyer, "buyer": buyer, "lines": [{"sku": sku, "quantity": 1}]} for buyer in buyers]
-            ids += self.batch("/v1/orders/batch", {"orders": orders})
+            ids += self.batch("/v1/orders/batch", "orders", orders)
         return ids
 
     def pay_many(self, ids: list[str]) -> None:
         for first in range(0, len(ids), CONFIRMS_IN_BATCH):
             confirms = [{"id": order, "payment": f"pay-{order}"} for order in ids[first : first + CONFIRMS_IN_BATCH]]
-            self.batch("/v1/orders/confirms", {"confirms": confirms})
+            self.batch("/v1/orders/confirms", "confirms", confirms)
 
-    def batch(self, path: str, body: object) -> list[str]:
-        """Repeats a batch until each of its items has succeeded."""
-        deadline = time.monotonic() + RETRY_SECONDS
+    def batch(self, path: str, field: str, items: list[Any]) -> list[str]:
+        """Repeats the items of a batch until each has succeeded. Returns the orders' ids."""
+        ids, left, deadline = dict[int, str](), list(range(len(items))), time.monotonic() + RETRY_SECONDS
         while True:
-            results = self.call(path, body)["results"]
-            if not (problems := [result["problem"] for result in results if "problem" in result]):
-                return [result["order"]["id"] for result in results]
+            results = self.call(path, {field: [items[at] for at in left]})["results"]
+            ids |= {at: result["order"]["id"] for at, result in zip(left, results, strict=True) if "order" in result}
+            if not (left := [at for at in left if at not in ids]):
+                return [ids[at] for at in range(len(items))]
+            problems = [result["problem"] for result in results if "problem" in result]
             if time.monotonic() > deadline or any("retry_after_ms" not in problem for problem in problems):
                 raise Refused(f"{path}: {problems[:3]}")
             time.sleep(PAUSE_SECONDS)
