@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 from caller import Caller, Event, add_hall, problem_of, seats_of, token
 from crowd import post_all
-from harness import PATIENCE_SECONDS, Checks, Cluster, arguments, running
+from harness import PATIENCE_SECONDS, Checks, Cluster, arguments, running, until
 
 SHOW, FIRST = "show", "front"
 LINE = f"/v1/skus/{SHOW}/line"
@@ -58,14 +58,17 @@ class Sale:
         cluster.run("sale", "create", SHOW)
         for name, rows in self.rows.items():
             cluster.run("sku", "create", name, "--sale", SHOW, "--plan", add_hall(cluster, name, rows, ROW_SEATS))
-        pace = sum(self.rows.values()) * ROW_SEATS * 2 // (1 + LARGEST_PARTY) // seconds
-        cluster.run("line", "set", SHOW, f"--max-quantity={LARGEST_PARTY}", f"--per-second={max(1, pace)}")
+        self.pace = sum(self.rows.values()) * ROW_SEATS * 2 // (1 + LARGEST_PARTY) // seconds
+        self.set_pace(self.pace)
         cluster.run("sku", "close", SHOW)
         wishes = luck.choices([[FIRST], ["stalls"], ["balcony"], [FIRST, "stalls"], ["stalls", "balcony"]], [5, 2, 1, 1, 1], k=buyers)
         joins = [{"buyer": f"fan-{at}", "quantity": luck.randint(1, LARGEST_PARTY), "choices": wish} for at, wish in enumerate(wishes)]
         places = sorted((answer.body for answer in post_all(cluster, LINE, joins, self.key)), key=lambda place: place["ticket"])
         self.places = [Place(place["id"], place["buyer"], place["ticket"], place["quantity"], place["choices"]) for place in places]
         assert [place.rank for place in self.places] == list(range(buyers))
+
+    def set_pace(self, pace: int) -> None:
+        self.cluster.run("line", "set", SHOW, f"--max-quantity={LARGEST_PARTY}", f"--per-second={max(2, pace)}")
 
     def serve_winners(self) -> Any:
         """Pays or releases the new offers. Returns the board as it was before."""
@@ -111,6 +114,9 @@ class Sale:
     def run(self) -> int:
         """Returns the number of buyers who were left waiting only for the first category."""
         self.cluster.run("sku", "open", SHOW)
+        until("the last seat", lambda: self.shop.call(LINE)["choices"][0]["available"] == 0)
+        # The other categories must outlast the first changes, however slow the machine is.
+        self.set_pace(self.pace // 20)
         self.sell_out(FIRST)
         served = {event.data["order"]["buyer"] for event in self.events if event.type == "order-held"}
         affected = [place for place in self.places if place.choices == [FIRST] and place.buyer not in served]
@@ -121,6 +127,7 @@ class Sale:
             self.cluster.kill(leader := self.cluster.leader())
             self.cluster.leader()
             self.cluster.serve(leader)
+            self.set_pace(self.pace)
             self.sell_out()
             for change in done:
                 change.result()
@@ -207,7 +214,7 @@ def main() -> None:
     print(", ".join(f"{count:,} {what}" for what, count in sorted(Counter(sale.acts).items())))
     helped = sum(replay.served[rank]["lines"][0]["sku"] != FIRST for rank in replay.last.keys() & replay.served.keys())
     told = f"{len(replay.last):,} have changed, and the board counts {counted}; {helped:,} of them got other goods"
-    checks.that(helped > 0 and counted == len(replay.last), told)
+    checks.that(helped >= len(replay.last) / 10 and counted == len(replay.last), told)
     checks.none(replay.overtaken, "ranks overtaken")
     checks.none(replay.twice, "seats given twice")
     checks.none(replay.beyond, "offers of other goods or units than the place asked for, or second ones")
