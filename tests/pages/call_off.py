@@ -255,7 +255,7 @@ def a_terminal_asks_for_each_of_them(stage: Stage) -> None:
     for answers, code, buyers in ((b"yes\n\n", 1, []), (b"yes\nno\n", 0, ["early", "sunday"])):
         keyboard, terminal = os.openpty()
         os.write(keyboard, answers)
-        words = [stage.program, "sale", "call-off", "fair", "--apply"]
+        words = [str(stage.program), "sale", "call-off", "fair", "--apply"]
         done = subprocess.run(words, env=env, stdin=terminal, stderr=terminal, stdout=subprocess.PIPE, timeout=60, check=False)
         assert (done.returncode, refunded(stage, "fair")) == (code, buyers), os.read(keyboard, 9999)
         os.close(keyboard)
