@@ -18,9 +18,9 @@ static UNFINISHED: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
 /// Watches until the process ends. `json` says how the command reports a failure.
 pub(crate) fn spare_nodes(json: bool) {
-    let Some(nodes) = Neighbours::find() else { return };
     // If memory runs out all the same, the kernel shall kill this process, and not a node.
     std::fs::write("/proc/self/oom_score_adj", "1000").ok();
+    let Some(nodes) = Neighbours::find() else { return };
     let allowed = own_bytes() + GUEST_ALLOWED_BYTES;
     let watch = move || {
         while own_bytes() <= allowed || nodes.spare_bytes().is_none_or(|spare| spare >= GUEST_MARGIN_BYTES) {
@@ -28,7 +28,7 @@ pub(crate) fn spare_nodes(json: bool) {
         }
         let failure = Failure::Failed(format!(
             "stopped at {} MiB, because a node on this machine needs the rest of the memory to keep selling. This says nothing about the \
-             data: run the command on another machine, or add memory",
+             data: run the command on another machine, add memory, or stop that node",
             own_bytes() >> 20
         ));
         for path in locked(&UNFINISHED).iter() {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use holdfast_inventory::history::Ending;
 use holdfast_inventory::{
-    Applied, EntryAt, EventKind, Inventory, Order, OrderLines, OrderOptions, OrderRef, RefundDue, RefundId, Seated, Stamp, Status,
+    Applied, EntryAt, EventKind, Inventory, Order, OrderLines, OrderOption, OrderOptions, OrderRef, RefundDue, RefundId, Seated, Stamp, Status,
 };
 
 use super::later_stock::LaterStock;
@@ -61,6 +61,8 @@ pub(super) struct LostCancel {
 pub(super) enum LaterChange<'a> {
     /// It was paid, with this payment if the shop named one.
     Paid(Option<&'a str>),
+    /// Its late payment has got these seats instead of its own.
+    Reseated(&'a [Seated]),
     /// These units and seats of it were returned.
     Reduced(&'a OrderLines, &'a [Seated]),
     /// It was held at the point, and was released unpaid.
@@ -84,6 +86,7 @@ struct Lost {
 struct Kept {
     confirmed_at: Option<Stamp>,
     payment: Option<(Stamp, Arc<str>)>,
+    reseated: Option<(Stamp, Vec<Seated>)>,
     returns: Vec<(Stamp, OrderLines, Vec<Seated>)>,
     /// Its last ending.
     ended: Option<(Stamp, Ending)>,
@@ -134,6 +137,7 @@ impl LaterOrders {
         let paid_at = kept.confirmed_at.or(kept.payment.as_ref().map(|(at, _)| *at));
         let paid = paid_at.map(|at| (at, LaterChange::Paid(kept.payment.as_ref().map(|(_, id)| &**id))));
         paid.into_iter()
+            .chain(kept.reseated.iter().map(|(at, seats)| (*at, LaterChange::Reseated(seats))))
             .chain(kept.returns.iter().map(|(at, lines, seats)| (*at, LaterChange::Reduced(lines, seats))))
             .chain(cancelled)
             .collect()
@@ -222,6 +226,9 @@ impl LaterOrders {
                 cancel.seats.extend_from_slice(options.seats_back());
             }
             return lost.options.extend(options.iter().cloned());
+        }
+        if options.iter().any(|option| *option == OrderOption::Reseated) {
+            self.kept.entry(order).or_default().reseated = Some((at, options.seats().to_vec()));
         }
         if options.payment().is_none() && options.seats_back().is_empty() {
             return;

@@ -163,6 +163,11 @@ fn change_rows(state: &Inventory, later: &LaterOrders) -> impl Iterator<Item = R
         LaterChange::Released => vec![row(order, "released", at, None, None)],
         LaterChange::Cancelled => vec![row(order, "cancelled", at, None, None)],
         LaterChange::TakenBack => vec![row(order, "taken-back", at, None, None)],
+        LaterChange::Reseated(seats) => {
+            let line = |seated: &Seated| OrderLine { sku: seated.sku, units: seated.seats.len().try_into().unwrap_or(u32::MAX) };
+            let lines: Vec<OrderLine> = seats.iter().map(line).collect();
+            named(state, &lines, seats).into_iter().map(|line| row(order, "reseated", at, None, Some(line))).collect()
+        }
         LaterChange::Reduced(lines, seats) => {
             named(state, lines, seats).into_iter().map(|line| row(order, "reduced", at, None, Some(line))).collect()
         }
