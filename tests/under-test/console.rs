@@ -53,7 +53,7 @@ pub fn steps(markdown: &str) -> Result<Vec<Step>> {
                 }
             }
             "json" | "text" if awaits_output => steps.last_mut().context("no step")?.output = text,
-            "json" | "text" | "toml" | "nginx" | "cron" | "html" | "http" | "js" | "php" | "rust" => {}
+            "json" | "text" | "toml" | "nginx" | "cron" | "html" | "http" | "js" | "php" | "rust" | "ts" => {}
             other => bail!("a block of the language {other:?} is neither typed nor data"),
         }
         awaits_output = typed && matches!(language, "sh" | "python");
