@@ -476,7 +476,7 @@ tests:
       - eval_time: 3m
         alertname: HoldfastNodesDiffer
         exp_alerts:
-          - exp_labels: {severity: page, node: "1", member: "3"}
+          - exp_labels: {severity: ticket, node: "1", member: "3"}
             exp_annotations:
               summary: "Nodes 1 and 3 have different states at log index 4200000000017. Keep their data directories."
               manual: "docs/operating/alerts.md#holdfastnodesdiffer"
@@ -669,6 +669,133 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: holdfast}
             exp_annotations: {summary: "No node takes orders.", manual: "docs/operating/alerts.md#holdfastnothingsells"}
+  # A unit is lost in minutes 1 and 2, and the node differs in minutes 2 to 4. That is one page.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_stock_units{job="holdfast",node="1",sku="a"}', values: '10x7'}
+      - {series: 'holdfast_pool_units{job="holdfast",node="1",sku="a"}', values: '4 3 3 4x4'}
+      - {series: 'holdfast_slice_units{job="holdfast",node="1",sku="a"}', values: '2x7'}
+      - {series: 'holdfast_held_units{job="holdfast",node="1",sku="a"}', values: '2x7'}
+      - {series: 'holdfast_confirmed_units{job="holdfast",node="1",sku="a"}', values: '2x7'}
+      - {series: 'holdfast_digest_differs_index{job="holdfast",node="1",member="3"}', values: '_ _ 7x2 stale'}
+    alert_rule_test:
+      - {eval_time: 55s, alertname: HoldfastStateWrong, exp_alerts: []}
+      - eval_time: 1m
+        alertname: HoldfastUnitsDoNotAddUp
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: holdfast, node: "1", sku: a}
+            exp_annotations:
+              summary: "The units of a do not add up on node 1. Close the SKU and keep the data directories."
+              manual: "docs/operating/alerts.md#holdfastunitsdonotaddup"
+      - {eval_time: 1m, alertname: HoldfastNodesDiffer, exp_alerts: []}
+      - eval_time: 1m
+        alertname: HoldfastStateWrong
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations:
+              summary: "Units may be oversold or lost: HoldfastUnitsDoNotAddUp. Keep the data directories."
+              manual: "docs/operating/alerts.md#holdfaststatewrong"
+      - eval_time: 2m
+        alertname: HoldfastStateWrong
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations:
+              summary: "Units may be oversold or lost: HoldfastNodesDiffer HoldfastUnitsDoNotAddUp. Keep the data directories."
+              manual: "docs/operating/alerts.md#holdfaststatewrong"
+      - eval_time: 270s
+        alertname: HoldfastStateWrong
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations:
+              summary: "Units may be oversold or lost: HoldfastNodesDiffer. Keep the data directories."
+              manual: "docs/operating/alerts.md#holdfaststatewrong"
+      - {eval_time: 7m, alertname: HoldfastStateWrong, exp_alerts: []}
+  # A full capacity, short memory and failing orders hide no dead backup, dead sender or filling disk.
+  - interval: 15s
+    input_series:
+      - {series: 'up{job="holdfast",node="1"}', values: '1x48'}
+      - {series: 'holdfast_raft_is_leader{job="holdfast",node="1"}', values: '1x48'}
+      - {series: 'holdfast_capacity_alarm{job="holdfast",node="1",capacity="orders"}', values: '1x48'}
+      - {series: 'holdfast_memory_orders_stopped{job="holdfast",node="1"}', values: '1x48'}
+      - {series: 'holdfast_disk_orders_stopped{job="holdfast",node="1"}', values: '0x48'}
+      - {series: 'holdfast_orders_total{job="holdfast",node="1",outcome="internal"}', values: '0+50x48'}
+      - {series: 'holdfast_level{job="holdfast",node="1"}', values: '13x48'}
+      - {series: 'holdfast_last_backup_timestamp_seconds{job="holdfast",node="1"}', values: '0x48'}
+      - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="webhook",name="a"}', values: '60x48'}
+      - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="offsite",name="b"}', values: '60x48'}
+      - {series: 'holdfast_disk_free_bytes{job="holdfast",node="1"}', values: '1000-10x48'}
+      - {series: 'holdfast_disk_reserve_bytes{job="holdfast",node="1"}', values: '100x48'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: HoldfastNotSelling
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations:
+              summary: "Buyers are not served: HoldfastCapacityFull HoldfastOrdersStopped HoldfastRequestsFail."
+              manual: "docs/operating/alerts.md#holdfastnotselling"
+      - eval_time: 4m
+        alertname: HoldfastWebhookBehind
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast, name: a}
+            exp_annotations:
+              summary: "The webhook sender a is dead or behind: its receiver lacks events."
+              manual: "docs/operating/alerts.md#holdfastwebhookbehind"
+      - eval_time: 4m
+        alertname: HoldfastOffsiteBehind
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast, name: b}
+            exp_annotations:
+              summary: "The copy b of the backup at another site is old."
+              manual: "docs/operating/alerts.md#holdfastoffsitebehind"
+      - eval_time: 11m
+        alertname: HoldfastBackupBehind
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations:
+              summary: "The continuous backup has stopped: a disaster would lose the newest orders."
+              manual: "docs/operating/alerts.md#holdfastbackupbehind"
+      - eval_time: 11m
+        alertname: HoldfastDiskFullSoon
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast, node: "1"}
+            exp_annotations:
+              summary: "At this rate the disk of node 1 is nearly full within four hours."
+              manual: "docs/operating/alerts.md#holdfastdiskfullsoon"
+  # Full disks raise no further page for themselves or the local backup. They hide no dead sender or old copy.
+  - interval: 15s
+    input_series:
+      - {series: 'up{job="holdfast",node="1"}', values: '1x48'}
+      - {series: 'holdfast_disk_orders_stopped{job="holdfast",node="1"}', values: '1x48'}
+      - {series: 'holdfast_level{job="holdfast",node="1"}', values: '13x48'}
+      - {series: 'holdfast_last_backup_timestamp_seconds{job="holdfast",node="1"}', values: '0x48'}
+      - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="webhook",name="a"}', values: '60x48'}
+      - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="offsite",name="b"}', values: '60x48'}
+      - {series: 'holdfast_disk_free_bytes{job="holdfast",node="1"}', values: '1000-10x48'}
+      - {series: 'holdfast_disk_reserve_bytes{job="holdfast",node="1"}', values: '100x48'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: HoldfastNotSelling
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations:
+              summary: "Buyers are not served: HoldfastOrdersStopped."
+              manual: "docs/operating/alerts.md#holdfastnotselling"
+      - eval_time: 4m
+        alertname: HoldfastWebhookBehind
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast, name: a}
+            exp_annotations:
+              summary: "The webhook sender a is dead or behind: its receiver lacks events."
+              manual: "docs/operating/alerts.md#holdfastwebhookbehind"
+      - eval_time: 4m
+        alertname: HoldfastOffsiteBehind
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast, name: b}
+            exp_annotations:
+              summary: "The copy b of the backup at another site is old."
+              manual: "docs/operating/alerts.md#holdfastoffsitebehind"
+      - {eval_time: 11m, alertname: HoldfastBackupBehind, exp_alerts: []}
+      - {eval_time: 11m, alertname: HoldfastDiskFullSoon, exp_alerts: []}
   # A replaced key ends at minute 2, and is used until minute 4. Files are gone from minute 3 on.
   - interval: 1m
     input_series:

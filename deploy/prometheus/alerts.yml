@@ -1,12 +1,15 @@
 # Alerts for a Holdfast cluster. docs/operating/alerts.md has a section for each: what it means and what to do.
 #
+# Scrape the nodes at an interval of at most 15 s. Some rules need two samples in 30 s, and otherwise miss failing requests.
+#
 # The nodes export every member, with those that joining, draining and removing concern. Prometheus may go on scraping a removed node, and
 # no alert waits for it. Remove it from prometheus.yml when convenient.
 #
 # The labels `job` and `cluster` tell clusters apart, and either is enough. Every aggregation and every `on` must keep both.
 #
 # severity: page    Buyers or their orders suffer, or will within hours. Act now. At most a dozen alerts page, and one incident raises one.
-# severity: ticket  Look at it within a working day. One that stops sales also raises the page HoldfastNotSelling.
+# severity: ticket  Look at it within a working day. One that stops sales also raises the page HoldfastNotSelling, and one that
+#                   finds a wrong state the page HoldfastStateWrong.
 # severity: none    Always fires. Send it to a dead man's switch, as alertmanager.yml does.
 
 groups:
@@ -122,6 +125,14 @@ groups:
             alertname=~"Holdfast(MajorityLost|NoLeader|NothingSells|NothingCommits|OrdersStopped|CapacityFull|RequestsFail)"
           }[1m]), "cause", "$1", "alertname", "(.*)"))
 
+      # The causes in which nothing commits, so that no backup or sender can report. During the others, confirms and cancels go on.
+      - record: holdfast:stops_commits
+        expr: group by (job, cluster) (holdfast:stops_sales{cause=~"Holdfast(MajorityLost|NoLeader|NothingSells|NothingCommits)"})
+
+      # HoldfastOrdersStopped for the disks, and not for memory.
+      - record: holdfast:disks_full
+        expr: group by (job, cluster) (max_over_time(holdfast_disk_orders_stopped[1m]) == 1)
+
       - alert: HoldfastNotSelling
         expr: group by (job, cluster) (holdfast:stops_sales)
         labels: { severity: page }
@@ -184,7 +195,7 @@ groups:
 
       - alert: HoldfastNodesDiffer
         expr: min by (job, cluster, node, instance, member) (holdfast_digest_differs_index)
-        labels: { severity: page }
+        labels: { severity: ticket }
         annotations:
           summary: "Nodes {{ $labels.node }} and {{ $labels.member }} have different states at log index {{ printf \"%.0f\" $value }}. Keep their data directories."
           manual: docs/operating/alerts.md#holdfastnodesdiffer
@@ -230,6 +241,23 @@ groups:
         annotations:
           summary: "The units of {{ $labels.sku }} do not add up on node {{ $labels.node }}. Close the SKU and keep the data directories."
           manual: docs/operating/alerts.md#holdfastunitsdonotaddup
+
+      # One defect can raise both causes on every node. Their tickets name the nodes and SKUs.
+      - record: holdfast:wrong_state
+        expr: >-
+          group by (job, cluster, cause) (label_replace(last_over_time(ALERTS{alertstate="firing",
+            alertname=~"Holdfast(NodesDiffer|UnitsDoNotAddUp)"
+          }[1m]), "cause", "$1", "alertname", "(.*)"))
+
+      - alert: HoldfastStateWrong
+        expr: group by (job, cluster) (holdfast:wrong_state)
+        labels: { severity: page }
+        annotations:
+          summary: >-
+            Units may be oversold or lost:
+            {{- range printf "holdfast:wrong_state{job=%q,cluster=%q}" $labels.job $labels.cluster | query | sortByLabel "cause" }}
+            {{ .Labels.cause }}{{ end }}. Keep the data directories.
+          manual: docs/operating/alerts.md#holdfaststatewrong
 
       - alert: HoldfastExpiryLag
         expr: max by (job, cluster) (holdfast_expiry_lag_seconds) > 5
@@ -426,11 +454,11 @@ groups:
 
       - alert: HoldfastBackupBehind
         # A continuous backup reports every 30 seconds, and below level 12 once an hour. Below level 9 the cluster records nothing.
-        # Nor does one that has stopped, which has paged already.
+        # Nor does one that commits nothing, which has paged already. So have full disks, which a local backup may share.
         expr: >-
           (time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 300 and max by (job, cluster) (holdfast_level) >= 12
           or time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 3 * 3600 and max by (job, cluster) (holdfast_level) >= 9)
-          unless on (job, cluster) holdfast:stops_sales
+          unless on (job, cluster) (holdfast:stops_commits or holdfast:disks_full)
         for: 2m
         labels: { severity: page }
         annotations:
@@ -474,7 +502,7 @@ groups:
       - alert: HoldfastOffsiteBehind
         expr: >-
           time() > max by (job, cluster, name) (holdfast_monitor_due_timestamp_seconds{kind="offsite"})
-          unless on (job, cluster) (holdfast:stops_sales or ALERTS{alertname="HoldfastBackupBehind"})
+          unless on (job, cluster) (holdfast:stops_commits or ALERTS{alertname="HoldfastBackupBehind"})
         for: 2m
         labels: { severity: page }
         annotations:
@@ -484,7 +512,7 @@ groups:
       - alert: HoldfastWebhookBehind
         expr: >-
           time() > max by (job, cluster, name) (holdfast_monitor_due_timestamp_seconds{kind="webhook"})
-          unless on (job, cluster) holdfast:stops_sales
+          unless on (job, cluster) holdfast:stops_commits
         for: 2m
         labels: { severity: page }
         annotations:
@@ -544,7 +572,7 @@ groups:
       - alert: HoldfastDiskFullSoon
         expr: >-
           predict_linear(holdfast_disk_free_bytes[30m], 4 * 3600) < holdfast_disk_reserve_bytes
-          unless on (job, cluster) holdfast:stops_sales
+          unless on (job, cluster) (holdfast:stops_commits or holdfast:disks_full)
         for: 10m
         labels: { severity: page }
         annotations:

@@ -104,7 +104,7 @@ def alerts_hold_beside_a_sound_cluster(site: Site) -> int:
     for test in tests:
         # Only what the test reads, because promtool is slow.
         alerts = {None, *(expected["alertname"] for expected in test["alert_rule_test"])}
-        if any("stops_sales" in rule["expr"] for rule in group["rules"] if rule.get("alert", "") in alerts):
+        if any("holdfast:stops_" in rule["expr"] for rule in group["rules"] if rule.get("alert", "") in alerts):
             alerts |= causes
         rules = [rule for rule in group["rules"] if rule.get("alert") in alerts]
         (site.dir / "some.yml").write_text(json.dumps({"groups": [{**group, "rules": rules}]}))
