@@ -8,7 +8,7 @@ import { ClusterChangedError, RefusedError, UsageError } from "./errors.js";
 import { Feed, refundOf } from "./feed.js";
 import { type CallOptions, only } from "./options.js";
 import type { Orders } from "./orders.js";
-import { recordsBegin } from "./refunds.js";
+import { recordsBegin, recordsOf } from "./refunds.js";
 import { prepare, unixMs } from "./request.js";
 import type { ConfirmOrder, FeedEvent, Order, RefundRecord, ServerTime, Time } from "./types.js";
 
@@ -16,6 +16,7 @@ import type { ConfirmOrder, FeedEvent, Order, RefundRecord, ServerTime, Time } f
 const POSITION = /^(\d+)\/(\d+)\/(\w*)\/(\d+-\d+)$/;
 /** The highest position of an event within its log entry. */
 const LAST_IN_ENTRY = 65_535;
+const MAY_BE_OLD = "It may pay for a cancel or return from before your switch. Refund only what the older rules have not refunded.";
 
 export interface PaymentsOptions {
   /**
@@ -29,7 +30,7 @@ export interface PaymentsOptions {
   review: (review: Review) => unknown;
 }
 
-/** A case that needs a person: a record with `check`, a gap in history, or a restore. */
+/** A case that needs a person: a record with `check` or one that the old rule may have paid, a gap in history, or a restore. */
 export interface Review {
   id: string;
   /** What to check. Its words may change. */
@@ -72,12 +73,12 @@ export class Payments {
     try {
       // `Orders.confirm` refuses these two if they are undefined.
       const order = await this.#orders.confirm(id, { ...body, payment: body?.payment, if_units: body?.if_units }, options);
-      await this.#payUnlisted(order.refund);
+      await this.#payUnlisted(order.refund, options?.signal);
       return order;
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
       if (!this.#isOurs(error.refund) && error.problem.refund_required !== false) throw error;
-      await this.#payUnlisted(error.refund);
+      await this.#payUnlisted(error.refund, options?.signal);
       return undefined;
     }
   }
@@ -102,7 +103,7 @@ export class Payments {
       const store = () => save(`${this.#sinceMs}/${doneMs}/${feed.clusterId ?? ""}/${feed.lastId}`);
       try {
         for await (const event of feed) {
-          if (!(await this.#handle(event, doneMs))) continue;
+          if (!(await this.#handle(event, doneMs, signal))) continue;
           if (refundOf(event)) doneMs = Date.parse(event.at);
           await store();
         }
@@ -137,20 +138,35 @@ export class Payments {
     return !!record && Date.parse(record.at) >= this.#sinceMs;
   }
 
-  async #payUnlisted(record: RefundRecord | null | undefined): Promise<void> {
-    if (this.#isOurs(record) && record.only_here) await this.#pay(record);
+  async #payUnlisted(record: RefundRecord | null | undefined, signal?: AbortSignal): Promise<void> {
+    if (this.#isOurs(record) && record.only_here) await this.#pay(record, signal);
   }
 
-  async #pay(record: RefundRecord): Promise<void> {
-    if (record.check) await this.#review({ id: record.id, text: record.check, record });
+  async #pay(record: RefundRecord, signal?: AbortSignal): Promise<void> {
+    const text = record.check || ((await this.#mayBeOld(record, signal)) && MAY_BE_OLD);
+    if (text) await this.#review({ id: record.id, text, record });
     else if (record.payments.length > 0) await this.#refund(record);
   }
 
+  /** Whether it may pay for a cancel from before the switch, which the old rule owes. */
+  async #mayBeOld({ order, earlier }: RefundRecord, signal?: AbortSignal): Promise<boolean> {
+    if (this.#sinceMs === 0 || !earlier?.length) return false;
+    try {
+      const [admin] = await this.#begin(signal);
+      const ours = (await recordsOf(this.#caller, admin, order, signal)).filter((record) => this.#isOurs(record));
+      return !earlier.every((id) => ours.some((record) => record.id === id));
+    } catch (error) {
+      // A shop that only gets webhooks may have no right to the list.
+      if (error instanceof RefusedError && error.code === "forbidden") return true;
+      throw error;
+    }
+  }
+
   /** Returns whether the event is a record or a gap from `fromMs` on. */
-  async #handle(event: FeedEvent, fromMs: number): Promise<boolean> {
+  async #handle(event: FeedEvent, fromMs: number, signal?: AbortSignal): Promise<boolean> {
     const [record, gap] = [refundOf(event), event.type === "history-gap" ? event.gap : undefined];
     if (!(record || gap) || Date.parse(gap?.dropped_before ?? event.at) < fromMs) return false;
-    if (record) await this.#pay(record);
+    if (record) await this.#pay(record, signal);
     if (!gap) return true;
     const text = `History lacks the log entries ${gap.from} to ${gap.through}. Look in your shop for refunds that fell due in them.`;
     await this.#review({ id: `gap-${gap.from}-${gap.through}`, text });

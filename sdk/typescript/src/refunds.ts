@@ -38,6 +38,11 @@ export async function recordsBegin(caller: Caller, admin: boolean, signal: Abort
   return (await read(caller, admin, { since: FAR_AHEAD }, { signal })).first_index;
 }
 
+/** The records of an order and of its chain of replacements. They come in one page. */
+export async function recordsOf(caller: Caller, admin: boolean, order: string, signal: AbortSignal | undefined): Promise<RefundRecord[]> {
+  return (await read(caller, admin, { order }, { signal })).refunds;
+}
+
 async function read(caller: Caller, admin: boolean, query: ListRefundRecordsQuery, options?: CallOptions): Promise<RefundRecords> {
   return (await caller.reply({ ...prepare("listRefundRecords", { query }, options), admin })).body as RefundRecords;
 }

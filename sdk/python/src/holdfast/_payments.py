@@ -11,11 +11,12 @@ from .models import HistoryGap, RefundRecord
 POSITION = re.compile(r"([0-9]+)/([0-9]+)/(\w*)/([0-9]+-[0-9]+)")
 # The highest position of an event within its log entry.
 LAST_IN_ENTRY = 65_535
+MAY_BE_OLD = "It may pay for a cancel or return from before your switch. Refund only what the older rules have not refunded."
 
 
 @dataclass(frozen=True, kw_only=True)
 class Review:
-    """A case that needs a person: a record with `check`, a gap in history, or a restore."""
+    """A case that needs a person: a record with `check` or one that the old rule may have paid, a gap in history, or a restore."""
 
     id: str
     text: str

@@ -40,6 +40,11 @@ async def records_begin(caller: AsyncCaller, *, is_admin: bool) -> int:
     return (await caller.call(_listing({"since": FAR_AHEAD}, is_admin))).first_index
 
 
+async def records_of(caller: AsyncCaller, order: str, *, is_admin: bool) -> list[models.RefundRecord]:
+    """The records of an order and of its chain of replacements. They come in one page."""
+    return (await caller.call(_listing({"order": order}, is_admin))).refunds
+
+
 def _listing(query: Mapping[str, object], is_admin: bool) -> Request[models.RefundRecords]:
     request = _contract.LIST_REFUND_RECORDS.request(query=query)
     request.is_admin = is_admin

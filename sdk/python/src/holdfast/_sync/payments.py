@@ -16,11 +16,11 @@ from .._contract import READ_TIME
 from .._errors import HoldfastError, RefusedError, UsageError
 from .._feed import refund_of
 from .._limits import FEED_SILENCE_SECONDS
-from .._payments import LAST_IN_ENTRY, Position, Review, is_restore, review_of_gap, review_of_restore
+from .._payments import LAST_IN_ENTRY, MAY_BE_OLD, Position, Review, is_restore, review_of_gap, review_of_restore
 from .caller import Caller
 from .feed import Feed, feed_request
 from .orders import Orders
-from .refunds import records_begin
+from .refunds import records_begin, records_of
 
 
 class Payments:
@@ -129,10 +129,24 @@ class Payments:
             self._pay(record)
 
     def _pay(self, record: models.RefundRecord) -> None:
-        if record.check:
-            _sync_io.result(self._review(Review(id=record.id, text=record.check, record=record)))
+        if record.check or self._may_be_old(record):
+            _sync_io.result(self._review(Review(id=record.id, text=record.check or MAY_BE_OLD, record=record)))
         elif record.payments:
             _sync_io.result(self._refund(record))
+
+    def _may_be_old(self, record: models.RefundRecord) -> bool:
+        """Whether it may pay for a cancel from before the switch, which the old rule owes."""
+        if self._since_ms == 0 or not record.earlier:
+            return False
+        try:
+            is_admin, _ = self._begin()
+            listed = records_of(self._caller, record.order, is_admin=is_admin)
+        except RefusedError as error:
+            # A shop that only gets webhooks may have no right to the list.
+            if error.code == "forbidden":
+                return True
+            raise
+        return not set(record.earlier) <= {other.id for other in listed if self._is_ours(other)}
 
     def _handle(self, event: models.FeedEvent, from_ms: int) -> bool:
         """Returns whether the event is a record or a gap from `from_ms` on."""

@@ -42,6 +42,11 @@ def records_begin(caller: Caller, *, is_admin: bool) -> int:
     return (caller.call(_listing({"since": FAR_AHEAD}, is_admin))).first_index
 
 
+def records_of(caller: Caller, order: str, *, is_admin: bool) -> list[models.RefundRecord]:
+    """The records of an order and of its chain of replacements. They come in one page."""
+    return (caller.call(_listing({"order": order}, is_admin))).refunds
+
+
 def _listing(query: Mapping[str, object], is_admin: bool) -> Request[models.RefundRecords]:
     request = _contract.LIST_REFUND_RECORDS.request(query=query)
     request.is_admin = is_admin
