@@ -60,7 +60,7 @@ test("a late payment buys its pair if one is left", async () => {
 test("a late payment is refunded if the last pair has gone", async () => {
   const cy = await hold("cy", 46);
   assert.equal((await hold("di", 46)).next.search, "?note=sold-out");
-  await cluster.advance(HOLD_MS);
+  await cluster.advance(HOLD_MS + 1000);
   assert.match(await (await hold("di", 46)).pay(), /EU 46 is paid/);
   assert.match(await cy.pay(), /We refunded it/);
 });
