@@ -144,6 +144,15 @@ async fn a_call_off_names_the_items_that_are_retired_or_over_and_follows_the_cho
     shop.run_all(&["buy e-fri --buyer ann --confirm", "buy e-fri --buyer bob", "sku set e-fri --closes-at 2020-01-01T00:00Z"]).await?;
     shop.is_refused("sale call-off e --past spare --apply", "e-fri stays sold only if it can be retired").await?;
     ensure!(shop.run("sku show e").await?["halt"].is_null() && shop.enter("order cancel --sale e").await?.stderr.contains("over: e-fri"));
+
+    // Both nights are over, and then the first is retired.
+    shop.run_all(&["sale create f", "sku create f-1 --sale f --stock 9", "sku create f-2 --sale f --stock 9"]).await?;
+    shop.run_all(&["buy f-1 --buyer ann --confirm", "buy f-2 --buyer bob --confirm"]).await?;
+    shop.run_all(&["sku set f-1 --closes-at 2020-01-01T00:00Z", "sku set f-2 --closes-at 2020-01-01T00:00Z"]).await?;
+    assert_eq!(shop.run("sale call-off f --past spare").await?["to_cancel"], 0);
+    shop.run_all(&["sku close f-1", "sku retire f-1 --apply"]).await?;
+    assert_eq!(shop.run("sale call-off f").await?["items"][1]["undecided"], true);
+    assert_eq!(shop.run("sale call-off f --past spare").await?["to_cancel"], 0);
     cluster.end().await
 }
 

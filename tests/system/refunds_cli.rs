@@ -86,8 +86,12 @@ async fn a_paid_entry_points_to_an_expired_order_which_staff_can_honour() -> Res
     ensure!(said.code == Some(0) && said.stderr.contains(&honour) && sold().await? == 1, "{said:?}");
     assert_eq!(shop.enter("buy gig --buyer bob --confirm --payment p-bob").await?.stderr, "");
 
-    assert_eq!(shop.run(&honour).await?["status"], "confirmed");
-    shop.run(&format!("order confirm {old} --payment p-ann")).await?;
+    ensure!(said.stderr.contains("do not honour the old one"), "{said:?}");
+    shop.is_refused(&honour, "already has the payment p-ann").await?;
+
+    // The old order had a payment of its own.
+    assert_eq!(shop.run(&format!("order honour {old} --payment p-old")).await?["status"], "confirmed");
+    shop.run(&format!("order confirm {old} --payment p-old")).await?;
     assert_eq!(shop.enter("order refunds --json").await?.stdout, "");
     let late = expired(&shop, "cy").await?;
     shop.is_refused(&format!("order confirm {late} --payment p-cy"), "Refund rf-").await?;

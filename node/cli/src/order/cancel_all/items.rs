@@ -69,9 +69,9 @@ impl Items {
             path.chain([sale]).filter_map(|sku| sku.closes_at).min().filter(|at| *at <= now)
         };
         let goods = || under.iter().chain([sale]).filter(|sku| sku.kind == SkuKind::Goods);
-        // A closing time that all goods share tells none of them apart.
+        // A closing time that all goods share tells none of them apart. Retired goods do not share it.
         let first = goods().next().and_then(closing);
-        let is_mixed = goods().any(|sku| closing(sku) != first);
+        let is_mixed = !retired.is_empty() || goods().any(|sku| closing(sku) != first);
         let present = goods().map(|sku| {
             let (closed_at, paid) = (closing(sku), sku.confirmed);
             let state = if closed_at.is_some() { "over".to_owned() } else { sku::state(sku) };
@@ -98,7 +98,7 @@ impl Items {
             return Err(Failure::Usage(format!("{} cannot be both spared and refunded", word(name))));
         }
         if let Some(fate) = choices.past {
-            self.0.iter_mut().filter(|item| item.is_undecided).for_each(|item| item.decide(fate));
+            self.0.iter_mut().filter(|item| item.is_past() && item.paid > 0).for_each(|item| item.decide(fate));
         }
         let named = [(&choices.refund, Fate::Refund), (&choices.spare, Fate::Spare)];
         for (name, fate) in named.into_iter().flat_map(|(names, fate)| names.iter().map(move |name| (name, fate))) {
@@ -113,6 +113,9 @@ impl Items {
             for item in found {
                 item.decide(fate);
             }
+        }
+        if self.spares(&sale.sku, false) {
+            return Err(Failure::Usage(format!("{} is over, so --past spare leaves nothing to call off", word(&sale.sku))));
         }
         Ok(())
     }

@@ -218,7 +218,8 @@ impl Job<'_> {
         let failure = self.return_all(&mut report.orders, &stop::on_signal()?).await.err().map(Failure::from);
         if let unnamed @ 1.. = report.orders.iter().filter(|entry| entry.action == Action::Cancelled && entry.payment.is_none()).count() {
             output::warning(&format!(
-                "note: cancelled without a payment id: {unnamed}. Refund these by order: a late notice may not ask for it"
+                "note: cancelled without a payment id: {unnamed}. If your shop refunds by records, leave these alone until their \
+                 payment's notice comes. Only a shop on the older rules refunds them by order"
             ));
         }
         match (failure, report.count(Action::Refused)) {

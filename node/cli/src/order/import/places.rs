@@ -33,7 +33,7 @@ pub(super) struct Change {
 
 pub(super) struct Places {
     share: Share,
-    /// The cluster's level. `None` if no line was read yet, or the key may not read it.
+    /// The cluster's level. `None` if no line was read yet, or the node does not tell it.
     level: Option<Level>,
     /// The waiting places of each top sale that was read, by buyer.
     lines: HashMap<String, HashMap<String, Waiting>>,
@@ -69,7 +69,7 @@ impl Places {
         let notes = [(lowers, "it lowers its buyer's waiting place"), (ends, "it ends its buyer's waiting place")];
         notes.into_iter().filter(|(applies, _)| *applies).for_each(|(_, note)| entry.add_note(note));
         // The field would raise the level, and below it an import ends the place anyway.
-        entry.settles_place = ends && self.share == Share::End && self.reaches(Level::ENTERED_LOWERS_PLACE);
+        entry.settles_place = ends && self.share == Share::End && self.level.is_some_and(|level| level >= Level::ENTERED_LOWERS_PLACE);
         (self.has_lowered, self.has_changed) = (self.has_lowered || lowers, self.has_changed || lowers || ends);
         Ok(())
     }
@@ -116,9 +116,21 @@ impl Places {
             query.from = page.next;
         }
         if self.level.is_none() && !waiting.is_empty() {
-            self.level = client.cluster().await.ok().map(|cluster| Level(cluster.level));
+            self.level = read_level(client).await?;
         }
         self.lines.insert(sale.to_owned(), waiting);
         Ok(())
     }
+}
+
+/// A merchant may read the settings, but not the cluster. The settings of an older build have no level.
+async fn read_level(client: &Client) -> Result<Option<Level>, ClientError> {
+    let level = match client.settings().await {
+        Err(ClientError::Refused(_)) => None,
+        settings => settings?.level,
+    };
+    if let Some(level) = level {
+        return Ok(Some(Level(level)));
+    }
+    Ok(client.cluster().await.ok().map(|cluster| Level(cluster.level)))
 }

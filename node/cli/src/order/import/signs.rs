@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use super::choices::Choices;
 use crate::output::word;
 use crate::sheet::Row;
-use crate::sheet::cells::{FORMULA_ERRORS, flag, is_number, shown};
+use crate::sheet::cells::{FORMULA_ERRORS, flag, is_number, shown, unguarded};
 use crate::sheet::header::folded;
 
 /// A heading with one of these, or a value in a second column of statuses, may mark a paid order as cancelled.
@@ -162,7 +162,7 @@ impl Signs {
 
     fn extent(&self, mark: &Mark, row: &Row<'_>) -> Option<Extent> {
         let cell = row.cell(mark.at);
-        let is_money = mark.form == Form::Amount || mark.form == Form::Any && is_number(cell) && cell.matches(['.', ',']).count() == 1;
+        let is_money = mark.form == Form::Amount || mark.form == Form::Any && is_amount(cell);
         match mark.form {
             Form::Net => (self.units.is_some() && number(cell)? < number(row.cell(self.units))?).then_some(Extent::Part),
             _ if !is_set(cell) => None,
@@ -174,10 +174,15 @@ impl Signs {
     }
 
     fn extent_of_amount(&self, mark: &Mark, row: &Row<'_>, amount: f64) -> Option<Extent> {
-        let is_total = !mark.is_of_item && number(row.cell(self.total)).is_some_and(|total| amount >= total);
-        let may_be_part =
-            if mark.is_of_item { number(row.cell(self.units)).is_some_and(|units| units > 1.0) } else { self.total.is_some() };
-        (is_total || !mark.is_counted).then_some(if may_be_part && !is_total { Extent::Part } else { Extent::Whole })
+        let total = if mark.is_of_item { self.total_of_item(mark, row) } else { number(row.cell(self.total)) };
+        if total.is_some_and(|total| amount >= total) { Some(Extent::Whole) } else { (!mark.is_counted).then_some(Extent::Part) }
+    }
+
+    /// The most that the row may have cost: its highest price times its units.
+    fn total_of_item(&self, mark: &Mark, row: &Row<'_>) -> Option<f64> {
+        let prices = self.prices.iter().filter(|at| **at != mark.at).filter_map(|at| number(row.cell(*at)));
+        let price = prices.reduce(f64::max).filter(|price| *price > 0.0 && !mark.is_counted)?;
+        Some(price * number(row.cell(self.units))?)
     }
 
     /// Whether the column `at` can keep units out.
@@ -262,6 +267,14 @@ pub(super) fn is_partial(status: &str) -> bool {
 
 pub(super) fn has_any(text: &str, words: &[&str]) -> bool {
     words.iter().any(|word| text.contains(word))
+}
+
+/// Whether a cell may be money, with or without a currency. A flag's `1`, a date such as `02.05.2025` and an id such as `re_12` are not.
+fn is_amount(cell: &str) -> bool {
+    let digits = cell.trim_matches(|c: char| !c.is_ascii_digit());
+    let is_date =
+        digits.matches('.').count() > 1 && digits.rsplit(['.', ',']).next().is_some_and(|end| end.len() != 3) && !digits.contains(',');
+    unguarded(cell) != "1" && is_number(digits) && !is_date && !cell.contains('_')
 }
 
 /// The size of a number or an amount in any currency. It is only compared with another of its row. Three digits after the last mark are

@@ -40,7 +40,24 @@ fn a_partial_refund_leaves_no_order_out() {
     assert_eq!(outline(both, text), ["2 1 new ann tee:2", "3 2 unpaid"]);
     assert_eq!(entries(both, text).unwrap()[1].note, "--unpaid-if leaves it out");
     for (heading, part, whole) in [("Refund~Status", "Partially refunded", "Refunded"), ("Item~refund~amount", "20", "20")] {
-        let text = format!("Order,Buyer,SKU,Qty,{}\n1,a,tee,3,{part}\n2,b,tee,1,{whole}\n", heading.replace('~', " "));
+        let text = format!("Order,Buyer,SKU,Qty,Price,{}\n1,a,tee,3,20,{part}\n2,b,tee,1,20,{whole}\n", heading.replace('~', " "));
         assert_eq!(outline(&format!("--all-paid --unpaid-if {heading}"), text), ["2 1 wrong", "3 2 unpaid"], "{heading}");
+    }
+}
+
+#[test]
+fn money_leaves_an_order_out_only_if_it_is_the_total() {
+    for (heading, cell, total, verdict) in [
+        ("RefundedAmount", "4.90", "", "wrong"),
+        ("ItemRefundAmount", "4.90", "40", "wrong"),
+        ("Refunded", "5", "40", "wrong"),
+        ("Refunded", "$4.90", "40", "wrong"),
+        ("Refunded", "$40.00", "40", "unpaid"),
+        ("Refunded", "1", "40", "unpaid"),
+        ("Refunded", "02.05.2025", "", "unpaid"),
+    ] {
+        let column = if total.is_empty() { "Other" } else { "Total" };
+        let text = format!("Order,Buyer,SKU,Qty,{column},{heading}\n1,a,tee,1,{total},{cell}\n");
+        assert_eq!(outline(&format!("--all-paid --unpaid-if {heading}"), text), [format!("2 1 {verdict}")], "{heading} {cell}");
     }
 }

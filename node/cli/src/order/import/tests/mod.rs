@@ -108,8 +108,9 @@ fn an_order_that_looks_cancelled_enters_only_if_asked() {
         ("Chargeback", "FALSE", "x"),
         ("Ticket_status", "shipped", "Canceled"),
     ] {
-        let text =
-            format!("Order,Status,Buyer,SKU,Qty,Refundable,{heading}\n1,paid,a,tee,1,yes,{no}\n2,paid,b,tee,1,,{yes}\n2,,,cap,1,,\n");
+        let text = format!(
+            "Order,Status,Buyer,SKU,Qty,Refundable,{heading},Total\n1,paid,a,tee,1,yes,{no},5\n2,paid,b,tee,1,,{yes},9.50\n2,,,cap,1,,,\n"
+        );
         let unpaid = format!("--unpaid-if {heading}{}", if no == "shipped" { "=Canceled" } else { "" });
         // The status of a ticket says nothing about the next row.
         let marked = if no == "shipped" { "3 2 wrong" } else { "3 2 unpaid" };
