@@ -9,7 +9,8 @@ use std::sync::Arc;
 
 use holdfast_inventory::history::Ending;
 use holdfast_inventory::{
-    Applied, EntryAt, EventKind, Inventory, Order, OrderLines, OrderOption, OrderOptions, OrderRef, RefundDue, RefundId, Seated, Stamp, Status,
+    Applied, EntryAt, EventKind, Inventory, Order, OrderLines, OrderOption, OrderOptions, OrderRef, RefundDue, RefundId, Seated, Stamp,
+    Status,
 };
 
 use super::later_stock::LaterStock;

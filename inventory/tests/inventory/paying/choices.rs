@@ -8,7 +8,7 @@ use crate::mishaps::{imported, passing};
 use crate::seats::Venue;
 
 #[test]
-pub(super) fn an_early_buyer_gets_other_goods_before_later_buyers() {
+fn an_early_buyer_gets_other_goods_before_later_buyers() {
     let (mut venue, [shoe, small, large]) = shoes(1);
     venue.buy(paid("zoe", &[(small, 1)])).unwrap();
     let held = venue.buy(cart("yan", &[(large, 1)])).unwrap();

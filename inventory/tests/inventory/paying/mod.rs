@@ -79,7 +79,7 @@ impl Venue {
 #[ignore = "plants bugs"]
 fn each_planted_bug_is_caught() {
     use holdfast_inventory::planted::{Catch, Planted, not_caught, plant};
-    let tests: [Catch<Planted>; 14] = [
+    let tests: [Catch<Planted>; 13] = [
         (Planted::OutageTakesHolds, outages::a_hold_keeps_its_time_and_gains_the_outage_once_more, "the time left"),
         (Planted::BonusUnbounded, outages::the_bonus_is_at_most_ten_minutes_in_a_life, "the bonus"),
         (Planted::RestoreIsOutage, outages::a_failover_a_restore_and_a_test_clock_are_no_outage, "a restore"),
@@ -92,7 +92,6 @@ fn each_planted_bug_is_caught() {
         (Planted::ReturnWithoutRefund, refunds::each_cancel_and_return_makes_one_record, "one record"),
         (Planted::RefundMissesPayment, refunds::a_cancel_that_lacks_a_payment_is_outdated, "OrderChanged"),
         (Planted::DropLiveChoice, choices::only_goods_that_are_finally_sold_out_can_be_dropped, "ChoiceStays"),
-        (Planted::NewChoiceNotQueued, choices::an_early_buyer_gets_other_goods_before_later_buyers, "her rank"),
         (Planted::NewChoiceNotQueued, model::late_payments_and_new_choices_overtake_nobody, "the winners"),
     ];
     assert_eq!(not_caught(plant, &tests), []);
