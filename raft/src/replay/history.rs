@@ -2,7 +2,7 @@
 
 use std::io;
 
-use holdfast_inventory::{ErasedOrders, Event, EventKind, Inventory, LogIndex, Status, mask};
+use holdfast_inventory::{ErasedOrders, Event, EventKind, Inventory, LogIndex, RefundDue, Status, mask};
 use holdfast_storage::{DataDir, OpenError, OrderLog};
 
 use super::ReplayError;
@@ -130,6 +130,7 @@ pub(super) fn has_events(kept: &[Event], produced: &[Event]) -> bool {
             EventKind::Changed { order, content, .. } | EventKind::Reduced { order, content, .. } => {
                 (*order, content.as_ref().and_then(|content| content.previous))
             }
+            EventKind::RefundDue(refund) => return is_masked_refund(kept, produced, refund),
             EventKind::BuyerForgotten { latest: order, .. } | EventKind::Served { order, .. } => (*order, None),
             other => match other.options() {
                 Some((order, _)) => (order, None),
@@ -143,6 +144,15 @@ pub(super) fn has_events(kept: &[Event], produced: &[Event]) -> bool {
         })
     };
     kept.len() == produced.len() && kept.iter().zip(produced).all(|(kept, produced)| kept == produced || is_masked(kept, produced))
+}
+
+/// A refund names the payments of several orders, of which any may be erased.
+fn is_masked_refund(kept: &Event, produced: &Event, refund: &RefundDue) -> bool {
+    let EventKind::RefundDue(left) = &kept.kind else { return false };
+    let gone = refund.payments.iter().filter(|paid| !left.payments.contains(paid)).map(|paid| paid.order);
+    let mut masked = produced.clone();
+    mask(&mut masked.kind, &gone.chain((left.key != refund.key).then_some(refund.order)).collect::<ErasedOrders>());
+    masked == *kept
 }
 
 /// Adds up the order log and compares it with the state, if it is complete and not ahead of the state.
@@ -164,4 +174,37 @@ pub(super) fn compare(orders: &OrderLog, inventory: &Inventory) -> Result<Histor
 
 pub(super) fn damaged(error: impl std::fmt::Display) -> ReplayError {
     ReplayError::OrderLog(error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use holdfast_inventory::{KeyHash, OrderLines, OrderRef, Paid, RefundId, RefundReason};
+
+    use super::*;
+
+    #[test]
+    fn a_refund_may_lack_the_payments_of_erased_orders_and_nothing_else() {
+        let orders = [1, 2].map(|index| OrderRef { index: holdfast_inventory::LogIndex(index), position: 0 });
+        let payments = orders.map(|order| Paid { order, payment: format!("pay-{order}").into() }).into();
+        let due = RefundDue {
+            id: RefundId(2),
+            order: orders[1],
+            reason: RefundReason::Return,
+            payments,
+            is_whole: false,
+            lines: OrderLines::new(),
+            seats: [].into(),
+            earlier: Vec::new(),
+            doubt: None,
+            key: Some(KeyHash(1)),
+        };
+        let events = |due: RefundDue| [Event { position: 0, kind: EventKind::RefundDue(due.into()) }];
+        for erased in [&orders[..1], &orders[1..], &orders] {
+            let mut kept = events(due.clone());
+            assert!(mask(&mut kept[0].kind, &erased.iter().copied().collect()) && has_events(&kept, &events(due.clone())));
+        }
+        for wrong in [RefundDue { payments: Vec::new(), ..due.clone() }, RefundDue { id: RefundId(4), ..due.clone() }] {
+            assert!(!has_events(&events(wrong), &events(due.clone())));
+        }
+    }
 }

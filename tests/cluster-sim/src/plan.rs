@@ -335,6 +335,12 @@ impl RunPlan {
         is_drawn && !is_timed && !self.skips_time()
     }
 
+    /// The most time that holds gain beyond the length of its outage.
+    pub(crate) fn outage_bonus(&self) -> Duration {
+        let away = self.faults.iter().map(|planned| planned.lasts).filter(|lasts| *lasts >= Duration::from_secs(12)).sum();
+        if self.skips_time() { Duration::from_mins(10) } else { away }
+    }
+
     /// Hours that pass between two attempts of a key would let it order twice.
     fn skips_time(&self) -> bool {
         self.wrong_clocks.as_ref().is_some_and(|clocks| clocks.downtime.is_some())

@@ -77,7 +77,7 @@ impl Shopkeeper {
         let changes = async {
             let members = self.change_members().await;
             let mut known = self.directory.known();
-            (known.is_troubled, known.calm_at) = (false, trace::now());
+            (known.is_troubled, known.calm_at) = (false, trace::now() + self.plan.outage_bonus());
             members
         };
         let buyers = try_join(try_join_all((0..self.plan.buyers).map(|_| self.let_a_buyer_come())), self.let_a_burst_come());

@@ -108,7 +108,7 @@ struct World {
 impl World {
     fn new(seed: u64, plan: RunPlan) -> Self {
         let mut builder = turmoil::Builder::new();
-        builder.rng_seed(seed).tick_duration(TICK).simulation_duration(LONGEST).tcp_capacity(TCP_SEGMENTS);
+        builder.rng_seed(seed).tick_duration(TICK).simulation_duration(LONGEST + plan.outage_bonus()).tcp_capacity(TCP_SEGMENTS);
         builder
             .min_message_latency(Duration::ZERO)
             .max_message_latency(Duration::from_millis(plan.latency_ms))

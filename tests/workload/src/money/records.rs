@@ -20,9 +20,9 @@ pub(super) async fn check(actor: &Actor, node: u64, customer: &Customer) -> Resu
     let is_right = records.iter().map(|record| &record.id).collect::<BTreeSet<_>>().len() == records.len();
     ensure!(is_right, "I42: two records have one id: {records:?}");
     let naming = |payment: &Payment, is_wanted: fn(&RefundRecord) -> bool| {
-        records.iter().filter(|record| is_wanted(record) && record.payments.contains(&payment.id)).count()
+        records.iter().filter(|record| is_wanted(record) && record.check.is_none() && record.payments.contains(&payment.id)).count()
     };
-    // Holdfast cannot know all payments of a forgotten or erased order.
+    // Holdfast cannot know all payments of a forgotten or erased order. A person then settles the record.
     let knows_all = !actor.scale.forgets;
     for payment in customer.payments() {
         let [whole, cancel] = [
