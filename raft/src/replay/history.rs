@@ -184,7 +184,7 @@ mod tests {
 
     #[test]
     fn a_refund_may_lack_the_payments_of_erased_orders_and_nothing_else() {
-        let orders = [1, 2].map(|index| OrderRef { index: holdfast_inventory::LogIndex(index), position: 0 });
+        let orders = [1, 2].map(|index| OrderRef { index: LogIndex(index), position: 0 });
         let payments = orders.map(|order| Paid { order, payment: format!("pay-{order}").into() }).into();
         let due = RefundDue {
             id: RefundId(2),
