@@ -12,6 +12,7 @@ use std::iter::successors;
 use holdfast_api::{Change, Event, Order, OrderStatus};
 
 use super::judgement::{Invariant, Violation};
+use super::outages::inherited_deadlines;
 use crate::draw::Shuffle;
 
 /// The waiting line of a sale, with its buyers' requests and responses. The sale must stay open throughout the run. Its buyers must make no
@@ -237,7 +238,8 @@ impl<'a> Replay<'a> {
         let told = |what: &str| format!("{old:?} becomes {new:?} at index {index}, which {what}");
         let winner = self.won.get(&*new.buyer).copied().zip(self.line.wishes.get(&new.buyer)).filter(|_| old.node == 0);
         let (ticket, wish) = winner.ok_or_else(|| violation(Invariant::I7, told("has no place")))?;
-        let is_within = new.lines.iter().map(|line| line.quantity).sum::<u32>() <= wish.quantity && new.expires_at == old.expires_at;
+        let deadlines = inherited_deadlines(old.expires_at, new.created_at.0.saturating_sub(old.created_at.0));
+        let is_within = new.lines.iter().map(|line| line.quantity).sum::<u32>() <= wish.quantity && deadlines.contains(&new.expires_at);
         demand(is_within, Invariant::I7, || told("goes beyond the offer"))?;
         self.count(new, index)?;
         let under = |order: &Order, sku: &str| -> u32 {

@@ -86,7 +86,7 @@ pub use judge::{judge, judge_with_sales};
 pub use judgement::{Counts, Invariant, Judgement, Violation};
 pub use ledger::{Change, Entry, Ledger, LedgerOrder, Place};
 pub use names::{Name, Names};
-pub use outages::Gaps;
+pub use outages::{Gaps, inherited_deadlines};
 pub use presales::PresaleTerms;
 pub use reductions::Reduction;
 pub use sales::Sales;

@@ -1,5 +1,9 @@
 //! How much longer a hold may last because of outages. The change feed does not show them, but each lies in a gap between its entries.
 
+use std::ops::RangeInclusive;
+
+use holdfast_api::Time;
+
 use super::history::History;
 use super::ledger::Ledger;
 use super::limits::OUTAGE_GAP_MS;
@@ -24,6 +28,12 @@ impl Gaps {
         let later = self.0.iter().filter(|(_, to)| *to > at_ms);
         later.fold(until_ms, |until, (from, to)| if *from < until { until.saturating_add((to - from).saturating_mul(2)) } else { until })
     }
+}
+
+/// The deadlines that a hold may have if it has taken over the deadline `until` of one that was accepted `age_ms` before it.
+pub fn inherited_deadlines(until: Option<Time>, age_ms: u64) -> RangeInclusive<Option<Time>> {
+    let gained = if age_ms > OUTAGE_GAP_MS { age_ms.saturating_mul(2) } else { 0 };
+    until..=until.map(|until| Time(until.0.saturating_add(gained)))
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@ use anyhow::{Result, ensure};
 use futures_util::future::try_join_all;
 use holdfast_client::api::{LinePlace, NewLine, OrderInfo, OrderStatus};
 use holdfast_client::oracle::Step;
+use holdfast_client::oracle::inherited_deadlines;
 use serde_json::json;
 
 use super::Joiner;
@@ -39,7 +40,8 @@ impl Joiner {
             let mut changed = answers.iter().filter_map(Answer::order);
             if let Some(new) = changed.next() {
                 let units: u32 = new.lines.iter().map(|line| line.quantity).sum();
-                ensure!(units <= most && (new.node, new.expires_at) == (0, offer.expires_at), "I7: {offer:?} has become {new:?}");
+                let deadlines = inherited_deadlines(offer.expires_at, new.created_at.0.saturating_sub(offer.created_at.0));
+                ensure!(units <= most && new.node == 0 && deadlines.contains(&new.expires_at), "I7: {offer:?} has become {new:?}");
                 ensure!(changed.next().is_none(), "I7: {old} is replaced twice");
                 old = new.id;
             }

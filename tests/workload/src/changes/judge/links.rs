@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use holdfast_client::api::OrderStatus::{Cancelled, Confirmed, Held, Released};
+use holdfast_client::oracle::inherited_deadlines;
 
 use super::{Life, Story, has_ended};
 
@@ -21,7 +22,10 @@ pub(super) fn check(story: &Story<'_>, life: &Life<'_>) -> Result<()> {
     ensure!(old.last().replaced_by.as_ref() == Some(&first.id), "I37: an order is not the one successor of {:?}", old.events);
     ensure!(old.ended_at() == Some(life.accepted_at()), "I37: an order does not begin with the end of {:?}", old.events);
     match (old.last().status, first.status) {
-        (Released, Held) => ensure!(first.expires_at <= old.first().expires_at, "I37: a hold outlasts {:?}", old.events),
+        (Released, Held) => {
+            let deadlines = inherited_deadlines(old.first().expires_at, first.created_at.0.saturating_sub(old.first().created_at.0));
+            ensure!(first.expires_at <= *deadlines.end(), "I37: a hold outlasts {:?}", old.events);
+        }
         statuses => ensure!(statuses == (Cancelled, Confirmed), "I38: only one of the two is paid: {:?}", old.events),
     }
     Ok(())
