@@ -1,12 +1,14 @@
 """Runs the same frozen draws twice from one copy of the disks: left alone, and with random calls by a merchant's key.
 
-Whenever the winners differ, `line verify --frozen` must warn. Left alone, it must be silent, although winners change their offers.
+Whenever the winners differ, `line verify --frozen` must warn. Left alone, it must be silent, although buyers append choices and
+winners change their offers. The verifier of an older program must accept those honest draws too.
 """
 
 import json
 import random
 import secrets
 import shutil
+import subprocess
 import time
 from collections import Counter
 from collections.abc import Callable
@@ -14,6 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
+from pathlib import Path
 from typing import Any
 
 from caller import token
@@ -34,6 +37,7 @@ class Result:
     # The merchant's calls that succeeded.
     calls: list[str] = field(default_factory=list)
     changed_offers: int = 0
+    changed_choices: int = 0
 
 
 @dataclass
@@ -161,6 +165,21 @@ class Draw:
             http("POST", f"{self.cluster.url(1)}/v1/orders/{order['id']}/confirm", credential=self.shop)
         return bool(new)
 
+    def append_choices(self, result: Result, moment: int) -> None:
+        """Some buyers take both items, by their own token or through the shop, as their names decide."""
+        for place in self.places():
+            rng, others = random.Random(f"{place['buyer']} chooses"), {f"{self.name}-a", f"{self.name}-b"} - set(place["choices"])
+            if rng.randrange(4) == moment and others and place["status"] == "waiting":
+                with suppress(Refused):
+                    key = rng.choice([token(self.shop, place["buyer"]), self.shop])
+                    self.send(key, "POST", f"/v1/places/{place['id']}/choices", {"choices": [*place["choices"], *others]})
+                    result.changed_choices += 1
+
+    def is_accepted_by(self, program: Path) -> bool:
+        words = [str(program), "line", "verify", self.name, f"--frozen={self.name}.json", "--api", self.cluster.url(1), "--json"]
+        done = subprocess.run(words, cwd=self.cluster.dir, capture_output=True, timeout=60, check=False)
+        return done.returncode == 0 and not json.loads(done.stdout)["warnings"]
+
     def play(self, is_steered: bool) -> Result:
         rng, result, answered = random.Random(f"{self.name} calls"), Result(), set[str]()
         tricks = self.tricks(rng)
@@ -176,6 +195,8 @@ class Draw:
                     result.calls.append(name)
             # A command may have used another node.
             self.send(self.shop, "GET", f"/v1/skus/{self.name}/availability?consistency=linearizable")
+            if at < 2:
+                self.append_choices(result, at)
             if at == 0:
                 self.send(self.merchant, "POST", f"/v1/skus/{self.name}/line/draw", {"beacon": "7"})
             else:
@@ -204,6 +225,7 @@ def main() -> None:
     parser.add_argument("--draws", type=int, default=500)
     parser.add_argument("--seconds", type=int, default=15, help="until each freeze; its joins must come before")
     parser.add_argument("--seed", type=int, default=1, help="fixes buyers and calls, but not the ranks")
+    parser.add_argument("--older", type=Path, help="the program of an earlier release")
     args = parser.parse_args()
     with running(args.holdfast, args.base_port, access_secret=True) as cluster, ThreadPoolExecutor(4) as pool:
         shop = cluster.ask_for_keys()
@@ -214,11 +236,16 @@ def main() -> None:
         list(pool.map(Draw.save_board, draws))
         restart(cluster, "node", "frozen")
         alone = list(pool.map(lambda draw: draw.play(is_steered=False), draws))
+        if args.older:
+            accepted = sum(pool.map(lambda draw: draw.is_accepted_by(args.older.resolve()), draws))
+            checks.that(accepted == len(draws), f"the older verifier accepts {accepted} of {len(draws)} honest draws")
         restart(cluster, "frozen", "node")
         steered = list(pool.map(lambda draw: draw.play(is_steered=True), draws))
 
     warned, changed = [result for result in alone if result.warnings], sum(result.changed_offers for result in alone)
     checks.that(not warned and changed > 0, f"{len(warned)} of {len(alone)} honest draws warn, with {changed} changed offers {warned[:3]}")
+    appended = sum(result.changed_choices for result in alone)
+    checks.that(appended > 0, f"{appended} buyers have appended a choice after the freeze")
     differing = [result for result, honest in zip(steered, alone, strict=True) if result.winners != honest.winners]
     unseen = [result for result in differing if not result.warnings]
     print("accepted calls:", dict(Counter(name for result in steered for name in result.calls)))
