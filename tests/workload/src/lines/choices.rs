@@ -105,12 +105,17 @@ impl Choices {
     }
 
     async fn follow(&self, actor: &Actor, mut buyer: Joiner, from: u64) -> Result<Joiner> {
+        // A node that is behind may still show the place without an appended choice.
+        let known = if self.changes { buyer.shown.place.index } else { 0 };
         let waits = |LinePlace { place, is_final, .. }: &LinePlace| {
+            if place.index < known {
+                return;
+            }
             self.heard.borrow_mut().waits(&place.buyer, place.ticket, place.index, *is_final);
             actor.count(if *is_final { "a place read as lost" } else { "a place read as waiting" });
         };
         let choices = buyer.shown.choices.clone();
-        buyer.learn_result(actor, from, waits).await?;
+        buyer.learn_result(actor, from.max(known), waits).await?;
         ensure!(buyer.shown.choices == choices, "I6: {choices:?} have become {buyer:?}");
         if self.changes {
             let goods: Vec<String> = SKUS[SALES..].iter().map(|(end, ..)| format!("{}{end}", self.line.sku)).collect();
