@@ -27,7 +27,7 @@ use super::site::Site;
 use super::tally::Tally;
 use crate::turn::Turn;
 
-const FEATURES: [(FaultKind, Feature); 18] = [
+const FEATURES: [(FaultKind, Feature); 19] = [
     (F49, Feature::Archive),
     (F28, Feature::Keys),
     (F30, Feature::Line),
@@ -44,6 +44,7 @@ const FEATURES: [(FaultKind, Feature); 18] = [
     (F45, Feature::Money),
     (F45, Feature::Offers),
     (F45, Feature::SeatOffers),
+    (F45, Feature::Checkouts),
     (F50, Feature::Mishaps),
     (F51, Feature::Entered),
 ];
@@ -68,7 +69,8 @@ impl Routines {
     pub async fn open(plan: &RoundPlan, site: &mut Site, crowd: &Arc<Crowd>) -> Result<Routines> {
         let mut workloads = Vec::new();
         for (kind, feature) in FEATURES.into_iter().filter(|(kind, _)| plan.has(*kind)) {
-            let has_past = matches!(kind, F36 | F39 | F45 | F49 | F51) && !matches!(feature, Feature::Offers | Feature::SeatOffers);
+            let has_past = matches!(kind, F36 | F39 | F45 | F49 | F51)
+                && !matches!(feature, Feature::Offers | Feature::SeatOffers | Feature::Checkouts);
             workloads.push((kind, feature, Ok(if has_past { vec![feature.open(crowd, 0).await?] } else { Vec::new() })));
         }
         if plan.has_past() {

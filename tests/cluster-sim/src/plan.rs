@@ -49,8 +49,13 @@ pub const BURSTS_FROM: u64 = 9_000_000_000;
 /// In the million seeds from this one on, winners change their offers, unless time is skipped during their sale.
 pub const OFFERS_FROM: u64 = 10_000_000_000;
 
-/// In the million seeds from this one on, all nodes are away for so long that it is an outage, while buyers change choices and orders.
+/// In the million seeds from this one on, all nodes are away for so long that it is an outage, while buyers change orders and pay late.
 pub const OUTAGES_FROM: u64 = 11_000_000_000;
+
+/// Whether shops extend holds until a time, buyers pay late, and staff honour their orders.
+pub(crate) fn has_checkouts(seed: u64) -> bool {
+    is_among(seed, OUTAGES_FROM)
+}
 
 /// The tests search so many seeds of a range for a planted bug.
 pub const SEARCHED_SEEDS: u64 = 200;

@@ -22,7 +22,7 @@ use crate::limits::{
     QUIET_WITHIN, SCENARIO_WITHIN, TICKET_HOLD_MS,
 };
 use crate::operator::Operator;
-use crate::plan::RunPlan;
+use crate::plan::{RunPlan, has_checkouts};
 use crate::progress::{MachineTask, Progress};
 use crate::settle::{Members, settle};
 use crate::{call, failover, network, scenario, scrubs, secrets, trace};
@@ -139,6 +139,7 @@ impl Shopkeeper {
         all.extend(open(&[tour, (*line, Feature::Line), (selling.choices, Feature::Choices), (has_seats, Feature::SeatLine)]).await?);
         let has_offers = self.plan.changes_offers(self.seed);
         all.extend(open(&[(has_offers, Feature::Offers), (has_offers, Feature::SeatOffers)]).await?);
+        all.extend(open(&[(has_checkouts(self.seed), Feature::Checkouts)]).await?);
         Ok(all)
     }
 

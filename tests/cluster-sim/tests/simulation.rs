@@ -121,7 +121,28 @@ const MISHAPS_AND_ENTRIES: [&str; 15] = [
 
 #[test]
 fn every_mishap_and_every_kind_of_entered_order_is_drawn() {
-    let (mut missing, mut seeds) = (Vec::from(MISHAPS_AND_ENTRIES), MISHAPS_FROM..MISHAPS_FROM + SEEDS);
+    assert_drawn(&MISHAPS_AND_ENTRIES, MISHAPS_FROM);
+}
+
+/// The same for the rules of checkouts.
+const CHECKOUTS: [&str; 8] = [
+    "Checkouts: a hold extended until a time",
+    "Checkouts: an earlier time that shortens no hold",
+    "Checkouts: an extension beyond the bound refused",
+    "Checkouts: a late payment reseated",
+    "Checkouts: a payment for other units refunded",
+    "Checkouts: a hold paid in time after a payment for other units",
+    "Checkouts: an expired order honoured, and its notice accepted",
+    "Checkouts: a refused payment not honoured",
+];
+
+#[test]
+fn every_case_of_checkouts_is_drawn() {
+    assert_drawn(&CHECKOUTS, OUTAGES_FROM);
+}
+
+fn assert_drawn(cases: &[&str], first: u64) {
+    let (mut missing, mut seeds) = (cases.to_vec(), first..first + SEEDS);
     while let Some(seed) = seeds.next().filter(|_| !missing.is_empty()) {
         let outcome = run(seed, false);
         assert_eq!(outcome.violations, Vec::<String>::new(), "seed {seed}");
@@ -245,6 +266,15 @@ fn planted_bugs_of_links_are_found() {
     assert_eq!(missed, [], "not found within {SEEDS} seeds");
 }
 
+/// Searched for among the seeds that have checkouts. A node's look at history hides `HonourRefused` from nearly all requests.
+const IN_CHECKOUTS: [Core; 2] = [Core::UntilUnbounded, Core::ReseatNamed];
+
+#[test]
+fn planted_bugs_of_checkouts_are_found() {
+    let missed: Vec<Core> = IN_CHECKOUTS.into_iter().filter(|bug| !is_found(bug)).collect();
+    assert_eq!(missed, [], "not found within {SEEDS} seeds");
+}
+
 /// Searched for among the seeds that all have a scenario.
 const IN_SCENARIOS: [Raft; 5] =
     [Raft::AdmitAnyCaller, Raft::ObeyAnyCaller, Raft::RecordBeforeAsking, Raft::WaitWithoutBound, Raft::KeepStuckLeader];
@@ -284,7 +314,7 @@ fn search_for_what_is_planted() {
     plant(named(name, Planted::ALL));
     planted::plant(named(
         name,
-        IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).chain(IN_THE_PAST).chain(IN_SEATS).chain(IN_CHANGES),
+        IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).chain(IN_THE_PAST).chain(IN_SEATS).chain(IN_CHANGES).chain(IN_CHECKOUTS),
     ));
     in_raft::plant(named(name, IN_RAFT.into_iter().chain(IN_LINKS).chain(IN_SCENARIOS)));
     in_storage::plant(named(name, IN_STORAGE));
@@ -298,6 +328,8 @@ fn search_for_what_is_planted() {
         SEATS_FROM
     } else if named(name, IN_CHANGES).is_some() {
         CHANGES_FROM
+    } else if named(name, IN_CHECKOUTS).is_some() {
+        OUTAGES_FROM
     } else if named(name, IN_LINKS).is_some() {
         HALF_BROKEN_FROM
     } else if named(name, IN_SCENARIOS).is_some() {

@@ -5,6 +5,7 @@ use futures_util::FutureExt;
 use futures_util::future::try_join_all;
 
 use crate::changes::Changes;
+use crate::checkouts::Checkouts;
 use crate::closing::Feed;
 use crate::entered::Entering;
 use crate::keys::Keys;
@@ -60,6 +61,8 @@ pub enum Feature {
     Offers,
     /// The same with seats.
     SeatOffers,
+    /// Extensions until a time, payments with `if_units` and `reseat`, and expired orders that staff honour.
+    Checkouts,
 }
 
 /// One sale of a feature, or all of it in a run. Every error is a violation.
@@ -88,6 +91,7 @@ enum State {
     Archive(Archive),
     Mishaps(Box<Mishaps>),
     Entered(Box<Entering>),
+    Checkouts(Checkouts),
 }
 
 impl Feature {
@@ -121,6 +125,7 @@ impl Feature {
             Self::Money => State::Money(Box::pin(Money::open(actor)).await?),
             Self::Mishaps => State::Mishaps(Mishaps::open(actor).await?.into()),
             Self::Entered => State::Entered(Box::pin(Entering::open(actor)).await?.into()),
+            Self::Checkouts => State::Checkouts(Box::pin(Checkouts::open(actor)).await?),
         })
     }
 }
@@ -146,6 +151,7 @@ impl Workload {
             State::Archive(archive) => archive.play(actor).boxed_local(),
             State::Mishaps(mishaps) => mishaps.play().boxed_local(),
             State::Entered(entering) => entering.play().boxed_local(),
+            State::Checkouts(checkouts) => checkouts.play(actor).boxed_local(),
         };
         played.await.context(self.name.clone())
     }
@@ -184,6 +190,7 @@ impl Workload {
                 State::Archive(archive) => archive.check(actor, *node, feed).await,
                 State::Mishaps(mishaps) => Box::pin(mishaps.check(*node, feed)).await,
                 State::Entered(entering) => Box::pin(entering.check(*node, feed)).await,
+                State::Checkouts(checkouts) => Box::pin(checkouts.check(actor, *node, feed)).await,
                 State::Keys(_) | State::Tour(_) | State::Settings => Ok(()),
             };
             checked.with_context(|| format!("{} at node {node}", self.name))

@@ -11,7 +11,7 @@
 //! | `joined` | attempts of several actors in one request |
 //! | `ware`, `shop`, `buyer`, `life` | SKUs; those of every run; orders and their steps; what ordinary buyers do |
 //! | `feature` | the list of workloads, and their phases |
-//! | `changes`, `entered`, `keys`, `lines`, `mishaps`, `money`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
+//! | `changes`, `checkouts`, `entered`, `keys`, `lines`, `mishaps`, `money`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
 //! | `half_broken` | what must hold while the links of one node half work |
 //! | `outage` | what must hold after all nodes were away |
 //! | `closing` | the end of a run: feeds, audits and the oracle |
@@ -19,6 +19,7 @@
 mod actor;
 mod buyer;
 mod changes;
+mod checkouts;
 pub mod closing;
 mod entered;
 mod feature;

@@ -36,6 +36,9 @@ pub(crate) const SWEPT_WITHIN_MS: u64 = 2_000;
 /// While entries are applied, a hold expires and a draw is made at most this long after its time.
 pub(crate) const HOLDS_SWEPT_WITHIN_MS: u64 = 1_000;
 
+/// A longer gap between two stamps is an outage, which lengthens holds.
+pub(crate) const OUTAGE_AFTER_MS: u64 = 12_000;
+
 /// Longest time in which a sound node sells nothing while the links of another half work.
 pub const SOUND_SELL_WITHIN: Duration = Duration::from_secs(5);
 
