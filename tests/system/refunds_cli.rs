@@ -87,7 +87,7 @@ async fn a_paid_entry_points_to_an_expired_order_which_staff_can_honour() -> Res
     assert_eq!(shop.enter("buy gig --buyer bob --confirm --payment p-bob").await?.stderr, "");
 
     ensure!(said.stderr.contains("do not honour the old one"), "{said:?}");
-    shop.is_refused(&honour, "already has the payment p-ann").await?;
+    shop.is_refused(&honour, "already has this payment").await?;
 
     // The old order had a payment of its own.
     assert_eq!(shop.run(&format!("order honour {old} --payment p-old")).await?["status"], "confirmed");

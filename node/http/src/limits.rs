@@ -77,6 +77,8 @@ pub const MAX_REFUND_ORDERS: u32 = 200;
 pub const REFUNDS_PAGE: (usize, usize) = (200, 4_000);
 /// Most refused payments that history keeps of one order. A further one has its refund only in the response.
 pub const MAX_REFUSED_PAYMENTS: usize = 16;
+/// How many of a buyer's newest orders are searched for a payment before staff honour an order with it.
+pub const HONOUR_SEARCHED_ORDERS: usize = 1_000;
 /// How long `status` and the console report an outage.
 pub const OUTAGE_SHOWN_FOR: Millis = Millis(24 * 3_600_000);
 /// Most attempts of a step, such as a cancel, while another request changes the same order, for example by a partial return.

@@ -1,7 +1,6 @@
 //! `holdfast order honour`: confirms an expired order for its payment. `holdfast buy --payment` points to it.
 
 use clap::Args;
-use holdfast_client::api::limits::MAX_PAGE;
 use holdfast_client::api::{HonourOrder, OrderInfo, OrderSearch, OrderStatus, ProblemKind, ProblemType, Rule};
 use holdfast_client::{ClientError, Holdfast};
 
@@ -36,12 +35,6 @@ pub(super) struct HonourArgs {
 
 impl HonourArgs {
     pub(super) async fn send(self) -> Result<OrderInfo, Failure> {
-        if let Some(other) = self.order_with_payment().await {
-            return Err(Failure::Failed(format!(
-                "the buyer's confirmed order {other} already has the payment {}, so she would get two orders for it. Nothing was changed",
-                word(&self.payment)
-            )));
-        }
         let (holdfast, mut body) = (Holdfast::new(self.endpoints.either_config())?, HonourOrder::paid_by(&self.payment));
         (body.pass, body.reseat) = (Rule::ALL.iter().copied().filter(|rule| self.pass.contains(rule)).collect(), self.reseat);
         body.not_refunded = self.not_refunded;
@@ -53,23 +46,6 @@ impl HonourArgs {
             }
             Failure::of_newer_change(error, "Repeat the command: it takes effect only once")
         })
-    }
-
-    /// The id of a confirmed order of the same buyer that has the payment. `None` also if a look-up fails, which must not stop staff, and
-    /// if the order is not expired, so that the command can be repeated.
-    async fn order_with_payment(&self) -> Option<String> {
-        let client = self.endpoints.glancing_client().ok()?;
-        let order = client.order_info(&self.id).await.ok().filter(|order| order.status == OrderStatus::Expired)?;
-        let mut query = OrderSearch::default();
-        (query.buyer, query.status, query.limit) = (Some(order.buyer), Some(OrderStatus::Confirmed), Some(MAX_PAGE));
-        loop {
-            let page = client.search_orders(&query).await.ok()?;
-            if let Some(other) = page.orders.into_iter().find(|other| other.id != order.id && other.payment.as_ref() == Some(&self.payment))
-            {
-                return Some(other.id);
-            }
-            query.cursor = Some(page.next?);
-        }
     }
 }
 

@@ -1,20 +1,25 @@
 //! `POST /v1/orders/{id}/honour`: staff confirm an expired order for a payment that its shop has never passed on.
 //!
 //! Only history has all payments that were refused. So this node reads it, and apply checks that no refund was recorded since.
+//!
+//! The payment may also belong to another order, such as one that staff have entered for it. History has no index of payments, so only the
+//! orders of the same buyer are searched.
 
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::{HonourOrder, ProblemKind, ProblemType, Rule};
+use holdfast_inventory::history::Ending;
 use holdfast_inventory::{
     Answer, BuyerRequest, Entered, Level, OrderOption, OrderOptions, OrderRef, Passes, Refusal, Request, SeatRefusal, Status, Transition,
 };
+use holdfast_storage::{OrderEvent, StoredOrderHistory};
 
 use super::find::{self, Found};
 use super::refunds::Books;
 use super::transition::content;
-use super::{create, entered, payment, reply};
+use super::{create, entered, list, payment, reply};
 use crate::gate::Caller;
-use crate::limits::MAX_ANY_AGE_TRIES;
+use crate::limits::{HONOUR_SEARCHED_ORDERS, MAX_ANY_AGE_TRIES};
 use crate::planted::{self, Planted};
 use crate::port::{Port, Unavailable};
 use crate::reply::{Reply, problem, status_word};
@@ -61,6 +66,7 @@ async fn run<P: Port>(caller: &Caller<P>, listener: Listener, id: &PathParam, re
             return reply::found(caller, found);
         }
         check(caller, &books, &asked, passes)?;
+        Box::pin(check_other_orders(caller, found, &asked.payment)).await?;
         if submit(caller, &books, deadline, options.clone()).await? {
             return honoured(caller, order).await;
         }
@@ -83,6 +89,39 @@ fn check<P: Port>(caller: &Caller<P>, books: &Books, asked: &HonourOrder, passes
         return Err(not_honoured(found, detail.to_owned()).with(|problem| problem.pointer = Some("/not_refunded".to_owned())));
     }
     Ok(())
+}
+
+/// Refuses a payment that has bought another order of the buyer, or that is refunded for one.
+async fn check_other_orders<P: Port>(caller: &Caller<P>, found: &Found, payment: &str) -> Result<(), Reply> {
+    if found.order.is_erased() {
+        return Ok(());
+    }
+    let orders = list::newest_of(caller, &found.order.buyer, HONOUR_SEARCHED_ORDERS).await?;
+    let (log, own, wanted) = (caller.port.orders().clone(), found.order.at, payment.to_owned());
+    let search = move || {
+        for order in orders.into_iter().filter(|order| *order != own) {
+            if let Some(usage) = log.order_history(order)?.and_then(|history| use_of(&history, &wanted)) {
+                return Ok(Some((order, usage)));
+            }
+        }
+        Ok(None)
+    };
+    let Some((other, usage)) = find::blocking(search).await? else { return Ok(()) };
+    let detail = format!("The buyer's order {} {usage}. Nothing was changed.", caller.id_codec()?.order_id(other));
+    Err(not_honoured(found, detail).with(|problem| problem.pointer = Some("/payment".to_owned())))
+}
+
+/// What the order has done with the payment, as the end of a sentence. An import that was taken back has given its payment up.
+fn use_of(history: &StoredOrderHistory, payment: &str) -> Option<&'static str> {
+    if history.refunds.iter().flat_map(|stored| &stored.refund.payments).any(|paid| *paid.payment == *payment) {
+        return Some("has a refund of this payment, so she would get both goods and money");
+    }
+    let is_take_back = |event: &OrderEvent| match Ending::of(Status::Cancelled, &event.options) {
+        Some(Ending::TakenBack) => true,
+        Some(Ending::Cancelled | Ending::Replaced(_) | Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_)) | None => false,
+    };
+    let has_payment = history.events.iter().any(|event| event.options.payment() == Some(payment));
+    (has_payment && !history.events.iter().any(is_take_back)).then_some("already has this payment, so she would get two orders for it")
 }
 
 /// Returns false if the order has changed since the read.

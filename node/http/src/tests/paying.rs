@@ -117,6 +117,37 @@ pub(super) async fn a_refused_payment_is_never_honoured() {
 }
 
 #[tokio::test]
+async fn a_payment_of_another_order_of_the_buyer_is_never_honoured() {
+    let shop = shop(Level::L15_PAYMENTS);
+    let place = async |key: &str, more: Value| {
+        let mut body = basket("ann", &[("cap", 1)]);
+        body.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+        shop.buy(key, &body.to_string()).await.body["id"].as_str().unwrap().to_owned()
+    };
+    let (id, late) = (place("expired", value!({})).await, place("late", value!({})).await);
+    let mut others = Vec::new();
+    for payment in ["kept", "exchanged", "cancelled"] {
+        let other = place(payment, value!({})).await;
+        assert_eq!(pay(&shop, &other, payment).await.status, 200);
+        others.push((other, payment));
+    }
+    place("exchange", value!({ "replaces": others[1].0, "confirm": true })).await;
+    assert_eq!(super::any_age::cancel(&shop, &others[2].0, "", super::any_age::WHOLE).await.status, 200);
+    wait(&shop, MINUTE);
+    assert_eq!(pay(&shop, &late, "refused").await.body["refund_required"], true);
+    others.push((late, "refused"));
+    for days in [0, 40] {
+        (0..2).for_each(|_| wait(&shop, days * DAY));
+        for (other, payment) in &others {
+            let refused = post(&shop, &id, "honour", &value!({ "payment": payment, "not_refunded": true })).await;
+            assert_eq!((refused.problem(), &refused.body["pointer"]), ("order-state", &value!("/payment")), "{payment}");
+            assert!(refused.body["detail"].as_str().unwrap().contains(other.as_str()), "{refused:?}");
+        }
+    }
+    assert_eq!(post(&shop, &id, "honour", &value!({ "payment": "own" })).await.body["status"], "confirmed");
+}
+
+#[tokio::test]
 async fn an_order_that_expired_before_the_records_is_honoured_only_after_a_check() {
     let shop = shop(Level::L14_REMEDIES);
     let id = hold(&shop, "ann", 1).await;
