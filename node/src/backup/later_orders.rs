@@ -153,7 +153,7 @@ impl LaterOrders {
             lines: lines.clone(),
             seats: seats.to_vec(),
             is_partial,
-            in_call_off: lines.iter().any(|line| state.is_called_off(line.sku)),
+            in_call_off: lines.iter().any(|line| state.is_under_call_off(line.sku)),
         };
         for event in events {
             match &event.kind {

@@ -73,7 +73,7 @@ impl Inventory {
             None => hashes.refund_of_part(order, &[], &[]),
         };
         let reason = match left {
-            _ if lines.iter().any(|line| self.is_called_off(line.sku)) => RefundReason::CallOff,
+            _ if lines.iter().any(|line| self.is_under_call_off(line.sku)) => RefundReason::CallOff,
             [] => RefundReason::Cancel,
             _ => RefundReason::Return,
         };

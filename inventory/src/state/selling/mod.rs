@@ -88,6 +88,11 @@ impl Inventory {
         self.upwards(sku).any(Sku::is_called_off)
     }
 
+    /// The same for the goods of an order, which may be retired. Those still belong to their sale.
+    pub fn is_under_call_off(&self, goods: SkuId) -> bool {
+        std::iter::successors(self.skus.kept(goods), |sku| self.skus.kept(sku.sale()?)).any(Sku::is_called_off)
+    }
+
     /// Whether the closing time of the goods or of a sale above them has passed by `at`.
     pub(super) fn has_closed_by(&self, goods: SkuId, at: Stamp) -> bool {
         self.upwards(goods).any(|sku| sku.has(Reason::Ended, at))

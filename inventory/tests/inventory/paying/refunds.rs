@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use holdfast_inventory::*;
 
-use super::{MINUTE, SOON, caps};
+use super::{MINUTE, SOON, caps, shoes};
 use crate::changes::{adding, cart, paid};
 use crate::mishaps::imported;
 use crate::seats::{Venue, best};
@@ -77,6 +77,18 @@ fn a_replacement_a_release_and_a_take_back_make_none_and_a_call_off_says_so() {
     venue.ask(adding(venue.step(new, Request::Cancel), paid_by(order, "p"))).unwrap();
     let refund = &records(&venue)[0];
     assert_eq!((refund.order, refund.reason, refund.payments[0].order), (new, RefundReason::CallOff, order));
+}
+
+#[test]
+fn the_refund_of_retired_goods_belongs_to_the_call_off_of_their_sale() {
+    let (mut venue, [shoe, small, _]) = shoes(2);
+    let [before, during] = ["ann", "bob"].map(|buyer| venue.buy(paid(buyer, &[(small, 1)])).unwrap());
+    venue.retire(small);
+    venue.take_step(before, Request::Cancel).unwrap();
+    assert_eq!(records(&venue)[0].reason, RefundReason::Cancel);
+    venue.halt(shoe, HaltChange::CallOff).unwrap();
+    venue.take_step(during, Request::Cancel).unwrap();
+    assert_eq!(records(&venue)[0].reason, RefundReason::CallOff);
 }
 
 #[test]

@@ -177,7 +177,7 @@ fn reason<P: Port>(caller: &Caller<P>, books: &Books, is_mismatch: bool) -> Refu
     match own.status {
         _ if is_mismatch => RefundReason::Mismatch,
         Status::Confirmed | Status::Cancelled if books.chain.has_any_payment(caller) => RefundReason::Second,
-        _ if own.order.lines.iter().any(|line| caller.port.inventory().is_called_off(line.sku)) => RefundReason::CallOff,
+        _ if own.order.lines.iter().any(|line| caller.port.inventory().is_under_call_off(line.sku)) => RefundReason::CallOff,
         _ => RefundReason::Late,
     }
 }
