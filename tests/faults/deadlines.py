@@ -74,6 +74,8 @@ class Holds:
         self.cluster.kill_all()
         time.sleep(OUTAGE_SECONDS + 1)
         self.cluster.restore(backup)
+        # The new cluster has had no outage.
+        self.outage = None
         self.check(what)
 
 

@@ -99,6 +99,7 @@ impl Inventory {
         if !planted::is(Planted::RestoreIsOutage) {
             self.excuse_gaps_until(self.clock);
         }
+        self.forget_outage_report();
         self.stop_lines();
         self.stop_maps();
         self.note_closes_in_pauses();

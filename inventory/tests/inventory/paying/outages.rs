@@ -58,6 +58,18 @@ pub(super) fn a_failover_a_restore_and_a_test_clock_are_no_outage() {
 }
 
 #[test]
+fn a_restore_keeps_what_an_outage_has_added_but_not_its_report() {
+    let (mut venue, cap) = caps(1);
+    venue.buy(cart("ann", &[(cap, 1)])).unwrap();
+    venue.pass(2 * MINUTE);
+    assert!(venue.state().last_outage().is_some());
+    let (mut restored, at) = (venue.state().clone(), LogIndex(venue.state().last_index().0 + 9));
+    restored.restore(at, &[FirstMember { node: NodeId(1), disk: DiskId(9), weight: 1, votes: true }], None);
+    restored.apply(LogIndex(at.0 + 1), &Entry::Command(restored.clock() + Millis(2 * MINUTE), Command::Tick));
+    assert_eq!((restored.sku(cap).unwrap().held, restored.last_outage()), (1, None));
+}
+
+#[test]
 fn below_its_level_an_outage_takes_holds() {
     let (venue, cap) = Venue::caps(1);
     let mut venue = venue.with_remedies();

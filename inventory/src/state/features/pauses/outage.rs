@@ -47,7 +47,7 @@ impl Outages {
 
     pub(super) fn set_back(&mut self, by: Millis) {
         self.kept.iter_mut().for_each(|outage| outage.stop.set_back(by));
-        (self.excused_until, self.report) = (self.excused_until.before(by), None);
+        self.excused_until = self.excused_until.before(by);
     }
 
     /// In a full table, the shortest outage joins the next one. The holds between the two then gain its time too, so none loses any.
@@ -96,6 +96,11 @@ impl Inventory {
             let outages = Arc::make_mut(&mut self.pauses.outages);
             outages.excused_until = outages.excused_until.max(until);
         }
+    }
+
+    /// Drops the report, which tells of another cluster after a restore. Holds keep the time that they have gained.
+    pub(in crate::state) fn forget_outage_report(&mut self) {
+        Arc::make_mut(&mut self.pauses.outages).report = None;
     }
 
     pub(super) fn forget_outages(&mut self) {
