@@ -38,6 +38,22 @@ pub(super) fn only_goods_that_are_finally_sold_out_can_be_dropped() {
     assert_eq!(venue.choose(place, &[large]), Ok(true));
 }
 
+#[test]
+fn a_party_whose_four_choices_are_too_small_gets_what_is_left_as_a_smaller_one() {
+    let (mut venue, [shoe, small, large]) = shoes(2);
+    let [third, fourth] = ["44", "45"].map(|name| venue.create(name, 2, &[SkuOption::InSale(Some(shoe))]).unwrap());
+    venue.open_line(shoe, LineOrder::Arrival, None);
+    let place = venue.join(shoe, "ann", (small, 3), true);
+    assert_eq!(venue.choose(place, &[small, large, third, fourth]), Ok(true));
+    venue.pass(1_000);
+    assert_eq!(wants(&venue, place), Some(3));
+    let lower = Request::ChangePlace(ChangePlace { place, change: PlaceChange::Lower(2), apply_before: Stamp(u64::MAX) });
+    assert_eq!(venue.batch(vec![lower])[0], Outcome::Placed { place, changed: true });
+    venue.pass(1_000);
+    assert!(venue.offer(place).is_some());
+    assert_eq!(venue.state().sku(small).unwrap().confirmed, 2);
+}
+
 fn waiting(quantity: u32) -> (Venue, [SkuId; 3], PlaceRef) {
     let (mut venue, skus @ [shoe, small, _]) = shoes(9);
     venue.set_sale(shoe, false);
