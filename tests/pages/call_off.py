@@ -249,6 +249,19 @@ def the_merchant_chooses_for_items_that_are_retired_or_over(stage: Stage) -> Non
     says(page, "3 refunds of the call-off")
 
 
+def a_retired_item_shares_no_closing_time(stage: Stage) -> None:
+    festival(stage, "nights")
+    stage.run("sku", "set", "nights-sunday", "--closes-at", "2020-01-01T00:00:00Z")
+    page = console(stage, "sales/nights/call-off", key_of(stage, "merchant"))
+    expect(page.get_by_role("table", name="Who gets money back").locator("tbody tr")).to_contain_text(["you choose"] * 3)
+    act(page, "Call it off")
+    for name, fate in (("early", "spare"), ("friday", "spare"), ("sunday", "refund")):
+        field(page, f"nights-{name}").select_option(fate)
+    confirm_call_off(page, "nights")
+    says(page, "1 refund of the call-off")
+    assert refunded(stage, "nights") == ["sunday"]
+
+
 def a_terminal_asks_for_each_of_them(stage: Stage) -> None:
     festival(stage, "fair")
     env = stage.environment() | {"HOLDFAST_KEY": key_of(stage, "merchant")}
@@ -268,4 +281,8 @@ if __name__ == "__main__":
         running.ask_for_keys()
         set_up(running)
         running.play(a_call_off_that_breaks_off_three_times_has_one_list, reopening_does_what_it_warns_of)
-        running.play(the_merchant_chooses_for_items_that_are_retired_or_over, a_terminal_asks_for_each_of_them)
+        running.play(
+            the_merchant_chooses_for_items_that_are_retired_or_over,
+            a_retired_item_shares_no_closing_time,
+            a_terminal_asks_for_each_of_them,
+        )

@@ -53,9 +53,13 @@ const closedAt = ({ closesAt }) => (closesAt <= now() ? closesAt : undefined);
 /** @param {Item} item */
 const stateOf = (item) => (!item.isRetired && closedAt(item) ? `over since ${moment(item.closesAt)}` : item.state);
 
-/** The items that only the merchant can decide on. A closing time that all items share tells none of them apart. @param {Item[]} items */
+/**
+ * The items that only the merchant can decide on. A closing time that all items share tells none of them apart.
+ * Retired items do not share it.
+ * @param {Item[]} items
+ */
 export function doubtful(items) {
-  const isMixed = new Set(items.filter((item) => !item.isRetired).map(closedAt)).size > 1;
+  const isMixed = items.some(({ isRetired }) => isRetired) || new Set(items.map(closedAt)).size > 1;
   return items.filter((item) => item.paid > 0 && (item.isRetired || (isMixed && closedAt(item))));
 }
 
