@@ -92,6 +92,8 @@ async fn a_paid_entry_points_to_an_expired_order_which_staff_can_honour() -> Res
     // The old order had a payment of its own.
     assert_eq!(shop.run(&format!("order honour {old} --payment p-old")).await?["status"], "confirmed");
     shop.run(&format!("order confirm {old} --payment p-old")).await?;
+    let said = typed(&cluster, "buy gig --buyer ann --confirm --payment p-old", "n").await?;
+    ensure!(said.code == Some(1) && said.stdout.contains(&format!("{old} already has the payment")) && sold().await? == 2, "{said:?}");
     assert_eq!(shop.enter("order refunds --json").await?.stdout, "");
     let late = expired(&shop, "cy").await?;
     shop.is_refused(&format!("order confirm {late} --payment p-cy"), "Refund rf-").await?;

@@ -114,6 +114,7 @@ pub(crate) async fn run(args: BuyArgs) -> Result<(), Failure> {
     let client = endpoints.client()?;
     let lines = lines(&client, &args).await?;
     if let Some(payment) = args.payment.as_deref().filter(|_| args.replacement.replaces.is_none()) {
+        order::honour::point_to_paid(&endpoints, &args.buyer, payment).await?;
         order::honour::point_to_expired(&endpoints, &args.buyer, payment).await?;
     }
     let placed = client.place_info(&mut draft(args, lines)).await.map_err(|mut error| {

@@ -59,12 +59,24 @@ fn rule_of(refusal: ProblemKind) -> Option<Rule> {
     }
 }
 
+/// Before staff enter an order with a payment, names a confirmed order of the buyer that has it, such as one that a colleague has honoured.
+/// A script goes on, because it may be repeating that very order. A failed search does not stop the sale.
+pub(crate) async fn point_to_paid(endpoints: &Endpoints, buyer: &str, payment: &str) -> Result<(), Failure> {
+    let confirmed = newest_orders(endpoints, buyer, OrderStatus::Confirmed).await?;
+    let Some(order) = confirmed.iter().find(|order| order.payment.as_deref() == Some(payment)) else { return Ok(()) };
+    output::warning(&format!(
+        "warning: the order {} already has the payment {}. Unless this command repeats it with its key, the buyer gets two orders for one \
+         payment.",
+        order.id,
+        word(payment)
+    ));
+    ask_to_enter(endpoints)
+}
+
 /// Before staff enter an order with a payment, names the buyer's expired orders. If the payment was made for one of them, the shop's next
 /// notice would refund it. Only staff can know that, so nothing is linked. A failed search does not stop the sale.
 pub(crate) async fn point_to_expired(endpoints: &Endpoints, buyer: &str, payment: &str) -> Result<(), Failure> {
-    let mut query = OrderSearch::default();
-    (query.buyer, query.status) = (Some(buyer.to_owned()), Some(OrderStatus::Expired));
-    let expired = endpoints.glancing_client()?.search_orders(&query).await.map(|page| page.orders).unwrap_or_default();
+    let expired = newest_orders(endpoints, buyer, OrderStatus::Expired).await?;
     if expired.is_empty() {
         return Ok(());
     }
@@ -80,11 +92,23 @@ pub(crate) async fn point_to_expired(endpoints: &Endpoints, buyer: &str, payment
     if expired.len() > NAMED_EXPIRED_ORDERS {
         output::warning(&format!("  For older ones: holdfast order list --buyer {} --status expired", word(buyer)));
     }
-    if !endpoints.json && ask::is_possible() && !ask::agrees("Enter a new order all the same?") {
-        return Err(Failure::Failed("no order was entered".into()));
-    }
+    ask_to_enter(endpoints)?;
     output::warning(
         "Entering a new order. Once it is entered, do not honour the old one as well: that would be two orders for one payment.",
     );
+    Ok(())
+}
+
+/// Empty if the search fails.
+async fn newest_orders(endpoints: &Endpoints, buyer: &str, status: OrderStatus) -> Result<Vec<OrderInfo>, Failure> {
+    let mut query = OrderSearch::default();
+    (query.buyer, query.status) = (Some(buyer.to_owned()), Some(status));
+    Ok(endpoints.glancing_client()?.search_orders(&query).await.map(|page| page.orders).unwrap_or_default())
+}
+
+fn ask_to_enter(endpoints: &Endpoints) -> Result<(), Failure> {
+    if !endpoints.json && ask::is_possible() && !ask::agrees("Enter a new order all the same?") {
+        return Err(Failure::Failed("no order was entered".into()));
+    }
     Ok(())
 }
