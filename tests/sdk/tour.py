@@ -239,9 +239,10 @@ def money() -> None:
     paid_back: list[models.RefundRecord] = []
     positions: list[str] = []
     payments = Holdfast(API, key=KEY).payments(since=hats.created_at, refund=paid_back.append, review=TestCase().fail)
+    payments.follow(position=None, save=positions.append, follow=False)
     assert payments.confirm(hats.id, payment="p-6", if_units=3) is None
     assert payments.confirm(hats.id, payment="p-7", if_units=2, reseat=True)
-    payments.follow(position=None, save=positions.append, follow=False)
+    payments.follow(position=positions[-1], save=positions.append, follow=False)
     cancelled = orders.cancel(hats.id)
     payments.follow(position=positions[-1], save=positions.append, follow=False)
     assert [(record.reason, record.payments) for record in paid_back] == [("mismatched_payment", ["p-6"]), ("cancel", ["p-7"])]

@@ -189,10 +189,11 @@ const payments = new Holdfast({ api, key }).payments({
   refund: (record) => paidBack.push(`${record.reason} ${record.payments}`),
   review: ({ text }) => assert.fail(text),
 });
-assert.equal(await payments.confirm(hats.id, { payment: "p-6", if_units: 3 }), undefined);
-assert.equal((await payments.confirm(hats.id, { payment: "p-7", if_units: 2, reseat: true }))?.status, "confirmed");
 let position: string | undefined;
 const catchUp = () => payments.follow({ position, save: (text) => (position = text), follow: false });
+await catchUp();
+assert.equal(await payments.confirm(hats.id, { payment: "p-6", if_units: 3 }), undefined);
+assert.equal((await payments.confirm(hats.id, { payment: "p-7", if_units: 2, reseat: true }))?.status, "confirmed");
 await catchUp();
 const cancelled = await orders.cancel(hats.id);
 await catchUp();

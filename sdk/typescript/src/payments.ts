@@ -2,6 +2,7 @@
 //
 // A shop that had the old rule switches at a cluster time. Stamps never go back, so a time names one position of the feed. Unlike a log
 // index, every process of the shop can know it before it is reached, so that no refund falls under both rules or under neither.
+// If that time has passed when `follow` first runs, old code may have refunded the records in between, so those go to a person.
 
 import type { Caller } from "./caller.js";
 import { ClusterChangedError, RefusedError, UsageError } from "./errors.js";
@@ -10,13 +11,17 @@ import { type CallOptions, only } from "./options.js";
 import type { Orders } from "./orders.js";
 import { recordsBegin, recordsOf } from "./refunds.js";
 import { prepare, unixMs } from "./request.js";
-import type { ConfirmOrder, FeedEvent, Order, RefundRecord, ServerTime, Time } from "./types.js";
+import type { ConfirmOrder, FeedEvent, Order, RefundRecord, RefundRecords, ServerTime, Time } from "./types.js";
 
-/** The time of the switch, that of the last record, the cluster, and the id of the last event. Python's SDK writes the same. */
-const POSITION = /^(\d+)\/(\d+)\/(\w*)\/(\d+-\d+)$/;
+/**
+ * The time of the switch, that of the last record, the cluster, and the id of the last event. A shop that switches also has the log index
+ * of its first start. Python's SDK writes the same.
+ */
+const POSITION = /^(\d+)\/(\d+)\/(\w*)\/(\d+-\d+)(?:\/(\d+))?$/;
 /** The highest position of an event within its log entry. */
 const LAST_IN_ENTRY = 65_535;
 const MAY_BE_OLD = "It may pay for a cancel or return from before your switch. Refund only what the older rules have not refunded.";
+const BEFORE_START = "It fell due before follow first ran. Refund it unless your shop has done so, by the older rules or under this id.";
 
 export interface PaymentsOptions {
   /**
@@ -39,7 +44,7 @@ export interface Review {
 }
 
 export interface FollowOptions extends CallOptions {
-  /** What `save` got last. Undefined or null at the first start. */
+  /** What `save` got last. Undefined or null at the first start. If `since` has passed by then, the records so far go to `review`. */
   position: string | undefined | null;
   /** Stores the position. It is called after `refund` or `review` has succeeded. */
   save: (position: string) => unknown;
@@ -90,20 +95,22 @@ export class Payments {
   async follow(options: FollowOptions): Promise<void> {
     const { position, save, follow, signal } = only(options, "position", "save", "follow", "signal");
     if (!("position" in options) || typeof save !== "function") throw new UsageError("Pass the stored position, and the function save.");
-    let { doneMs, clusterId, after } = this.#parse(position);
+    let { doneMs, clusterId, after, started } = this.#parse(position);
     for (;;) {
-      const [admin, from] = await this.#begin(signal);
+      const [admin, { first_index: from, next_index: next }] = await this.#begin(signal);
+      started ??= this.#sinceMs === 0 ? 0 : next;
+      const tail = started ? `/${started}` : "";
       const isFresh = !after;
       if (isFresh) {
         after = `${Math.max(from - 1, 0)}-${LAST_IN_ENTRY}`;
         // At once, so that the next start notices another `since`.
-        await save(`${this.#sinceMs}/${doneMs}//${after}`);
+        await save(`${this.#sinceMs}/${doneMs}//${after}${tail}`);
       }
       const feed = new Feed(this.#caller, { refunds: true, follow }, { after, clusterId, signal }, admin);
-      const store = () => save(`${this.#sinceMs}/${doneMs}/${feed.clusterId ?? ""}/${feed.lastId}`);
+      const store = () => save(`${this.#sinceMs}/${doneMs}/${feed.clusterId ?? ""}/${feed.lastId}${tail}`);
       try {
         for await (const event of feed) {
-          if (!(await this.#handle(event, doneMs, signal))) continue;
+          if (!(await this.#handle(event, doneMs, started, signal))) continue;
           if (refundOf(event)) doneMs = Date.parse(event.at);
           await store();
         }
@@ -124,14 +131,14 @@ export class Payments {
 
   /** Handles the event of a webhook, as `follow` would. It ignores all types but `refund-due` and `history-gap`. */
   async handle(event: FeedEvent): Promise<void> {
-    await this.#handle(event, this.#sinceMs);
+    await this.#handle(event, this.#sinceMs, 0);
   }
 
   /** For a shop that switches: whether its old code must refund this cancel. Pass the response of the cancel, or its event. */
   async usesOldRule(cancel: Order | FeedEvent, options: CallOptions = {}): Promise<boolean> {
     if (!("type" in cancel)) return !this.#isOurs(cancel.refund);
     // The upgrade of the cluster may have ended after the time of the switch.
-    return Date.parse(cancel.at) < this.#sinceMs || cancel.index < (await this.#begin(only(options, "signal").signal))[1];
+    return Date.parse(cancel.at) < this.#sinceMs || cancel.index < (await this.#begin(only(options, "signal").signal))[1].first_index;
   }
 
   #isOurs(record: RefundRecord | null | undefined): record is RefundRecord {
@@ -142,8 +149,9 @@ export class Payments {
     if (this.#isOurs(record) && record.only_here) await this.#pay(record, signal);
   }
 
-  async #pay(record: RefundRecord, signal?: AbortSignal): Promise<void> {
-    const text = record.check || ((await this.#mayBeOld(record, signal)) && MAY_BE_OLD);
+  async #pay(record: RefundRecord, signal?: AbortSignal, started = 0): Promise<void> {
+    const isEarly = record.index < started && record.payments.length > 0;
+    const text = record.check || (isEarly && BEFORE_START) || ((await this.#mayBeOld(record, signal)) && MAY_BE_OLD);
     if (text) await this.#review({ id: record.id, text, record });
     else if (record.payments.length > 0) await this.#refund(record);
   }
@@ -163,10 +171,10 @@ export class Payments {
   }
 
   /** Returns whether the event is a record or a gap from `fromMs` on. */
-  async #handle(event: FeedEvent, fromMs: number, signal?: AbortSignal): Promise<boolean> {
+  async #handle(event: FeedEvent, fromMs: number, started: number, signal?: AbortSignal): Promise<boolean> {
     const [record, gap] = [refundOf(event), event.type === "history-gap" ? event.gap : undefined];
     if (!(record || gap) || Date.parse(gap?.dropped_before ?? event.at) < fromMs) return false;
-    if (record) await this.#pay(record, signal);
+    if (record) await this.#pay(record, signal, started);
     if (!gap) return true;
     const text = `History lacks the log entries ${gap.from} to ${gap.through}. Look in your shop for refunds that fell due in them.`;
     await this.#review({ id: `gap-${gap.from}-${gap.through}`, text });
@@ -174,7 +182,7 @@ export class Payments {
   }
 
   /** Whether to use the admin listener, and where records begin. The api listener sends less, but only to a key. */
-  async #begin(signal: AbortSignal | undefined): Promise<[boolean, number]> {
+  async #begin(signal: AbortSignal | undefined): Promise<[boolean, RefundRecords]> {
     try {
       if (this.#caller.hasApi) return [false, await recordsBegin(this.#caller, false, signal)];
     } catch (error) {
@@ -185,15 +193,15 @@ export class Payments {
     return [true, await recordsBegin(this.#caller, true, signal)];
   }
 
-  #parse(position: FollowOptions["position"]): { doneMs: number; clusterId?: string; after?: string } {
+  #parse(position: FollowOptions["position"]): { doneMs: number; clusterId?: string; after?: string; started?: number } {
     if (position === undefined || position === null) return { doneMs: this.#sinceMs };
-    const [, sinceMs, doneMs, clusterId, after] = POSITION.exec(position) ?? [];
+    const [, sinceMs, doneMs, clusterId, after, started] = POSITION.exec(position) ?? [];
     if (!after) throw new UsageError("position must be a text that save has got.");
     if (Number(sinceMs) !== this.#sinceMs) {
       const stored = sinceMs === "0" ? '"start"' : new Date(Number(sinceMs)).toISOString();
       throw new UsageError(`This position was stored with since ${stored}. Keep that value, or refunds are lost or paid twice.`);
     }
-    return { doneMs: Number(doneMs), clusterId: clusterId || undefined, after };
+    return { doneMs: Number(doneMs), clusterId: clusterId || undefined, after, started: Number(started ?? 0) };
   }
 }
 

@@ -33,9 +33,9 @@ export class Refunds {
   }
 }
 
-/** The first log index that can have a record. It is refused while the cluster writes none. */
-export async function recordsBegin(caller: Caller, admin: boolean, signal: AbortSignal | undefined): Promise<number> {
-  return (await read(caller, admin, { since: FAR_AHEAD }, { signal })).first_index;
+/** An empty page, for its `first_index` and `next_index`. It is refused while the cluster writes no records. */
+export function recordsBegin(caller: Caller, admin: boolean, signal: AbortSignal | undefined): Promise<RefundRecords> {
+  return read(caller, admin, { since: FAR_AHEAD }, { signal });
 }
 
 /** The records of an order and of its chain of replacements. They come in one page. */

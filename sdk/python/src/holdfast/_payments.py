@@ -8,10 +8,11 @@ from ._errors import ClusterChangedError, RefusedError, UsageError
 from .models import HistoryGap, RefundRecord
 
 # TypeScript's SDK writes the same.
-POSITION = re.compile(r"([0-9]+)/([0-9]+)/(\w*)/([0-9]+-[0-9]+)")
+POSITION = re.compile(r"([0-9]+)/([0-9]+)/(\w*)/([0-9]+-[0-9]+)(?:/([0-9]+))?")
 # The highest position of an event within its log entry.
 LAST_IN_ENTRY = 65_535
 MAY_BE_OLD = "It may pay for a cancel or return from before your switch. Refund only what the older rules have not refunded."
+BEFORE_START = "It fell due before follow first ran. Refund it unless your shop has done so, by the older rules or under this id."
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -32,6 +33,8 @@ class Position:
     """The time of the last record that was handled."""
     cluster_id: str | None = None
     last_id: str | None = None
+    started: int = 0
+    """For a shop that switches, the log index of its first start."""
 
     @classmethod
     def parse(cls, text: str | None, since_ms: int) -> "Position":
@@ -42,10 +45,10 @@ class Position:
         if int(found[1]) != since_ms:
             stored = _time(int(found[1])) if int(found[1]) else '"start"'
             raise UsageError(f"This position was stored with since {stored}. Keep that value, or refunds are lost or paid twice.")
-        return cls(since_ms, int(found[2]), found[3] or None, found[4])
+        return cls(since_ms, int(found[2]), found[3] or None, found[4], int(found[5] or 0))
 
     def __str__(self) -> str:
-        return f"{self.since_ms}/{self.done_ms}/{self.cluster_id or ''}/{self.last_id}"
+        return f"{self.since_ms}/{self.done_ms}/{self.cluster_id or ''}/{self.last_id}" + (f"/{self.started}" if self.started else "")
 
 
 def review_of_gap(gap: HistoryGap) -> Review:

@@ -2,6 +2,7 @@
 
 A shop that had the old rule switches at a cluster time. Stamps never go back, so a time names one position of the feed. Unlike a log
 index, every process of the shop can know it before it is reached, so that no refund falls under both rules or under neither.
+If that time has passed when `follow` first runs, old code may have refunded the records in between, so those go to a person.
 """
 
 from collections.abc import Callable
@@ -14,7 +15,7 @@ from .._contract import READ_TIME
 from .._errors import HoldfastError, RefusedError, UsageError
 from .._feed import refund_of
 from .._limits import FEED_SILENCE_SECONDS
-from .._payments import LAST_IN_ENTRY, MAY_BE_OLD, Position, Review, is_restore, review_of_gap, review_of_restore
+from .._payments import BEFORE_START, LAST_IN_ENTRY, MAY_BE_OLD, Position, Review, is_restore, review_of_gap, review_of_restore
 from .caller import AsyncCaller
 from .feed import AsyncFeed, feed_request
 from .orders import AsyncOrders
@@ -64,7 +65,7 @@ class AsyncPayments:
         It raises if a function of yours raises, or if no node serves the feed for `retry_for`. Then call it again with the stored position.
 
         Args:
-            position: What `save` got last. None at the first start.
+            position: What `save` got last. None at the first start. If `since` has passed by then, the records so far go to `review`.
             save: Stores the position. It is called after `refund` or `review` has succeeded.
             follow: False ends when it has caught up.
         """
@@ -72,9 +73,11 @@ class AsyncPayments:
             raise UsageError("save must be a function.")
         at = Position.parse(position, self._since_ms)
         while True:
-            is_admin, first = await self._begin()
+            is_admin, begin = await self._begin()
+            if position is None and self._since_ms and not at.started:
+                at.started = begin.next_index
             if is_fresh := not at.last_id:
-                at.last_id = f"{max(first - 1, 0)}-{LAST_IN_ENTRY}"
+                at.last_id = f"{max(begin.first_index - 1, 0)}-{LAST_IN_ENTRY}"
                 # At once, so that the next start notices another `since`.
                 await _async_io.result(save(str(at)))
             feed = self._feed(at, is_admin=is_admin, follow=follow)
@@ -89,7 +92,7 @@ class AsyncPayments:
             time.is_admin = is_admin
             done_ms = at.done_ms if (await self._caller.call(time)).now_ms >= at.done_ms else at.since_ms
             await _async_io.result(self._review(review_of_restore(Position(at.since_ms, done_ms, feed.cluster_id, feed.last_id))))
-            at = Position(at.since_ms, done_ms)
+            at = Position(at.since_ms, done_ms, started=at.started)
 
     async def handle(self, event: models.FeedEvent) -> None:
         """Handles the event of a webhook, as `follow` would. It ignores all types but `refund-due` and `history-gap`."""
@@ -100,7 +103,7 @@ class AsyncPayments:
         if isinstance(cancel, models.Order):
             return not self._is_ours(cancel.refund)
         # The upgrade of the cluster may have ended after the time of the switch.
-        return unix_ms("at", cancel.at) < self._since_ms or cancel.index < (await self._begin())[1]
+        return unix_ms("at", cancel.at) < self._since_ms or cancel.index < (await self._begin())[1].first_index
 
     def _feed(self, at: Position, *, is_admin: bool, follow: bool) -> AsyncFeed:
         request = feed_request({"refunds": True, "follow": None if follow else False}, FEED_SILENCE_SECONDS)
@@ -114,7 +117,7 @@ class AsyncPayments:
 
         async with aclosing(feed.__aiter__()) as events:
             async for event in events:
-                if await self._handle(event, at.done_ms):
+                if await self._handle(event, at.done_ms, at.started):
                     at.done_ms = unix_ms("at", event.at) if refund_of(event) else at.done_ms
                     await store()
         await store()
@@ -126,9 +129,11 @@ class AsyncPayments:
         if record and record.only_here and self._is_ours(record):
             await self._pay(record)
 
-    async def _pay(self, record: models.RefundRecord) -> None:
-        if record.check or await self._may_be_old(record):
-            await _async_io.result(self._review(Review(id=record.id, text=record.check or MAY_BE_OLD, record=record)))
+    async def _pay(self, record: models.RefundRecord, started: int = 0) -> None:
+        is_early = record.index < started and bool(record.payments)
+        if record.check or is_early or await self._may_be_old(record):
+            text = record.check or (BEFORE_START if is_early else MAY_BE_OLD)
+            await _async_io.result(self._review(Review(id=record.id, text=text, record=record)))
         elif record.payments:
             await _async_io.result(self._refund(record))
 
@@ -146,17 +151,17 @@ class AsyncPayments:
             raise
         return not set(record.earlier) <= {other.id for other in listed if self._is_ours(other)}
 
-    async def _handle(self, event: models.FeedEvent, from_ms: int) -> bool:
+    async def _handle(self, event: models.FeedEvent, from_ms: int, started: int = 0) -> bool:
         """Returns whether the event is a record or a gap from `from_ms` on."""
         if (record := refund_of(event)) and unix_ms("at", event.at) >= from_ms:
-            await self._pay(record)
+            await self._pay(record, started)
             return True
         if isinstance(event, models.GapEvent) and unix_ms("at", event.gap.dropped_before or event.at) >= from_ms:
             await _async_io.result(self._review(review_of_gap(event.gap)))
             return True
         return False
 
-    async def _begin(self) -> tuple[bool, int]:
+    async def _begin(self) -> tuple[bool, models.RefundRecords]:
         """Whether to use the admin listener, and where records begin. The api listener sends less, but only to a key."""
         try:
             if self._caller.sender.api.urls:

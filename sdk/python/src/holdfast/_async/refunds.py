@@ -35,9 +35,9 @@ class AsyncRefunds:
         return _listing(query, bool(self._caller.sender.admin.urls))
 
 
-async def records_begin(caller: AsyncCaller, *, is_admin: bool) -> int:
-    """The first log index that can have a record. It is refused while the cluster writes none."""
-    return (await caller.call(_listing({"since": FAR_AHEAD}, is_admin))).first_index
+async def records_begin(caller: AsyncCaller, *, is_admin: bool) -> models.RefundRecords:
+    """An empty page, for its `first_index` and `next_index`. It is refused while the cluster writes no records."""
+    return await caller.call(_listing({"since": FAR_AHEAD}, is_admin))
 
 
 async def records_of(caller: AsyncCaller, order: str, *, is_admin: bool) -> list[models.RefundRecord]:

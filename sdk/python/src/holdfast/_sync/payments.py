@@ -4,6 +4,7 @@
 
 A shop that had the old rule switches at a cluster time. Stamps never go back, so a time names one position of the feed. Unlike a log
 index, every process of the shop can know it before it is reached, so that no refund falls under both rules or under neither.
+If that time has passed when `follow` first runs, old code may have refunded the records in between, so those go to a person.
 """
 
 from collections.abc import Callable
@@ -16,7 +17,7 @@ from .._contract import READ_TIME
 from .._errors import HoldfastError, RefusedError, UsageError
 from .._feed import refund_of
 from .._limits import FEED_SILENCE_SECONDS
-from .._payments import LAST_IN_ENTRY, MAY_BE_OLD, Position, Review, is_restore, review_of_gap, review_of_restore
+from .._payments import BEFORE_START, LAST_IN_ENTRY, MAY_BE_OLD, Position, Review, is_restore, review_of_gap, review_of_restore
 from .caller import Caller
 from .feed import Feed, feed_request
 from .orders import Orders
@@ -66,7 +67,7 @@ class Payments:
         It raises if a function of yours raises, or if no node serves the feed for `retry_for`. Then call it again with the stored position.
 
         Args:
-            position: What `save` got last. None at the first start.
+            position: What `save` got last. None at the first start. If `since` has passed by then, the records so far go to `review`.
             save: Stores the position. It is called after `refund` or `review` has succeeded.
             follow: False ends when it has caught up.
         """
@@ -74,9 +75,11 @@ class Payments:
             raise UsageError("save must be a function.")
         at = Position.parse(position, self._since_ms)
         while True:
-            is_admin, first = self._begin()
+            is_admin, begin = self._begin()
+            if position is None and self._since_ms and not at.started:
+                at.started = begin.next_index
             if is_fresh := not at.last_id:
-                at.last_id = f"{max(first - 1, 0)}-{LAST_IN_ENTRY}"
+                at.last_id = f"{max(begin.first_index - 1, 0)}-{LAST_IN_ENTRY}"
                 # At once, so that the next start notices another `since`.
                 _sync_io.result(save(str(at)))
             feed = self._feed(at, is_admin=is_admin, follow=follow)
@@ -91,7 +94,7 @@ class Payments:
             time.is_admin = is_admin
             done_ms = at.done_ms if (self._caller.call(time)).now_ms >= at.done_ms else at.since_ms
             _sync_io.result(self._review(review_of_restore(Position(at.since_ms, done_ms, feed.cluster_id, feed.last_id))))
-            at = Position(at.since_ms, done_ms)
+            at = Position(at.since_ms, done_ms, started=at.started)
 
     def handle(self, event: models.FeedEvent) -> None:
         """Handles the event of a webhook, as `follow` would. It ignores all types but `refund-due` and `history-gap`."""
@@ -102,7 +105,7 @@ class Payments:
         if isinstance(cancel, models.Order):
             return not self._is_ours(cancel.refund)
         # The upgrade of the cluster may have ended after the time of the switch.
-        return unix_ms("at", cancel.at) < self._since_ms or cancel.index < (self._begin())[1]
+        return unix_ms("at", cancel.at) < self._since_ms or cancel.index < (self._begin())[1].first_index
 
     def _feed(self, at: Position, *, is_admin: bool, follow: bool) -> Feed:
         request = feed_request({"refunds": True, "follow": None if follow else False}, FEED_SILENCE_SECONDS)
@@ -116,7 +119,7 @@ class Payments:
 
         with closing(feed.__iter__()) as events:
             for event in events:
-                if self._handle(event, at.done_ms):
+                if self._handle(event, at.done_ms, at.started):
                     at.done_ms = unix_ms("at", event.at) if refund_of(event) else at.done_ms
                     store()
         store()
@@ -128,9 +131,11 @@ class Payments:
         if record and record.only_here and self._is_ours(record):
             self._pay(record)
 
-    def _pay(self, record: models.RefundRecord) -> None:
-        if record.check or self._may_be_old(record):
-            _sync_io.result(self._review(Review(id=record.id, text=record.check or MAY_BE_OLD, record=record)))
+    def _pay(self, record: models.RefundRecord, started: int = 0) -> None:
+        is_early = record.index < started and bool(record.payments)
+        if record.check or is_early or self._may_be_old(record):
+            text = record.check or (BEFORE_START if is_early else MAY_BE_OLD)
+            _sync_io.result(self._review(Review(id=record.id, text=text, record=record)))
         elif record.payments:
             _sync_io.result(self._refund(record))
 
@@ -148,17 +153,17 @@ class Payments:
             raise
         return not set(record.earlier) <= {other.id for other in listed if self._is_ours(other)}
 
-    def _handle(self, event: models.FeedEvent, from_ms: int) -> bool:
+    def _handle(self, event: models.FeedEvent, from_ms: int, started: int = 0) -> bool:
         """Returns whether the event is a record or a gap from `from_ms` on."""
         if (record := refund_of(event)) and unix_ms("at", event.at) >= from_ms:
-            self._pay(record)
+            self._pay(record, started)
             return True
         if isinstance(event, models.GapEvent) and unix_ms("at", event.gap.dropped_before or event.at) >= from_ms:
             _sync_io.result(self._review(review_of_gap(event.gap)))
             return True
         return False
 
-    def _begin(self) -> tuple[bool, int]:
+    def _begin(self) -> tuple[bool, models.RefundRecords]:
         """Whether to use the admin listener, and where records begin. The api listener sends less, but only to a key."""
         try:
             if self._caller.sender.api.urls:

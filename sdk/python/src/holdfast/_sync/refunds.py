@@ -37,9 +37,9 @@ class Refunds:
         return _listing(query, bool(self._caller.sender.admin.urls))
 
 
-def records_begin(caller: Caller, *, is_admin: bool) -> int:
-    """The first log index that can have a record. It is refused while the cluster writes none."""
-    return (caller.call(_listing({"since": FAR_AHEAD}, is_admin))).first_index
+def records_begin(caller: Caller, *, is_admin: bool) -> models.RefundRecords:
+    """An empty page, for its `first_index` and `next_index`. It is refused while the cluster writes no records."""
+    return caller.call(_listing({"since": FAR_AHEAD}, is_admin))
 
 
 def records_of(caller: Caller, order: str, *, is_admin: bool) -> list[models.RefundRecord]:
