@@ -111,6 +111,18 @@ def test_a_return_and_a_cancel_each_refund_their_own_units(shop: Shop) -> None:
     assert (shop.status_of(payment), provider.refunded_cents(payment.id)) == ("cancelled", 3600)
 
 
+def test_units_that_staff_take_back_or_exchange_are_stopped_and_those_of_a_hold_are_not(shop: Shop) -> None:
+    orders = shop.cluster.client.orders
+    orders.release_units(orders.create(buyer="bob", lines=[{"sku": "socks", "quantity": 2}]).id, [{"sku": "socks", "quantity": 1}])
+    shop.deliver("order-reduced")
+    order = shop.pay(shop.buy("ann", 2)).order
+    orders.cancel_units(order, [{"sku": "socks", "quantity": 1}])
+    shop.deliver("order-reduced")
+    orders.create(buyer="cy", lines=[{"sku": "socks", "quantity": 1}], replaces=order, confirm=True)
+    shop.deliver("order-cancelled")
+    assert database.rows("stops") == [{"order": order, "lines": {"socks": 1}}] * 2
+
+
 def test_an_unpaid_notice_a_forged_webhook_and_another_buyer_change_nothing(shop: Shop) -> None:
     checkout = shop.buy("ann", 1)
     shop.notify(payment_at(checkout))

@@ -102,6 +102,19 @@ test("a return and a cancel each refund their own units", async () => {
   expect([await statusOf(payment), await provider.refundedCents(payment.id)]).toEqual(["cancelled", 3600]);
 });
 
+test("units that staff take back or exchange are stopped, and those of a hold are not", async () => {
+  const { orders } = cluster.client;
+  const socks = (quantity: number) => [{ sku: "socks", quantity }];
+  await orders.releaseUnits((await orders.create({ buyer: "bob", lines: socks(2) })).id, socks(1));
+  await deliver("order-reduced");
+  const { order } = await pay(await buy("ann", 2));
+  await orders.cancelUnits(order, socks(1));
+  await deliver("order-reduced");
+  await orders.create({ buyer: "cy", lines: socks(1), replaces: order, confirm: true });
+  await deliver("order-cancelled");
+  expect(await database.all("stops")).toMatchObject([{ order, lines: socks(1) }, { order, lines: socks(1) }]);
+});
+
 test("an unpaid notice, a forged webhook and another buyer change nothing", async () => {
   const checkout = await buy("ann", 1);
   await notify(await paymentAt(checkout));
