@@ -149,3 +149,11 @@ def test_the_refund_of_a_payment_that_the_provider_does_not_know_goes_to_staff(s
     orders.cancel(order.id)
     shop.deliver("refund-due")
     assert ([row["order"] for row in database.rows("for-staff")], refunds()) == ([order.id], [])
+
+
+def test_the_refund_of_an_order_that_staff_have_enlarged_goes_to_staff(shop: Shop) -> None:
+    orders, old = shop.cluster.client.orders, shop.pay(shop.buy("ann", 1)).order
+    order = orders.create(buyer="ann", lines=[{"sku": "socks", "quantity": 3}], replaces=old, confirm=True)
+    orders.cancel(order.id)
+    shop.deliver("refund-due")
+    assert ([row["order"] for row in database.rows("for-staff")], refunds()) == ([order.id], [])

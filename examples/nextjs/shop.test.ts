@@ -142,3 +142,12 @@ test("the refund of a payment that the provider does not know goes to staff", as
   await deliver("refund-due");
   expect([await database.all("for-staff"), await refunds()]).toMatchObject([[{ order: id }], []]);
 });
+
+test("the refund of an order that staff have enlarged goes to staff", async () => {
+  const { order } = await pay(await buy("ann", 1));
+  const lines = [{ sku: "socks", quantity: 3 }];
+  const { id } = await cluster.client.orders.create({ buyer: "ann", lines, replaces: order, confirm: true });
+  await cancelRoute(form({ order: id }));
+  await deliver("refund-due");
+  expect([await database.all("for-staff"), await refunds()]).toMatchObject([[{ order: id }], []]);
+});

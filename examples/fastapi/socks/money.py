@@ -17,8 +17,9 @@ async def refund(record: RefundRecord) -> None:
     """A record may arrive several times, even at once."""
     if database.get("refunded", record.id):
         return
-    if not (payment := provider.payment(record.payments[0])):
-        return await review(Review(id=record.id, text="This was paid elsewhere, as at the box office. Refund it there.", record=record))
+    payment = provider.payment(record.payments[0])
+    if not payment or payment.order != record.order:
+        return await review(Review(id=record.id, text="Staff sold or changed it. Refund it by hand.", record=record))
     units = payment.units if record.whole_payment else sum(line.quantity for line in record.lines)
     provider.refund(payment.id, payment.cents * units // payment.units, idempotency_key=record.id)
     database.insert("refunded", record.id, {"order": record.order})

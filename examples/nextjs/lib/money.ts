@@ -14,7 +14,7 @@ export async function confirm({ id, order, units }: provider.Payment): Promise<v
 async function refund(record: RefundRecord): Promise<void> {
   if (await database.get("refunded", record.id)) return;
   const payment = await provider.payment(record.payments[0]);
-  if (!payment) return review({ id: record.id, text: "This was paid elsewhere, as at the box office. Refund it there.", record });
+  if (payment?.order !== record.order) return review({ id: record.id, text: "Staff sold or changed it. Refund it by hand.", record });
   const units = record.whole_payment ? payment.units : record.lines.reduce((sum, line) => sum + line.quantity, 0);
   await provider.refund(payment.id, (payment.cents * units) / payment.units, { idempotencyKey: record.id });
   await database.insert("refunded", record.id, { order: record.order });
