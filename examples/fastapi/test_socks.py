@@ -84,6 +84,11 @@ def test_a_late_payment_is_refunded_once_although_its_notice_and_its_record_arri
     assert (shop.status_of(payment), refunds()) == ("expired", [(payment.id, 2400)])
 
 
+def test_the_same_form_with_another_number_of_pairs_makes_another_order(shop: Shop) -> None:
+    first, second = payment_at(shop.buy("ann", 1)), payment_at(shop.buy("ann", 2))
+    assert (first.order == second.order, second.units) == (False, 2)
+
+
 def test_a_second_payment_is_refunded(shop: Shop) -> None:
     checkouts = shop.buy("ann", 1), shop.buy("ann", 1)
     shop.pay(checkouts[0])

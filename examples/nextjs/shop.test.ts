@@ -75,6 +75,11 @@ test("a late payment is refunded once, although its notice and its record arrive
   expect([await statusOf(payment), await refunds()]).toEqual(["expired", [{ payment: payment.id, cents: 2400 }]]);
 });
 
+test("the same form with another number of pairs makes another order", async () => {
+  const [first, second] = [await paymentAt(await buy("ann", 1)), await paymentAt(await buy("ann", 2))];
+  expect([first.order === second.order, second.units]).toEqual([false, 2]);
+});
+
 test("a second payment is refunded", async () => {
   const checkouts = [await buy("ann", 1), await buy("ann", 1)];
   await pay(checkouts[0]);

@@ -35,7 +35,7 @@ async def home(holdfast: Client, buyer: Buyer, note: str = "") -> str:
     available = (await holdfast.skus.availability(SKU)).available
     said = "There are not that many pairs left." if note == "sold-out" else note and "That did not work."
     orders = "".join(map(form_of, (await holdfast.orders.page(buyer=buyer)).orders))
-    # The cart is the idempotency key. A double click sends the same one twice, and so makes one order.
+    # The cart is part of the idempotency key. A double click sends the same one twice, and so makes one order.
     return f"""<!doctype html><html lang="en"><meta name="viewport" content="width=device-width"><title>Socks</title>
         <body style="font: 1rem/1.5 system-ui; max-width: 36rem; margin: 2rem auto; padding: 0 1rem"><main>
         <h1>Socks</h1><p role="status">{said}</p><p>€{CENTS_A_PAIR / 100:g} a pair, {available} left</p>

@@ -10,7 +10,9 @@ CHECKOUT, NOTICE = timedelta(minutes=30), timedelta(minutes=5)
 
 async def check_out(holdfast: AsyncHoldfast, buyer: str, cart: str, pairs: int) -> str | None:
     """Holds the pairs, and returns the address of their checkout. Returns None if this cart's order is paid or has ended."""
-    order = await holdfast.orders.create(buyer=buyer, lines=[{"sku": SKU, "quantity": pairs}], reference=cart, idempotency_key=cart)
+    # The browser's Back button restores the form with its old cart. With another number of pairs, that is a new order.
+    key = f"{cart}/{pairs}"
+    order = await holdfast.orders.create(buyer=buyer, lines=[{"sku": SKU, "quantity": pairs}], reference=cart, idempotency_key=key)
     if order.status != "held":
         return None
     ends_at = datetime.now(UTC) + CHECKOUT

@@ -12,7 +12,7 @@ export default async function Home({ searchParams }: { searchParams: Promise<{ n
       {note && <p role="status">{note === "sold-out" ? "There are not that many pairs left." : "That did not work."}</p>}
       <p>{`€${CENTS_A_PAIR / 100} a pair, ${available} left`}</p>
       <form method="post" action="/buy">
-        {/* The idempotency key. A double click sends the same one twice, and so makes one order. */}
+        {/* Part of the idempotency key. A double click sends the same one twice, and so makes one order. */}
         <input type="hidden" name="cart" value={crypto.randomUUID()} />
         <label>
           Pairs <input type="number" name="pairs" min={1} max={4} defaultValue={1} required />

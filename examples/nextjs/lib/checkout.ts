@@ -7,7 +7,8 @@ const [CHECKOUT_MS, NOTICE_MS] = [30 * 60_000, 5 * 60_000];
 /** Holds the pairs, and returns the address of their checkout. Returns nothing if this cart's order is paid or has ended. */
 export async function checkOut(buyer: string, cart: string, pairs: number): Promise<string | undefined> {
   const lines = [{ sku: SKU, quantity: pairs }];
-  const order = await holdfast().orders.create({ buyer, lines, reference: cart }, { idempotencyKey: cart });
+  // The browser's Back button restores the form with its old cart. With another number of pairs, that is a new order.
+  const order = await holdfast().orders.create({ buyer, lines, reference: cart }, { idempotencyKey: `${cart}/${pairs}` });
   if (order.status !== "held") return undefined;
   const endsAt = Date.now() + CHECKOUT_MS;
   await holdfast().orders.extend(order.id, { until: new Date(endsAt + NOTICE_MS) });
