@@ -269,7 +269,7 @@ def a_form_without_an_answer_can_be_sent_again(stage: Stage) -> None:
 
 def main() -> None:
     with staged(__doc__, has_dev=False) as stage:
-        settings = [f"SHOP_PROGRAM={stage.program}", f"SHOP_PORT={stage.base_port}"]
+        settings = [f"--chdir={stage.program.parent}", f"HOLDFAST_PROGRAM=./{stage.program.name}", f"SHOP_PORT={stage.base_port}"]
         example = stage.start("example", "env", *settings, TOP / "examples/shop/run")
         until("the shop", lambda: example.poll() is not None or f"shop     {stage.front}/" in stage.log("example"))
         key_file = re.search("with the key in (.*)", stage.log("example"))
