@@ -13,7 +13,7 @@ const OF_SALES_TOO: [&str; 9] = ["close", "open", "pause", "resume", "postpone",
 const AFTER_OWN_COMMANDS: usize = 100;
 
 /// Words that are no commands, with what to run instead.
-const TIPS: [(&[&str], &[&str]); 5] = [
+const TIPS: [(&[&str], &[&str]); 7] = [
     (&["queue", "queues", "waitlist", "waiting-room", "raffle", "lottery", "ballot"], &["`holdfast line` has queues and raffles"]),
     (
         &["refund", "refunds", "return", "returns"],
@@ -24,6 +24,8 @@ const TIPS: [(&[&str], &[&str]); 5] = [
     ),
     (&["cancel"], &["`holdfast order cancel ID` cancels one order", "`holdfast sale call-off NAME` cancels an event with all its orders"]),
     (&["stop"], &["`holdfast sale pause NAME` stops a sale for a while", "`holdfast sale close NAME` ends it, and keeps its orders"]),
+    (&["reopen", "unpause"], &["`holdfast sale open NAME` ends a close", "`holdfast sale resume NAME` ends a pause"]),
+    (&["put-off", "delay", "reschedule"], &["`holdfast sale postpone NAME` moves the opening of a sale"]),
     (&["product", "products", "item", "items", "variant", "stock"], &["`holdfast sku` has the items on sale and their stock"]),
 ];
 
@@ -65,7 +67,9 @@ pub(super) fn with_tips(mut error: Error, root: &Command, args: &[OsString]) -> 
     let Some(word) = error.get(ContextKind::InvalidSubcommand).filter(|_| error.kind() == ErrorKind::InvalidSubcommand) else {
         return error;
     };
-    let (word, group) = (word.to_string().to_lowercase(), deepest(root, args));
+    // Several groups have `remove`, so no one tip fits `delete`.
+    let word = word.to_string().to_lowercase().replace("delete", "remove");
+    let group = deepest(root, args);
     let mut tips: Vec<String> =
         TIPS.iter().filter(|(words, _)| words.contains(&&*word)).flat_map(|(_, tips)| tips.iter().map(|tip| (*tip).to_owned())).collect();
     if tips.is_empty() {
@@ -126,6 +130,9 @@ mod tests {
             ("order refund o1", "`holdfast order cancel ID`"),
             ("cancel", "`holdfast order cancel ID`"),
             ("sale cancel gig", "`holdfast sale call-off NAME`"),
+            ("sale reopen gig", "`holdfast sale open NAME`"),
+            ("sale put-off gig", "`holdfast sale postpone NAME`"),
+            ("sale delete gig", "`holdfast sale remove`"),
             ("pause gig", "`holdfast sale pause`"),
             ("sale puase gig", "'pause'"),
             ("setup-stop", "'setup'"),
