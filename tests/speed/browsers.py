@@ -6,12 +6,14 @@ Each run has a new cluster. Rates and times are medians of the rounds. Counts of
 import argparse
 import math
 import resource
+import socket
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
 from statistics import median
+from urllib.parse import urlsplit
 
 from browsers_site import FRONT, Phase, Shop, make_void
 from harness import NODES, Checks, arguments, isolate
@@ -31,6 +33,8 @@ CONFIRM_P99_MS = 1000
 FAULT_PAGES, FAULT_AFTER_SECONDS, FAULT_WITHIN = 3000, 1, "4s"
 # Two elections of one build differ by about this much.
 FAULT_TOLERANCE_MS = 250
+# More than nginx passes on at once. Its queue alone would make most buyers wait a second.
+SLOW_CALLERS, SLOW_CALLERS_MS = 300, 500
 DEFAULT_MAX_CONNECTIONS, POLLING_FACTOR, POLLING_CORES = 16_384, 1.2, 0.5
 # A page looks at least this often.
 LOOK_SECONDS = 6
@@ -91,6 +95,22 @@ def largest(trial: Trial, workers: int) -> None:
     for protocol in PROTOCOLS:
         phases = [wave(trial, protocol, workers, LARGEST_WAVE) for _ in trial.rounds]
         all_hold(trial, f"{LARGEST_WAVE} pages, {protocol}, workers: {workers}", LARGEST_WAVE, phases)
+
+
+def slow_callers(trial: Trial) -> None:
+    """Callers that never finish their bodies must not take the places of nginx's limit."""
+    with trial.shop() as shop, ExitStack() as callers:
+        shop.start_nginx(PROTOCOLS[0], 1)
+
+        def at_opening() -> None:
+            for _ in range(SLOW_CALLERS):
+                caller = callers.enter_context(socket.create_connection((urlsplit(FRONT).hostname, 80)))
+                caller.sendall(b"POST /v1/orders HTTP/1.1\r\nHost: shop.example\r\nContent-Length: 99\r\n\r\n{")
+
+        phase = press(shop, FAULT_PAGES, f"--within-ms={FAULT_WITHIN}", at_opening=at_opening)
+    what = f"{FAULT_PAGES} pages beside {SLOW_CALLERS} slow callers"
+    all_hold(trial, what, FAULT_PAGES, [phase])
+    trial.that(ms(phase["wait"], "p50") < SLOW_CALLERS_MS, f"{what}: the median wait is {ms(phase['wait'], 'p50'):.0f} ms")
 
 
 def visits(trial: Trial, button: str) -> None:
@@ -157,6 +177,7 @@ CASES: dict[str, Callable[[Trial], None]] = {
     **{f"largest-{workers}": partial(largest, workers=workers) for workers in (1, 2)},
     **{f"visits-{button}": partial(visits, button=button) for button in ("unit", "seat", "join")},
     **FAULTS,
+    "slow": slow_callers,
     "polling": polling,
 }
 

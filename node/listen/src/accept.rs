@@ -20,7 +20,7 @@ use crate::activity::ConnectionState;
 use crate::clients::Role;
 use crate::give_way::GiveWay;
 use crate::limits::{ACCEPT_PAUSE, ACCEPTS_A_ROUND, FULL_WARNING_EVERY, IDLE_AFTER, NEWCOMER_TICK};
-use crate::newcomers::{Allowance, Load, Newcomer, Newcomers, Pace};
+use crate::newcomers::{Allowance, Budget, Load, Newcomer, Newcomers, Pace};
 use crate::room::Room;
 use crate::signal::Signal;
 use crate::socket::Socket;
@@ -60,9 +60,11 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
         shutdown,
         config: Arc::new(config),
     };
+    let mut budget = Budget::new();
     let mut has_started = false;
     loop {
         let is_anybody_waiting = acceptor.newcomers.len() > 0;
+        let may_accept = !is_anybody_waiting || budget.has_rest();
         let ready = tokio::select! {
             biased;
             () = acceptor.shutdown.cancelled() => break,
@@ -71,12 +73,16 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
                 acceptor.dismiss();
                 continue;
             }
-            ready = listener.readable() => ready.map(Some),
+            ready = listener.readable(), if may_accept => ready.map(Some),
             () = async {}, if is_anybody_waiting && has_started => Ok(None),
             () = sleep(NEWCOMER_TICK), if is_anybody_waiting => Ok(None),
         };
-        let accepted = ready.and_then(|ready| ready.map_or(Ok(()), |ready| acceptor.accept(ready)));
-        has_started = acceptor.round();
+        let work = || {
+            let accepted = ready.and_then(|ready| ready.map_or(Ok(()), |ready| acceptor.accept(ready)));
+            has_started = acceptor.round();
+            accepted
+        };
+        let accepted = if is_anybody_waiting { budget.charge(work) } else { work() };
         if let Err(error) = accepted {
             pause_after(&error).await;
         }

@@ -51,6 +51,12 @@ pub const MAX_KNOWN_CLIENTS: usize = 4_096;
 pub const PROXY_REMEMBERED: Duration = Duration::from_mins(10);
 /// Connections that a listener accepts before other tasks get a turn.
 pub const ACCEPTS_A_ROUND: usize = 32;
+/// While connections wait, accepting and refusing others takes at most one part in this many of the node's processor time.
+pub const ACCEPTING_PART: u32 = 4;
+/// Beyond that it may take this much processor time at once, so that a short wave is accepted without delay.
+pub const ACCEPTING_BURST: Duration = Duration::from_millis(50);
+/// And it always gets one part in this many of the passing time, because a node that waits for its disk uses no processor.
+pub const ACCEPTING_FLOOR_PART: u32 = 64;
 /// New connections that start before other tasks get a turn, per worker.
 pub const NEWCOMERS_A_ROUND: usize = 4;
 /// New connections wait while more requests, connections and handshakes than this wait for the node, per worker.

@@ -6,9 +6,11 @@
 //!
 //! | module | holds |
 //! |---|---|
+//! | `budget` | how many connections are accepted |
 //! | `pace` | how many connections start |
 //! | `queues` | which one starts next |
 
+mod budget;
 mod pace;
 mod queues;
 
@@ -21,6 +23,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
+pub(crate) use self::budget::Budget;
 pub(crate) use self::pace::{Allowance, Load, Pace};
 use self::queues::Queues;
 use crate::clients::Role;

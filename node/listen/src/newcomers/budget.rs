@@ -1,0 +1,68 @@
+//! Bounds the processor time for accepting and refusing connections.
+//!
+//! That work is cheap beside a TLS handshake, but costs almost as much as a plain order. A crowd that exceeds the budget stays in the
+//! kernel's backlog. It then delays a shop's new connections too, but not its open ones.
+//!
+//! The budget follows processor time, because a node on a busy machine gets only a part of the passing time.
+
+use std::time::Duration;
+
+use rustix::time::{ClockId, clock_gettime};
+use tokio::time::Instant;
+
+use crate::limits::{ACCEPTING_BURST, ACCEPTING_FLOOR_PART, ACCEPTING_PART};
+
+/// The budget of one listener.
+pub(crate) struct Budget {
+    began: Instant,
+    /// Is ahead of what was earned by at most about [`ACCEPTING_BURST`].
+    spent: Duration,
+}
+
+impl Budget {
+    pub(crate) fn new() -> Self {
+        Self { began: Instant::now(), spent: Duration::ZERO }
+    }
+
+    pub(crate) fn has_rest(&mut self) -> bool {
+        self.has_rest_at(read(ClockId::ProcessCPUTime), self.began.elapsed())
+    }
+
+    /// Runs `work`, and charges its time.
+    pub(crate) fn charge<T>(&mut self, work: impl FnOnce() -> T) -> T {
+        let before = read(ClockId::ThreadCPUTime);
+        let result = work();
+        self.spent += read(ClockId::ThreadCPUTime).saturating_sub(before);
+        result
+    }
+
+    fn has_rest_at(&mut self, processor_time: Duration, passed: Duration) -> bool {
+        let earned = processor_time / ACCEPTING_PART + passed / ACCEPTING_FLOOR_PART;
+        // Calm times save up nothing.
+        self.spent = self.spent.max(earned);
+        self.spent < earned + ACCEPTING_BURST
+    }
+}
+
+fn read(clock: ClockId) -> Duration {
+    clock_gettime(clock).try_into().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const STEP: Duration = Duration::from_millis(1);
+
+    #[test]
+    fn accepting_gets_a_burst_then_its_part_and_a_floor_in_a_node_that_waits() {
+        let mut budget = Budget::new();
+        let mut steps = |processor_time, passed| {
+            std::iter::from_fn(|| budget.has_rest_at(processor_time, passed).then(|| budget.spent += STEP)).count()
+        };
+        let calm = Duration::from_hours(1);
+        assert_eq!(steps(calm, calm), 50);
+        assert_eq!(steps(calm + 10 * ACCEPTING_PART * STEP, calm), 10);
+        assert_eq!(steps(calm + 10 * ACCEPTING_PART * STEP, calm + 3 * ACCEPTING_FLOOR_PART * STEP), 3);
+    }
+}
