@@ -28,7 +28,7 @@ class Installed:
                 shutil.copy(licence, clone / "sdk/python")
         run(sys.executable, "-m", "venv", folder / "venv")
         (folder / "package.json").write_text('{"type": "module"}')
-        from_clone, from_url = blocks("docs/sdk.md", "Install")
+        from_clone, from_url = blocks("docs/shops.md", "Install the SDK")
         commands = from_url if by_url else from_clone
         self.shell(commands.replace("URL", clone.as_uri()).replace("CLONE", shlex.quote(str(clone))))
         shutil.rmtree(clone)

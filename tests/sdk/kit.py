@@ -17,6 +17,46 @@ from install import Installed
 
 RUNNERS = "jest@30.5.2 vitest@3.2.4"
 MOST_LINES_OF_SET_UP = 10
+CLOCK_IN_SCRIPT = """
+test("tomorrow's opening, with a draw", async () => {
+  const tomorrow = new Date(Date.now() + 86_400_000);
+  await cluster.client.skus.create({ sku: "cap", stock: 1, opens_at: tomorrow });
+  await expect(buy("ann", "cap")).rejects.toMatchObject({ code: "not-open" });
+  await cluster.client.lines.set("cap", { order: "draw", draw_at: tomorrow });
+  const { id } = await cluster.shopClient.lines.join("cap", { buyer: "ann" });
+  await cluster.advance(tomorrow);
+  expect((await cluster.shopClient.places.get(id)).order.status).toBe("held");
+});
+test("a pause keeps a hold, and its payment sends a webhook", async () => {
+  const hold = await buy("ann");
+  await cluster.client.skus.pause("demo");
+  await cluster.advance(3_600_000);
+  await cluster.shopClient.orders.confirm(hold.id, { payment: "pay-1" });
+  const { body, headers } = await cluster.nextWebhook("order-confirmed");
+  expect((await verifyWebhook(body, headers, cluster.env.WEBHOOK_SECRET)).event.order.id).toBe(hold.id);
+});
+"""
+CLOCK_IN_PYTHON = """
+from datetime import UTC, datetime
+
+pytest_plugins = ["holdfast.pytest_plugin"]
+
+def test_tomorrows_opening_with_a_draw(dev_cluster):
+    client, tomorrow = dev_cluster.client, datetime.now(UTC) + timedelta(days=1)
+    assert client.skus.create(sku="cap", stock=1, opens_at=tomorrow).state == "not_open"
+    client.lines.set("cap", order="draw", draw_at=tomorrow, any_name=True)
+    place = dev_cluster.shop_client.lines.join("cap", buyer="ann")
+    dev_cluster.advance(tomorrow)
+    assert dev_cluster.shop_client.places.get(place.id).order.status == "held"
+
+def test_a_pause_keeps_a_hold_and_its_payment_sends_a_webhook(dev_cluster):
+    hold = buy(dev_cluster, "ann")
+    dev_cluster.client.skus.pause("demo")
+    dev_cluster.advance(timedelta(hours=1))
+    dev_cluster.shop_client.orders.confirm(hold.id, payment="pay-1")
+    request = dev_cluster.next_webhook("order-confirmed")
+    assert verify_webhook(request.body, request.headers, dev_cluster.env["WEBHOOK_SECRET"]).event.order.id == hold.id
+"""
 RIGHTS_IN_SCRIPT = """
 import { Holdfast } from "holdfast-sdk";
 test("a shop has the rights of production, also where the cluster began without keys", async () => {
@@ -112,6 +152,7 @@ def the_page(installed: Installed, checks: Checks) -> None:
     for code in (script, python):
         lines = sum(map(bool, re.split(r"\n(?:def )?test", code)[0].splitlines()))
         checks.that(lines <= MOST_LINES_OF_SET_UP and not re.search("sleep|setTimeout", code), f"{lines} lines of set-up, and no sleep")
+    script, python = script + CLOCK_IN_SCRIPT, python + CLOCK_IN_PYTHON
     run_suites(installed, checks, "page", script + RIGHTS_IN_SCRIPT, python + RIGHTS_IN_PYTHON)
     # Jest fakes its timers before the SDK is imported, and Vitest afterwards.
     run_suites(installed, checks, "faked", script + FAKE_TIMERS, python + FROZEN, """--config '{"fakeTimers":{"enableGlobally":true}}'""")

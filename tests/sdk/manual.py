@@ -21,7 +21,7 @@ JEST = "jest@30.5.2"
 JEST_TEST = """const { Holdfast, RefusedError } = require("holdfast-sdk");
 test("a refusal", () => expect(new Holdfast({ api: process.env.API }).skus.availability("gone")).rejects.toThrow(RefusedError), 60_000);
 """
-IN_A_BROWSER = "## In a browser"
+IN_A_BROWSER = "### The page"
 # Drops the first accepted order's answer, and notes two headers of the next.
 LOSE_FIRST_ORDER = """
 const realFetch = fetch;
@@ -47,6 +47,10 @@ def output(installed: Installed, language: str, program: str, env: dict[str, str
     return run(*command, program, cwd=installed.dir, env=os.environ | env, seconds=2 * PATIENCE_SECONDS)
 
 
+def prepare(site: Site, page: str, heading: str) -> None:
+    run("bash", "-ec", f'holdfast() {{ "$0" "$@"; }}\n{blocks(page, heading)[0]}', site.program, cwd=TOP, env=site.environment())
+
+
 def first_example(site: Site, installed: Installed, checks: Checks) -> None:
     guide = (TOP / "docs/shops.md").read_text()
     for language in ("js", "python"):
@@ -60,12 +64,19 @@ def first_example(site: Site, installed: Installed, checks: Checks) -> None:
 def page_of_the_sdks(site: Site, installed: Installed, checks: Checks, env: dict[str, str]) -> None:
     """The blocks of a language are one program. A comment `prints: …` says what its line prints."""
     page = (TOP / "docs/sdk.md").read_text().partition(IN_A_BROWSER)[0]
-    prepare = blocks("docs/sdk.md", "Prepare the examples")[0]
-    run("bash", "-ec", f'holdfast() {{ "$0" "$@"; }}\n{prepare}', site.program, cwd=TOP, env=site.environment())
+    prepare(site, "docs/sdk.md", "Follow events")
     for language in ("js", "python"):
         program = "".join(examples(page, language, site))
         printed, promised = output(installed, language, program, env).splitlines(), re.findall(r" prints: (.*)", program)
         checks.that(printed == promised, f"the examples of docs/sdk.md in {language} print {promised}: {printed}")
+
+
+def page_of_the_queue(site: Site, installed: Installed, checks: Checks, env: dict[str, str]) -> None:
+    page = (TOP / "docs/line.md").read_text()
+    prepare(site, "docs/line.md", "A queue (waiting room)")
+    for language in ("js", "python"):
+        printed = output(installed, language, examples(page, language, site)[0], env)
+        checks.that(printed == examples(page, "text", site)[0].strip(), f"the queue's example in {language} prints {printed}")
 
 
 def with_require(site: Site, installed: Installed, checks: Checks) -> None:
@@ -170,6 +181,7 @@ def main() -> None:
         site.run("access", "keys")
         env = site.environment() | {"HOLDFAST_KEY": shop_key}
         page_of_the_sdks(site, installed, checks, env)
+        page_of_the_queue(site, installed, checks, env)
 
         site.run("limit", "buyer", "1/600s")
         site.run("limit", "puzzle", 8)

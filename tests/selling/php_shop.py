@@ -1,9 +1,8 @@
-"""The PHP of docs/shops.md, one process a request: every payment has goods or a refund, while nodes are killed and paused."""
+"""The manual's holdfast.php, one process a request: every payment has goods or a refund, while nodes are killed and paused."""
 
 import base64
 import hmac
 import os
-import re
 import secrets
 import shutil
 import signal
@@ -15,7 +14,7 @@ from http.client import HTTPConnection
 from itertools import cycle
 from pathlib import Path
 
-from harness import HOST, PATIENCE_SECONDS, TOP, Checks, Cluster, arguments, call, running, until
+from harness import HOST, PATIENCE_SECONDS, Checks, Cluster, arguments, call, running, until
 
 SKU = "ticket"
 AT_ONCE = 24
@@ -32,8 +31,7 @@ class Shop:
         self.dir = cluster.dir
         self.env = {"PATH": os.environ["PATH"], "HOLDFAST_API": cluster.urls("api"), "HOLDFAST_KEY": key}
         self.payments: list[str] = []
-        (example,) = re.findall(r"```php\n(.*?)```", (TOP / "docs/shops.md").read_text(), re.DOTALL)
-        (self.dir / "holdfast.php").write_text(example)
+        shutil.copy(Path(__file__).with_name("holdfast.php"), self.dir)
         shutil.copy(Path(__file__).with_name("php_shop.php"), self.dir / "shop.php")
         for name in ("shipped", "refunded"):
             (self.dir / name).touch()
