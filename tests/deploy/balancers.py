@@ -1,4 +1,4 @@
-"""What the two machines of "Surround it" in docs/operating/going-live.md must do.
+"""What the two machines of "Add a load balancer, monitoring and backups" in docs/operating/machines.md must do.
 
 Needs nginx, keepalived, prometheus, prometheus-alertmanager and curl.
 """

@@ -12,8 +12,7 @@ import shutil
 from typing import Any
 from urllib.parse import urlencode
 
-from going_live import FOUNDERS, NEWCOMER, Operator, a_node_joins, start_selling
-from going_live import PAGE as GOING_LIVE
+from going_live import FOUNDERS, MACHINES_PAGE, NEWCOMER, SURROUND, Operator, a_node_joins, start_selling
 from harness import TOP, Checks, Site, arguments, blocks, call, isolate, until
 from machines import Machine, Network, address
 from receiver import receive
@@ -55,7 +54,7 @@ class Shop:
 
 def surround(checks: Checks, operator: Operator, around: Machine, nodes: dict[int, int], when: str) -> None:
     """`nodes` has the id of the node on each machine."""
-    write, _, install, _ = blocks(GOING_LIVE, "Surround it")
+    write, _, install, _ = blocks(MACHINES_PAGE, SURROUND)
     # `going_live.py` has the second machine, and prepares both.
     operator.types("\n".join(line for line in write.splitlines() if address(AROUND - 1) not in line))
     around.types(install)
@@ -73,7 +72,7 @@ def await_backup(operator: Operator, around: Machine, order: Any) -> None:
 
 def replace_a_disk(operator: Operator, machine: Machine) -> None:
     machine.types("systemctl stop holdfast@2 && rm -r /var/lib/holdfast/node-2")
-    operator.types(*blocks(GOING_LIVE, "Replace a lost disk"))
+    operator.types(*blocks(MACHINES_PAGE, "Replace a lost disk"))
     operator.types("holdfast member list | grep '^2 .* gone'")
 
 
@@ -108,7 +107,8 @@ def restore(checks: Checks, operator: Operator, machines: dict[int, Machine], sh
 
 def main() -> None:
     args, checks = arguments(__doc__).parse_args(), Checks()
-    assert (TOP / PAGE).read_text().count("```console") == 5, "a block of the page is not typed"
+    # `offsite.py` types the point in time, and the manual's own test the standby.
+    assert (TOP / PAGE).read_text().partition("\n## A standby")[0].count("```console") == 6, "a block of the page is not typed"
     isolate()
     with Site(args.holdfast, args.base_port) as site:
         network = Network(site)
@@ -119,7 +119,7 @@ def main() -> None:
         start_selling(checks, operator)
         shop, nodes = Shop(operator), {node: node for node in FOUNDERS}
         surround(checks, operator, around, nodes, "at first")
-        around.types(blocks(GOING_LIVE, "Surround it")[3].replace("https://shop.example/hooks", url))
+        around.types(blocks(MACHINES_PAGE, SURROUND)[3].replace("https://shop.example/hooks", url))
         until("a webhook", lambda: shop.sells() and buyers)
 
         a_node_joins(checks, operator)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Types docs/operating/going-live.md, but what `one_machine.py`, `second_year.py`, `disaster.py` and `offsite.py` do:
+"""Types docs/operating/going-live.md and machines.md, but what `one_machine.py`, `second_year.py`, `disaster.py` and `offsite.py` do:
 from the Debian package to nodes that systemd runs, on machines made of namespaces.
 
 Callers without a key try all the while, and the traffic between the nodes is captured. Needs root, systemd, sshd, tcpdump, ip, dpkg-dev, and
@@ -21,7 +21,8 @@ import balancers
 from harness import PATIENCE_SECONDS, TOP, Checks, Site, arguments, blocks, http, isolate, run, until
 from machines import BRIDGE, PATH, Machine, Network, address
 
-PAGE = "docs/operating/going-live.md"
+PAGE, MACHINES_PAGE = "docs/operating/going-live.md", "docs/operating/machines.md"
+SURROUND = "Add a load balancer, monitoring and backups"
 FOUNDERS, NEWCOMER = (1, 2, 3), 4
 API, ADMIN, PEER = 7110, 7111, 7112
 # The buyer of the page.
@@ -148,13 +149,13 @@ def for_node(commands: str, node: int) -> str:
 
 
 def start_selling(checks: Checks, operator: Operator) -> None:
-    (commands,) = blocks(PAGE, "Start on three machines")
+    (commands,) = blocks(MACHINES_PAGE, "Start on three machines")
     checks.that("held" in operator.types(commands), f"{len(commands.splitlines())} commands lead from three machines to a first order")
     operator.types(*blocks(PAGE, "Make keys"))
 
 
 def start_without_ssh(operator: Operator, machines: dict[int, Machine]) -> None:
-    write, start = blocks(PAGE, "Without SSH")
+    write, start = blocks(MACHINES_PAGE, "Without SSH")
     init, copy = write.splitlines()
     operator.types(init)
     for node in FOUNDERS:
@@ -177,7 +178,7 @@ def go_live(checks: Checks, operator: Operator) -> None:
 
 
 def a_node_joins(checks: Checks, operator: Operator) -> None:
-    operator.types(*blocks(PAGE, "Add a node"))
+    operator.types(*blocks(MACHINES_PAGE, "Add a node"))
     order = json.loads(operator.types(f"holdfast buy tee-m --buyer {BUYER} --json --api https://{address(NEWCOMER)}:{API}"))
     checks.that(order["status"] == "held", "a node joins, and sells")
 
@@ -192,7 +193,7 @@ def a_certificate_is_renewed(checks: Checks, operator: Operator, machine: Machin
 
     first, process = served(), process_of(machine, 1)
     # Against that life the certificates are as short as after half a year.
-    operator.types(blocks(PAGE, "Renew a certificate")[0].strip() + " --days 730")
+    operator.types(blocks(MACHINES_PAGE, "Renew a certificate")[0].strip() + " --days 730")
     until("the new certificate", lambda: served() == (operator.dir / "cluster/node-1/cert.pem").read_text() != first)
     checks.that(operator.is_ready(1) and process_of(machine, 1) == process, "a renewed certificate is served without a restart")
 
@@ -217,7 +218,7 @@ def a_failed_start_fails_its_command(checks: Checks, operator: Operator, machine
 
 def surround(checks: Checks, operator: Operator, network: Network) -> None:
     pair, pager = {number: Machine(network, number) for number in balancers.MACHINES}, balancers.Pager(network.site)
-    write, prepare, install, send = blocks(PAGE, "Surround it")
+    write, prepare, install, send = blocks(MACHINES_PAGE, SURROUND)
     checks.that("worker_connections" in operator.types(write), "deploy all names the limit of nginx")
     for number, machine in pair.items():
         machine.types(pager.fit(prepare, number))

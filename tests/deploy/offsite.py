@@ -17,12 +17,11 @@ from http.client import HTTPException
 from typing import NamedTuple
 
 from disaster import AROUND, ELSEWHERE, steps
-from going_live import API, FOUNDERS, Operator, start_without_ssh
-from going_live import PAGE as GOING_LIVE
+from going_live import API, FOUNDERS, MACHINES_PAGE, SURROUND, Operator, start_without_ssh
 from harness import SKU, TOP, Checks, Site, arguments, blocks, http, isolate, order_of, until
 from machines import Machine, Network, address
 
-PAGE = "docs/operating/backup-offsite.md"
+PAGE = "docs/operating/backup.md"
 LOST_SECONDS = 90
 # The storage of the page, and the folder of the backup machine that stands for it. Only that folder outlasts the disaster.
 STORAGE, REPOSITORY = "s3:https://s3.example/holdfast-9", "/srv/offsite"
@@ -57,11 +56,11 @@ class Buyers(threading.Thread):
 
 
 def back_up(checks: Checks, operator: Operator, around: Machine) -> None:
-    write, _, install, _ = blocks(GOING_LIVE, "Surround it")
+    write, _, install, _ = blocks(MACHINES_PAGE, SURROUND)
     operator.types("\n".join(line for line in write.splitlines() if address(AROUND - 1) not in line))
     around.types(install.replace("install.sh", "install.sh backup"))
     until("the first base", lambda: list((around.root / "var/lib/holdfast-backups").glob("base-*")))
-    for block in blocks(PAGE, "Set it up"):
+    for block in blocks(PAGE, "Copy it to another site"):
         around.types(block.replace(STORAGE, REPOSITORY))
     until("the first snapshot", lambda: list((around.root / REPOSITORY[1:] / "snapshots").iterdir()))
     around.types(around.types("cut -d ' ' -f 7- /etc/cron.d/holdfast-restic"))
@@ -90,7 +89,8 @@ def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("--seconds", type=int, default=2 * LOST_SECONDS, help="length of the sale")
     args = parser.parse_args()
-    assert (TOP / PAGE).read_text().count("```console") == 4, "a block of the page is not typed"
+    # The manual's own test types the rest of the page.
+    assert (TOP / PAGE).read_text().partition("\n## Take a backup")[0].count("```console") == 3, "a block of the page is not typed"
     isolate()
     with Site(args.holdfast, args.base_port) as site:
         network = Network(site)
@@ -112,7 +112,7 @@ def main() -> None:
         stored = (file.read_bytes() for file in (machines[AROUND].root / REPOSITORY[1:]).rglob("*") if file.is_file())
         checks.that(not any(b"buyer-1" in content or b"HFBA" in content for content in stored), "restic's copy is encrypted")
 
-        fetch, restore_until = blocks(PAGE, "Restore from it")
+        (fetch,), (restore_until,) = blocks(PAGE, "Fetch the copy"), steps("Go back to a point in time")
         operator.forgets()
         operator.types(fetch)
         operator.types("\n".join(line for line in steps("Restore the cluster")[0].splitlines() if not line.startswith("scp ")))

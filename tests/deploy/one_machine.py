@@ -14,7 +14,7 @@ from collections import Counter
 from http.client import HTTPException
 from pathlib import Path
 
-from going_live import ADMIN, API, PAGE, Stranger, is_printed, on_any_machine, process_of
+from going_live import ADMIN, API, MACHINES_PAGE, PAGE, Stranger, is_printed, on_any_machine, process_of
 from harness import SKU, TOP, Checks, Site, arguments, blocks, http, isolate, order_of, until
 from machines import Machine, Network, address
 
@@ -129,7 +129,7 @@ def grow(checks: Checks, first: Machine, second: Machine) -> None:
 def replace(checks: Checks, first: Machine, second: Machine) -> None:
     second.types("systemctl stop holdfast@2 && find /var/lib/holdfast/node-2 -mindepth 1 -delete")
     checks.that("its data is missing" in refusal(first, "holdfast setup --join 10.0.0.2"), "a node on a lost disk does not begin anew")
-    (command,) = blocks(PAGE, "Replace a lost disk")
+    (command,) = blocks(MACHINES_PAGE, "Replace a lost disk")
     checks.that("a disk of its own" in refusal(first, command.strip()), "its replacement does not land on the system's disk")
     second.types(f"umount /var/lib/holdfast/node-2 && {NEW_DISK.format('/var/lib/holdfast')}")
     second.types("useradd --password '*' admin && echo 'admin ALL=NOPASSWD: ALL' >/etc/sudoers.d/admin")
@@ -166,7 +166,7 @@ def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("--needrestart", type=Path, required=True, help="a folder with that package, and those of its dependencies that are missing")
     args = parser.parse_args()
-    assert (TOP / PAGE).read_text().count("```console") == 16, "a block of the page is not typed"
+    assert sum((TOP / page).read_text().count("```console") for page in (PAGE, MACHINES_PAGE)) == 16, "a block of the page is not typed"
     isolate()
     with Site(args.holdfast, args.base_port) as site:
         network = Network(site)

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from disaster import await_backup, steps
-from going_live import API, PAGE, Operator, process_of
+from going_live import API, MACHINES_PAGE, PAGE, Operator, process_of
 from harness import SKU, Checks, Site, arguments, blocks, http, isolate, order_of, run, until
 from machines import LOG, Machine, Network, address
 
@@ -107,7 +107,7 @@ def one_machine(year: Year) -> None:
     machine.types("rm -r /var/lib/holdfast/node-1 && ! systemctl start holdfast@1 2>/dev/null")
     year.refuses(restore_onto("10.0.0.1"), "newest cluster")
     year.mends("only its data is lost", f"holdfast setup --restore {machine.root}/var/lib/holdfast-backups 10.0.0.1")
-    move, name = blocks(PAGE, "Change an address or add a name")
+    move, name = blocks(MACHINES_PAGE, "Change an address or add a name")
     machine.types("ip address add 10.0.0.21/24 dev eth0 && hostname renamed")
     year.refuses(move.strip(), "also answers")
     year.place(year.machines.pop(1), 21)
@@ -211,7 +211,7 @@ def certificates(year: Year) -> None:
     year.types(f"holdfast setup {THREE} --certificate-seconds {SECONDS}")
     year.sells_out()
     until("the end in each log", lambda: all("this node ended at" in (one.root / LOG).read_text() for one in year.machines.values()))
-    year.mends("the certificates of three have ended", *blocks(PAGE, "Renew a certificate"))
+    year.mends("the certificates of three have ended", *blocks(MACHINES_PAGE, "Renew a certificate"))
 
 
 def released_folder(year: Year) -> None:

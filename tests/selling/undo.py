@@ -151,7 +151,7 @@ def main() -> None:
         called_off = {row["replaces"] or row["order"] for row in read_list(old, "refunds.csv")}
         repeat_changes(new, Shop(new, key), [row for row in changes if row["change"] != "cancelled" or row["order"] not in called_off])
         for run in ("first", "second"):
-            print(new.run(*shlex.split(blocks("docs/operating/backup.md", "Bring back what was paid since")[0])[1:]))
+            print(new.run(*shlex.split(blocks("docs/operating/restore.md", "Bring back what was paid since")[0])[1:]))
             new.run("sku", "call-off", "gig", "--apply", f"--out={run}.csv")
             refunds = due(new, f"{run}.csv", "restored/left-out-refunds.csv")
             checks.that(len(refunds) == 4 and refunds == due(old, "refunds.csv"), f"each refund of the call-off is due once: {refunds}")

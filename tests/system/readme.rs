@@ -13,15 +13,9 @@ use holdfast_tests::turn::Turn;
 use holdfast_tests::{ports, program, skip};
 use regex_lite::{Captures, Regex};
 
-/// Their commands build, install or test the program, or need several machines. The scripts in `tests/deploy` run all but the first.
-const NOT_TYPED: [&str; 6] = [
-    "docs/testing.md",
-    "docs/operating/backup-offsite.md",
-    "docs/operating/disaster.md",
-    "docs/operating/going-live.md",
-    "docs/operating/installing.md",
-    "docs/operating/kubernetes.md",
-];
+/// Their commands build or install the program, or need several machines. The scripts in `tests/deploy` run them.
+const NOT_TYPED: [&str; 4] =
+    ["docs/operating/going-live.md", "docs/operating/installing.md", "docs/operating/kubernetes.md", "docs/operating/machines.md"];
 
 /// Pages mostly wait for their clusters.
 const SIDE_BY_SIDE: usize = 3;

@@ -10,7 +10,7 @@ use super::history::History;
 use super::ledger::Ledger;
 use super::limits::MAX_TOLD;
 
-/// A rule that a correct cluster never breaks. `docs/reference/invariants.md` lists them by number.
+/// A rule that a correct cluster never breaks. `tests/INVARIANTS.md` lists them by number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Invariant {
     /// Held and confirmed units never exceed the stock, or the ceiling of a presale.

@@ -59,7 +59,7 @@ pub(super) async fn keep(args: &SetupArgs, contact: &Contact, nodes: &[Node<'_>]
         match monitor.kind {
             // Its monitor stays, so that `doctor` fails until there is a copy again.
             MonitorKind::Offsite if (is_left || is_here) && !copies_offsite => {
-                output::warning(&format!("warning: {name} no longer copies the backup to another site: docs/operating/backup-offsite.md"));
+                output::warning(&format!("warning: {name} no longer copies the backup to another site: docs/operating/backup.md"));
             }
             MonitorKind::Offsite | MonitorKind::BackupLog if is_left => {
                 client.remove_monitors(name).await?;

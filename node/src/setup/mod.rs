@@ -120,7 +120,7 @@ pub(crate) async fn run(args: &SetupArgs) -> Result<(), Failure> {
     } else if let Some(backup) = &args.restore {
         Box::pin(restore::run(args, backup)).await?;
         Some(
-            "make up for what happened after the backup, and open what is closed: docs/operating/backup.md#what-a-restore-changes"
+            "make up for what happened after the backup, and open what is closed: docs/operating/restore.md#what-a-restore-changes"
                 .to_owned(),
         )
     } else {

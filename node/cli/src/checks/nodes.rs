@@ -84,7 +84,7 @@ fn one_machine(state: &ClusterState) -> Vec<Finding> {
     } else {
         Finding::risk(
             "one machine: losing it loses every order, unless a backup is on another machine",
-            "copy the backup to another site: docs/operating/backup-offsite.md",
+            "copy the backup to another site: docs/operating/backup.md",
         )
     };
     vec![stop, loss]
