@@ -13,6 +13,7 @@ from typing import Any
 from urllib.parse import urlencode
 
 from going_live import FOUNDERS, MACHINES_PAGE, NEWCOMER, SURROUND, Operator, a_node_joins, start_selling
+from going_live import PAGE as GOING_LIVE
 from harness import TOP, Checks, Site, arguments, blocks, call, isolate, until
 from machines import Machine, Network, address
 from receiver import receive
@@ -54,7 +55,7 @@ class Shop:
 
 def surround(checks: Checks, operator: Operator, around: Machine, nodes: dict[int, int], when: str) -> None:
     """`nodes` has the id of the node on each machine."""
-    write, _, install, _ = blocks(MACHINES_PAGE, SURROUND)
+    write, _, install = blocks(MACHINES_PAGE, SURROUND)
     # `going_live.py` has the second machine, and prepares both.
     operator.types("\n".join(line for line in write.splitlines() if address(AROUND - 1) not in line))
     around.types(install)
@@ -119,7 +120,7 @@ def main() -> None:
         start_selling(checks, operator)
         shop, nodes = Shop(operator), {node: node for node in FOUNDERS}
         surround(checks, operator, around, nodes, "at first")
-        around.types(blocks(MACHINES_PAGE, SURROUND)[3].replace("https://shop.example/hooks", url))
+        around.types(blocks(GOING_LIVE, "Send webhooks")[1].replace("https://shop.example/hooks", url))
         until("a webhook", lambda: shop.sells() and buyers)
 
         a_node_joins(checks, operator)

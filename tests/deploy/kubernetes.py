@@ -204,7 +204,7 @@ def the_manifest_of_0_5_0_moves_to_the_chart(it: Installation) -> None:
     (it.dir / "page.md").write_text(run("git", "show", f"{RELEASE_0_5_0}:{PAGE}", cwd=TOP))
     it.type(*blocks(str(it.dir / "page.md"), "Install"), "hf sku create tee --stock 100000 --per-buyer-limit 1000\n", it.values)
     order = it.order(it.serving(3)[0])
-    (move,) = blocks(PAGE, "From the manifest of 0.5.0")
+    (move,) = blocks("docs/reference/levels.md", "From the manifest of 0.5.0")
     refuses_no_connection(it, move.replace("--force-conflicts", "") if it.type("helm version --short").startswith("v3") else move)
     for address in it.serving(3):
         it.has(address, order)

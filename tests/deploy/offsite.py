@@ -56,7 +56,7 @@ class Buyers(threading.Thread):
 
 
 def back_up(checks: Checks, operator: Operator, around: Machine) -> None:
-    write, _, install, _ = blocks(MACHINES_PAGE, SURROUND)
+    write, _, install = blocks(MACHINES_PAGE, SURROUND)
     operator.types("\n".join(line for line in write.splitlines() if address(AROUND - 1) not in line))
     around.types(install.replace("install.sh", "install.sh backup"))
     until("the first base", lambda: list((around.root / "var/lib/holdfast-backups").glob("base-*")))

@@ -139,6 +139,15 @@ def replace(checks: Checks, first: Machine, second: Machine) -> None:
     checks.that(voters == [1, 3, 4], f"through sudo, and repeated, a replacement leaves the voters {voters}")
 
 
+def a_webhook_sender_starts(checks: Checks, first: Machine) -> None:
+    prepare, send = blocks(PAGE, "Send webhooks")
+    first.types(prepare)
+    first.types(send.replace("https://shop.example", "http://127.0.0.1"))
+    until("the sender's monitor", lambda: "webhook" in first.types("cluster/holdfast monitor list"))
+    checks.that(first.types("pgrep -cf '^[^ ]*holdfast webhook .*--refunds'") == "1", "a webhook sender runs beside the node, with refunds")
+    first.types("systemctl disable --now holdfast-webhook@shop")
+
+
 def the_journal_has_priorities(checks: Checks, first: Machine) -> None:
     def logged(priority: str) -> str:
         return first.types(f"journalctl --unit=holdfast@1 --output=cat --priority={priority}..{priority}")
@@ -166,7 +175,7 @@ def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("--needrestart", type=Path, required=True, help="a folder with that package, and those of its dependencies that are missing")
     args = parser.parse_args()
-    assert sum((TOP / page).read_text().count("```console") for page in (PAGE, MACHINES_PAGE)) == 16, "a block of the page is not typed"
+    assert sum((TOP / page).read_text().count("```console") for page in (PAGE, MACHINES_PAGE)) == 17, "a block of the page is not typed"
     isolate()
     with Site(args.holdfast, args.base_port) as site:
         network = Network(site)
@@ -176,6 +185,7 @@ def main() -> None:
         refusals_change_nothing(checks, first, second)
         grow(checks, first, second)
         replace(checks, first, second)
+        a_webhook_sender_starts(checks, first)
         the_journal_has_priorities(checks, first)
         the_package_restarts_no_node(checks, network, first, args.needrestart)
     checks.end()
