@@ -101,8 +101,8 @@ impl Refusal {
             }
             Self::StaffOnly => Reply::new(
                 ProblemType::Forbidden,
-                "Only staff may enter an order: pass a rule, name its payment or import it. In a cluster that asks for \
-                 no keys, send the order to the admin listener.",
+                "Only staff may override a rule, import an order, or name a payment while placing it. A shop names the payment in its \
+                 confirm. In a cluster that asks for no keys, staff send the order to the admin listener.",
             ),
             Self::NotAtDoor(detail) => Reply::new(ProblemType::Forbidden, detail),
             Self::OtherBuyer => {
