@@ -119,6 +119,15 @@ def resuming_offers_to_move_a_closing_time_that_has_passed(stage: Stage) -> None
     assert stage.call("GET", "/v1/skus/brief")["closes_at"] >= earliest
 
 
+def resuming_names_an_opening_that_was_postponed(stage: Stage) -> None:
+    sell(stage, "moved", opens_at="2040-03-10T11:00:00Z")
+    stage.call("POST", "/v1/skus/moved/pause")
+    stage.call("POST", "/v1/skus/moved/postpone", {"opens_at": "2040-04-10T11:00:00Z"})
+    page = merchant(stage, "sales/moved")
+    act(page, "Resume sale: moved")
+    expect(page.get_by_role("dialog")).to_contain_text("It opens Tue 10 Apr 2040")
+
+
 def stopped_items_are_named_for_what_they_are(stage: Stage) -> None:
     url = sell_sizes(stage, "tour", {"1": 5, "2": 5}, per_buyer_limit=4)
     ann = device(stage, url, "ann")
@@ -341,6 +350,7 @@ if __name__ == "__main__":
             a_pause_stops_the_time_of_a_hold,
             a_paused_line_keeps_its_offer_and_its_places,
             resuming_offers_to_move_a_closing_time_that_has_passed,
+            resuming_names_an_opening_that_was_postponed,
             stopped_items_are_named_for_what_they_are,
             a_sale_is_postponed_as_its_preview_says,
             a_hundred_thousand_names_are_removed_and_one_is_let_back_in,

@@ -120,7 +120,7 @@ export function ruleFields(items, sale, old) {
       say(box.note, (shown.get(rule) ?? "") + (mayPass(rule) ? "" : " Only a merchant can override this."));
     }
     say(halted, halt ? haltText(items, halt) : "");
-    about.hidden = shown.size === 0;
+    about.hidden = ![...shown.keys()].some(mayPass);
     element.hidden = shown.size === 0 && !halt;
   }
 

@@ -2,6 +2,7 @@
 
 import { saleAddress } from "../address.js";
 import { call, exchange, may, skuPath } from "../api.js";
+import { now } from "../cluster/watch.js";
 import { needsLevel, raisesLevel } from "../level.js";
 import { h } from "../ui/dom.js";
 import { option } from "../ui/forms.js";
@@ -66,9 +67,13 @@ export async function resume(row) {
     : isOver(row)
       ? "Its closing time has passed, so it takes no new orders."
       : `${row.waiting === undefined ? "Buyers can order" : "The queue makes offers"} again at once, within the hours of the sale.`;
+  const opening = row.opens_at && !isDraft(row) && Date.parse(row.opens_at) > now() && fullMoment(row.opens_at);
+  const moved = overrun.find(({ sku, presale, field }) => sku === row.sku && !presale && field === "opens_at");
+  const opens =
+    (opening ? ` It opens ${opening}.` : "") + (moved ? ` If you give it the time back, it opens ${fullMoment(moved.after)}.` : "");
   return {
     question: `Resume the sale of ${quoted(nameOf(row))}?`,
-    effect: `${sells} Each hold and offer goes on with the time that it had left.${passed}`,
+    effect: `${sells} Each hold and offer goes on with the time that it had left.${passed}${opens}`,
     confirm: "Resume the sale",
     fields: choices.map(({ element }) => element),
     run: async () => {
