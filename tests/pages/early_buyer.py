@@ -41,7 +41,11 @@ def she_adds_other_goods_before_hers_run_out(stage: Stage) -> None:
     stage.call("POST", "/v1/skus/tour/line", {"buyer": "late", "choices": ["tour-Tier"], "quantity": 2})
     stage.run("sku", "adjust", "tour-Floor", "--delta=-2", "--reason", "cameras")
     says(ann, "There may not be enough for you.")
-    offers(ann, "Add Tier · €39.50", "Ask for only 1 ticket")
+    # Box is too small for her party, and Zoe may take all that is left of Floor.
+    stage.run("sku", "adjust", "tour-Box", "--delta=1", "--reason", "found")
+    ann.wait_for_timeout(1500)
+    refresh(ann, "**/tour/line")
+    offers(ann, "Add Tier · €39.50")
     stage.look(ann, "early-short")
 
     choose(ann, "Add Tier")
@@ -119,6 +123,50 @@ def a_party_of_three_takes_a_pair(stage: Stage) -> None:
     stage.look(bea, "early-party")
     agree_to(bea, "Ask for only 2 tickets")
     says(bea, "2 tickets are yours, for now")
+
+
+def goods_that_are_too_few_are_a_last_resort(stage: Stage) -> None:
+    set_up_shop(stage, **SHOP)
+    url = sell_sizes(stage, "trio", {"Floor": 0, "Tier": 2}, per_buyer_limit=3)
+    stage.run("line", "set", "trio", "--max-quantity", "3")
+    stage.call("POST", "/v1/skus/trio/line", {"buyer": "ann", "choices": ["trio-Floor"], "quantity": 3})
+    ann = device(stage, url, "ann")
+    choose(ann, "Add Tier")
+    says(ann, "Only 2 left. You must also ask for fewer.")
+    press(ann.get_by_role("button", name="Confirm"))
+    agree_to(ann, "Ask for only 2 items")
+    says(ann, "Your choice: 2 × Tier")
+
+
+def held_units_are_no_reason_to_ask_for_fewer(stage: Stage) -> None:
+    set_up_shop(stage, **SHOP)
+    url = sell(stage, "held", stock=2)
+    stage.run("line", "set", "held", "--max-quantity", "2")
+    zoe, _ = (stage.call("POST", "/v1/skus/held/line", {"buyer": buyer}) for buyer in ("zoe", "bob"))
+    stage.call("POST", "/v1/skus/held/line", {"buyer": "ann", "quantity": 2})
+    ann = device(stage, url, "ann")
+    says(ann, "You are first in line, but all that is left is held for others.")
+    never_says(ann, "You are next")
+    offers(ann)
+    stage.look(ann, "early-held")
+    stage.run("order", "release", zoe["order"]["id"])
+    agree_to(ann, "Ask for only 1 item")
+    says(ann, "It is yours, for now")
+
+
+def she_changes_her_choices_during_a_pause(stage: Stage) -> None:
+    set_up_shop(stage, **SHOP)
+    url = sell_sizes(stage, "still", {"41": 0, "42": 1})
+    stage.run("line", "set", "still")
+    join(stage, "still", "ann", "41")
+    stage.call("POST", "/v1/skus/still/pause")
+    ann = device(stage, url, "ann")
+    expect(ann.locator("#head")).to_have_text("The sale is paused")
+    agree_to(ann, "Add 42")
+    says(ann, "You chose 41, or else 42.")
+    offers(ann)
+    stage.call("POST", "/v1/skus/still/resume")
+    says(ann, "Your choice: 42")
 
 
 def the_tap_on_join_keeps_the_screen_on_later(stage: Stage) -> None:
@@ -242,6 +290,9 @@ if __name__ == "__main__":
         start_nginx(running)
         running.play(
             a_party_of_three_takes_a_pair,
+            goods_that_are_too_few_are_a_last_resort,
+            held_units_are_no_reason_to_ask_for_fewer,
+            she_changes_her_choices_during_a_pause,
             an_older_proxy_leaves_her_the_old_way,
             the_tap_on_join_keeps_the_screen_on_later,
             neither_an_older_answer_nor_a_503_closes_a_sale,

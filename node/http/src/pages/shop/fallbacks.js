@@ -5,26 +5,27 @@ import { call } from "./calls.js";
 import { counted, sentences, t } from "./language.js";
 import { prospectsOf, takePlace } from "./line.js";
 import { refusalText } from "./refusals.js";
-import { allGoods, goodsName, goodsOf, isOver, MOST_CHOICES, priceOf } from "./sale.js";
+import { allGoods, goodsName, goodsOf, isOver, isPaused, MOST_CHOICES, priceOf } from "./sale.js";
 import { page, waitingPlace } from "./state.js";
 import { mostAhead } from "./turn.js";
 
 /** @import { Board, Fallback, KeptPlace, Offer, Prospect } from "./types.js" */
 
-const isSold = (/** @type {Offer | undefined} */ goods) => goods && !goods.stopped && !isOver(goods);
+/** A place can change while the whole sale is paused. @param {Offer} [goods] */
+const isSold = (goods) => goods && !isOver(goods) && (!goods.stopped || (isPaused(page.sale) && !goods.halt?.stays_closed));
 
-/** The most that one place could get now. @param {Prospect} one */
+/** The most that one place could get now. @param {Pick<Prospect, "available" | "together">} one */
 export const roomOf = ({ available, together = available }) => Math.min(available, together);
 
 /** Empty while one of her choices has enough even if all who are ahead take their most. @param {Board} board @param {KeptPlace} place */
 export function fallbacksOf(board, place) {
   const { quantity, rank, choices = [] } = place;
   const mine = prospectsOf(board, place).filter(({ sku }) => isSold(goodsOf(sku)));
-  const lasts = (/** @type {Prospect} */ one) => {
-    const ahead = Math.min(rank === undefined ? Infinity : mostAhead(board, place, rank), Math.max(one.waiting - 1, 0));
-    // The board knows only the longest run of free seats. A party ahead may take it.
-    return one.available >= ahead * board.max_quantity + quantity && roomOf(one) >= quantity * (ahead && quantity > 1 ? 2 : 1);
-  };
+  const ahead = (/** @type {Prospect} */ one) =>
+    Math.min(rank === undefined ? Infinity : mostAhead(board, place, rank), Math.max(one.waiting - 1, 0));
+  const spare = (/** @type {Prospect} */ one) => one.available - ahead(one) * board.max_quantity;
+  // The board knows only the longest run of free seats. A party ahead may take it.
+  const lasts = (/** @type {Prospect} */ one) => spare(one) >= quantity && roomOf(one) >= quantity * (ahead(one) && quantity > 1 ? 2 : 1);
   if (mine.some(lasts)) return [];
   const chosen = allGoods().filter(({ sku }) => choices.includes(sku));
   // A choice that is sold out stays while there is room, because cancellations go to those who wait for it.
@@ -32,15 +33,25 @@ export function fallbacksOf(board, place) {
   const kept = choices.filter((sku) => sku !== dropped?.sku);
   // Another kind of ticket for the same seats is just as short.
   const isOther = (/** @type {Offer} */ goods) => !chosen.some((one) => isSold(one) && categoryOf(one) === categoryOf(goods));
-  const others = allGoods().filter((goods) => place.choices && kept.length < MOST_CHOICES && isSold(goods) && goods.available);
+  const room = (/** @type {Offer} */ { sku }) => roomOf(board.choices?.find((one) => one.sku === sku) ?? { available: 0 });
+  const others = allGoods().filter((goods) => kept.length < MOST_CHOICES && isSold(goods) && room(goods) && isOther(goods));
+  const fitting = others.filter((goods) => room(goods) >= quantity);
+  // Goods that are too few for her party are a last resort. Before a draw, a smaller party has no better chance to speak of.
+  const areFew = rank !== undefined && !fitting.length;
   /** @type {Fallback[]} */
-  const all = others.filter(isOther).map((goods) => ({
+  const all = (areFew ? others : fitting).map((goods) => ({
     name: [t("addChoice", { name: goodsName(goods.sku) }), priceOf(goods)].filter(Boolean).join(" · "),
-    effect: sentences(t("addedLast"), dropped && t("dropsChoice", { name: goodsName(dropped.sku) })),
+    effect: sentences(
+      areFew ? t("needsFewer", { count: room(goods) }) : t("addedLast"),
+      dropped && t("dropsChoice", { name: goodsName(dropped.sku) }),
+    ),
     action: () => change(place, { choices: [...kept, goods.sku] }, goodsName(goods.sku)),
   }));
-  // Before a draw, a smaller party has no better chance to speak of.
-  const fewer = rank === undefined ? 0 : Math.min(quantity - 1, Math.max(0, ...mine.map((one) => roomOf(one) || one.held)));
+  // She cannot undo asking for fewer, so count only free units that nobody ahead can take.
+  // Those whom a running line has passed cannot use what is still free.
+  const isPassed = (rank ?? Infinity) < board.front && !page.sale?.stopped;
+  const sure = mine.map((one) => Math.min(roomOf(one), isPassed ? quantity : spare(one)));
+  const fewer = rank !== undefined && Math.min(quantity - 1, Math.max(0, ...sure));
   if (fewer) all.push({ name: counted("askForFewer", fewer), action: () => change(place, { quantity: fewer }) });
   return all;
 }

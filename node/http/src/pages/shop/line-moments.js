@@ -86,10 +86,11 @@ function waitingMoment(sale, board, place) {
   const ttl = board.offer_ttl_ms ?? (holdTimes.length ? Math.min(...holdTimes) : 0);
   const waits = ttl ? t("offerWaits", { span: spanText(ttl) }) : t("orderAtTurn");
   const stay = t(isSoon(until) ? "keepOpen" : "mayClose", { time: timeText(until), waits });
+  const fallbacks = fallbacksOf(board, place);
   if (sale.stopped && until <= now()) {
-    return { head: stopText(sale, "salePaused"), text: isPaused(sale) ? sentences(t("keepPlace"), stay) : t("keepPlaceInCase") };
+    return { head: stopText(sale, "salePaused"), text: isPaused(sale) ? sentences(t("keepPlace"), stay) : t("keepPlaceInCase"), fallbacks };
   }
-  const advice = { text: sentences(stay, sale.stopped && stopText(sale, "pausedEarly")), until, fallbacks: fallbacksOf(board, place) };
+  const advice = { text: sentences(stay, sale.stopped && stopText(sale, "pausedEarly")), until, fallbacks };
   if (board.draw && !board.draw.seed) {
     const stage = msOf(board.draw.draw_at) > now() ? sameChance(board) : t("resultPending");
     const head = t(place.rank === undefined ? "inDraw" : "behindDraw");
@@ -127,9 +128,9 @@ function rankMoment(board, place, rank, { text, fallbacks }) {
   const needsMore = isScattered || (quantity > 1 && rank < board.front && isShort && wasPassed);
   return {
     head: needsMore ? together : t(wasInDraw && isShort ? "notDrawnYet" : "inLine"),
-    text: sentences(longest, text),
-    // "You are next" would promise too much to a party that smaller ones pass.
-    number: before ? t("ahead", { count: before }) : needsMore ? "" : t("next"),
+    text: sentences(longest, !before && !available && t("firstButHeld"), text),
+    // "You are next" would promise too much while too few are free for her.
+    number: before ? t("ahead", { count: before }) : isShort ? "" : t("next"),
     progress: (rank - before) / rank,
     turn: isNear ? "near" : undefined,
     details: [

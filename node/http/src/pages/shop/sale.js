@@ -112,7 +112,7 @@ export const priceOf = ({ sku, sale = "" }) => apart(ownLook("price", sku) || (s
 export const isOver = (offer) => msOf(offer.closes_at) <= now() || (offer.state === "closed" && !offer.stopped) || isCalledOff(offer);
 
 export const isCalledOff = (/** @type {Offer | null | undefined} */ offer) => offer?.halt?.kind === "called_off";
-export const isPaused = (/** @type {Offer | undefined} */ offer) => offer?.halt?.kind === "paused";
+export const isPaused = (/** @type {Offer | null | undefined} */ offer) => offer?.halt?.kind === "paused";
 
 /** A text about a stopped sale. The names with `paused` are older than pauses, and speak of a closed one. @param {Offer} offer */
 export const stopText = (offer, /** @type {keyof typeof PAUSE_TEXTS} */ name) => t(isPaused(offer) ? PAUSE_TEXTS[name] : name);
