@@ -1,6 +1,7 @@
 //! How many waiting connections a listener starts in one round of the runtime's tasks.
 //!
 //! * While little begun work waits, a few start in each round. So an idle node starts them as fast as it can.
+//! * If no handshake waits either, as many start as a round accepts. With fewer, their orders would reach the log in small, costly batches.
 //! * While much waits, only a proxy's start. A proxy keeps its connections, and a shop's confirm may need the next one.
 //! * A trickle always starts, so that open connections cannot keep new ones out. It grows with the work of the open ones, but is too small
 //!   to sustain an overload by itself.
@@ -8,7 +9,7 @@
 use tokio::runtime::Handle;
 use tokio::time::Instant;
 
-use crate::limits::{MAX_BACKLOG, NEWCOMER_TRICKLE, NEWCOMERS_A_ROUND, POLLS_A_NEWCOMER};
+use crate::limits::{ACCEPTS_A_ROUND, MAX_BACKLOG, NEWCOMER_TRICKLE, NEWCOMERS_A_ROUND, POLLS_A_NEWCOMER};
 
 /// The begun work of a listener.
 #[derive(Clone, Copy, Default)]
@@ -44,7 +45,8 @@ impl Pace {
     pub(crate) fn allowance(&mut self, now: Instant, load: Load) -> Allowance {
         let (round, most_waiting) = (NEWCOMERS_A_ROUND * self.workers, MAX_BACKLOG * self.workers);
         if load.waiting + load.handshakes <= most_waiting {
-            return Allowance { anybody: round, proxies: 0 };
+            let anybody = if load.handshakes == 0 { round.max(ACCEPTS_A_ROUND) } else { round };
+            return Allowance { anybody, proxies: 0 };
         }
         self.polls += load.polls;
         let mut anybody = (self.polls / POLLS_A_NEWCOMER).min(round);
@@ -70,7 +72,8 @@ mod tests {
             [anybody, proxies]
         };
         let busy = Load { waiting: MAX_BACKLOG + 1, ..Load::default() };
-        assert_eq!(allowed(now, Load { waiting: MAX_BACKLOG, ..busy }), [NEWCOMERS_A_ROUND, 0]);
+        assert_eq!(allowed(now, Load { waiting: MAX_BACKLOG, ..busy }), [ACCEPTS_A_ROUND, 0]);
+        assert_eq!(allowed(now, Load { handshakes: 1, ..Load::default() }), [NEWCOMERS_A_ROUND, 0]);
         assert_eq!([allowed(now, busy), allowed(now, busy)], [[1, NEWCOMERS_A_ROUND], [0, NEWCOMERS_A_ROUND]]);
         assert_eq!(allowed(now, Load { polls: 2 * POLLS_A_NEWCOMER, ..busy }), [2, NEWCOMERS_A_ROUND]);
         assert_eq!(allowed(now + NEWCOMER_TRICKLE, Load { handshakes: MAX_BACKLOG + 1, ..Load::default() }), [1, 0]);
