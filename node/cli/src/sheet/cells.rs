@@ -199,3 +199,10 @@ pub(crate) fn is_rounded(name: &str) -> bool {
     let parts = name.split_once("E+").or_else(|| name.split_once("e+"));
     parts.is_some_and(|(digits, exponent)| digits.splitn(2, ['.', ',']).all(is_digits) && is_digits(exponent))
 }
+
+/// Whether the text is a whole number with separators of thousands, as when a spreadsheet has formatted an id.
+pub(crate) fn has_thousands(text: &str) -> bool {
+    let mut groups = text.split(|c: char| matches!(c, ',' | '.' | '\'') || c.is_whitespace());
+    groups.next().is_some_and(|first| is_digits(first) && first.len() <= 3 && first != text)
+        && groups.all(|group| is_digits(group) && group.len() == 3)
+}

@@ -155,6 +155,12 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     if args.from.is_some() && args.cursor.exists() {
         tracing::warn!("--from has no effect, because the cursor exists: to begin there, remove {}", args.cursor.display());
     }
+    if args.from.is_none() && !args.cursor.exists() {
+        tracing::warn!(
+            "a new cursor skips all earlier events: if you have sold before, stop, remove {}, and start with --from 0",
+            args.cursor.display()
+        );
+    }
     let cursor = Cursor::open(&args.cursor, &cluster.cluster_id, args.from.unwrap_or(cluster.applied + 1)).map_err(about(&args.cursor))?;
     let aside = args.set_aside.as_deref().map(|file| open_aside(file, &args)).transpose()?;
     tracing::info!(receiver = url.host(), proxy = through, next = %cursor.next(), "following the feed");

@@ -10,6 +10,7 @@ use super::columns::{Header, Hints, Part};
 use super::entry::{Action, Earlier, Entry};
 use super::row::{Content, Kind, OrderRow};
 use super::signs::Role;
+use crate::sheet::cells::has_thousands;
 
 /// Prefix of the placeholder name for an erased buyer. The order keeps its units and seats, and counts towards no real buyer's limit.
 pub(super) const ERASED: &str = "erased-";
@@ -63,6 +64,9 @@ fn fill(entry: &mut Entry, mut rows: Vec<OrderRow>, header: &Header, hints: &Hin
         entry.action = Action::Unpaid;
         entry.earlier.clear();
         return if has_items || has_removed { Ok(()) } else { Err((entry.line, "the order has no SKU".into())) };
+    }
+    if has_thousands(&entry.buyer) || entry.payment.as_deref().is_some_and(has_thousands) {
+        entry.add_note("its buyer or payment has separators of thousands, which stay part of the id: format the column as text");
     }
     name_buyer(entry, header, hints).map_err(|fault| (entry.line, fault))
 }

@@ -134,6 +134,18 @@ fn the_rows_of_a_sale_keep_the_details_in_the_other_rows() {
 }
 
 #[test]
+fn an_id_that_a_spreadsheet_has_formatted_as_a_number_gets_a_note() {
+    let is_noted = |buyer: &str, payment: &str| {
+        let text = format!("Order,Status,Buyer,SKU,Qty,Payment\n1,paid,\"{buyer}\",tee,1,\"{payment}\"\n");
+        entries("", text).unwrap()[0].note.contains("thousands")
+    };
+    for (id, is_formatted) in [("4,711", true), ("8.815.123", true), ("4\u{a0}711", true), ("471", false), ("4711", false), ("4.71", false)]
+    {
+        assert_eq!([is_noted(id, "p"), is_noted("ann", id)], [is_formatted; 2], "{id}");
+    }
+}
+
+#[test]
 fn returned_units_are_subtracted_and_a_variant_is_not_added_to_its_parent() {
     let text = format!("{HEAD}1,refunded,a,tee,-2\n1,paid,a,tee,3\n1,failed,a,tee,-1\n2,paid,b,tee,1\n2,,,tee,-1\nR3,refunded,c,tee,-1\n");
     assert_eq!(outline("", text), ["2 1 new a tee:1", "5 2 unpaid b", "7 R3 wrong"]);
