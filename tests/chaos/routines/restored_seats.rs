@@ -1,12 +1,13 @@
 //! A restored cluster has the seats and blocks of its backup, and sells none before an operator opens their SKU.
 
+use std::collections::HashMap;
 use std::net::SocketAddr;
 
 use anyhow::{Result, ensure};
 use holdfast_client::api::{ChangeEvent, NewLine, Plan, SkuPage};
 use holdfast_client::oracle::{self, SeatBook};
 use holdfast_workload::past::SEASON;
-use holdfast_workload::seats::HALL;
+use holdfast_workload::seats::{HALL, RESEATING_HALL};
 use serde_json::{from_value as read, json};
 
 use crate::cluster::Cluster;
@@ -51,7 +52,13 @@ pub(super) async fn reopen(restored: &Cluster) -> Result<Option<SeatBook>> {
 pub(super) fn check(book: &SeatBook, old: &[ChangeEvent], new: &[ChangeEvent], index: u64) -> Result<()> {
     let is_in_backup = |event: &&ChangeEvent| event.index <= index;
     ensure!(old.iter().filter(is_in_backup).eq(new.iter().filter(is_in_backup)), "the history of seats differs");
-    let judgement = book.judge(&new.iter().filter(|event| book.concerns(event)).cloned().collect::<Vec<_>>());
+    // The book lets no order change its seats, so a reseated order begins at its last seats here. Its workload judges the move.
+    let may_move =
+        new.iter().filter_map(|event| event.change.order()).filter(|order| order.lines.iter().any(|line| line.sku == RESEATING_HALL));
+    let last: HashMap<_, _> = may_move.map(|order| (&order.id, &order.lines)).collect();
+    let has_moved_since =
+        |event: &ChangeEvent| event.change.order().is_some_and(|order| last.get(&order.id).is_some_and(|lines| **lines != order.lines));
+    let judgement = book.judge(&new.iter().filter(|event| book.concerns(event) && !has_moved_since(event)).cloned().collect::<Vec<_>>());
     ensure!(judgement.holds(), "{judgement}");
     Ok(())
 }

@@ -21,11 +21,11 @@ use crate::buyer::{change, units};
 use crate::closing::Feed;
 use crate::limits::OUTAGE_AFTER_MS;
 use crate::payments::notice;
-use crate::seats::{Theatre, Venue};
+use crate::seats::{RESEATING_HALL, Theatre, Venue};
 use crate::{Actor, Answer, Request};
 
 /// The names of its rows have one letter.
-const HALL: Venue<'static> = Venue { sku: "aside-seated-checkout", is_sale: false, rows: &[("X", 1, 6), ("Y", 1, 5)], stops: &[] };
+const HALL: Venue<'static> = Venue { sku: RESEATING_HALL, is_sale: false, rows: &[("X", 1, 6), ("Y", 1, 5)], stops: &[] };
 const BUYERS: u32 = 6;
 
 /// The checkouts that have ended, by the ids of their orders.

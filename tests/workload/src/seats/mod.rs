@@ -28,6 +28,9 @@ pub(crate) const SEATED: &str = "seated-";
 /// The SKU of the hall.
 pub const HALL: &str = "seated-hall";
 
+/// The SKU of the only hall at which a late payment may get other seats.
+pub const RESEATING_HALL: &str = "aside-seated-checkout";
+
 const VISITORS: u32 = 8;
 
 /// A SKU with a plan.
