@@ -14,7 +14,8 @@ from stage import Stage, show_as, staged
 from trade import key_of, merchant, sell
 
 SALES = int(os.environ.get("HOLDFAST_SALES", "307"))
-AT_DOOR = {"createOrder", "listOrders", "readOrder", "readOrderHistory", "listSkus", "readSku", "readSkuTable", "readOverview"}
+DOOR_READS = {"listOrders", "readOrder", "readOrderHistory", "listSkus", "readSku", "readSkuTable", "readOverview"}
+AT_DOOR = {"createOrder", "honourOrder", *DOOR_READS}
 TONIGHT = "Tosca – Première"
 MARKUP = "<img src=x onerror=alert(1)>"
 
