@@ -1,8 +1,11 @@
-//! When each SKU was paused or called off, by the audit log. The name of a sale begins the names of its goods. Pure.
+//! When each SKU was paused, postponed or called off, by the audit log. The name of a sale begins the names of its goods. Pure.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use holdfast_client::api::{Act, Halt, HaltKind, LineInfo, Time};
+use holdfast_client::api::{Act, Halt, HaltKind, LineInfo, OrderInfo, Time};
+
+/// From when a hold's clock stood still, and until when.
+type Stop = (u64, Option<u64>);
 
 /// An act that has changed the halt of a SKU.
 #[derive(Debug)]
@@ -53,22 +56,38 @@ impl<'a> Halts<'a> {
     }
 
     /// When a hold ends that was accepted at `index` to end at `until_ms`. `None` if a pause keeps it for ever.
-    pub(super) fn deadline(&self, lines: &[LineInfo], index: u64, mut until_ms: u64) -> Option<u64> {
-        let (mut paused, mut since_ms) = (BTreeSet::new(), 0);
-        for change in self.changes.iter().filter(|change| change.index > index && lines.iter().any(|line| line.sku.starts_with(change.sku)))
-        {
-            if !paused.is_empty() {
-                until_ms += change.at.0 - since_ms;
-            } else if until_ms <= change.at.0 {
+    pub(super) fn deadline(&self, order: &OrderInfo, index: u64, mut until_ms: u64) -> Option<u64> {
+        let mut stops: Vec<_> = self.pauses(&order.lines, index).chain(self.postponements(order, index)).collect();
+        stops.sort_unstable();
+        let mut counted_to = 0;
+        for (from, to) in stops {
+            if until_ms <= from {
                 break;
             }
-            since_ms = change.at.0;
-            if change.kind == Some(HaltKind::Paused) {
-                paused.insert(change.sku);
-            } else {
-                paused.remove(change.sku);
-            }
+            until_ms += to?.saturating_sub(from.max(counted_to));
+            counted_to = counted_to.max(to?);
         }
-        paused.is_empty().then_some(until_ms)
+        Some(until_ms)
     }
+
+    fn pauses(&self, lines: &[LineInfo], index: u64) -> impl Iterator<Item = Stop> {
+        let begun = self.changes.iter().filter(move |change| change.index > index && change.kind == Some(HaltKind::Paused));
+        begun.filter(|pause| is_under(lines, pause.sku)).map(|pause| {
+            let end = self.changes.iter().find(|end| end.index > pause.index && end.sku == pause.sku);
+            (pause.at.0, end.map(|end| end.at.0))
+        })
+    }
+
+    /// They stop only the clocks of offers.
+    pub(super) fn postponements(&self, order: &OrderInfo, index: u64) -> impl Iterator<Item = Stop> {
+        self.acts.iter().filter(move |act| order.node == 0 && act.index > index && act.refused.is_none()).filter_map(|act| {
+            let (sku, opening) = act.act.strip_prefix("sku postpone ")?.split_once(": opens_at=")?;
+            let opening: Time = opening.parse().ok()?;
+            is_under(&order.lines, sku).then_some((act.at.0, Some(opening.0)))
+        })
+    }
+}
+
+fn is_under(lines: &[LineInfo], sku: &str) -> bool {
+    lines.iter().any(|line| line.sku.starts_with(sku))
 }

@@ -87,13 +87,13 @@ impl Case<'_> {
         Ok(())
     }
 
-    /// A hold ends at its own deadline plus its pauses, unless it is paid or released before.
+    /// A hold ends at its own deadline plus the time for which its clock stood still, unless it is paid or released before.
     fn check_deadline(&self, life: &Life<'_>) -> Result<Option<&'static str>> {
         let (accepted, order) = life[0];
         let Some(own) = order.expires_at.map(|at| at.0) else { return Ok(None) };
         let (extended, more) = (self.heard.extended.get(&order.id), own - accepted.at.0);
         let [least, most] = [extended == Some(&true), extended.is_some()].map(|is_extended| own + more * u64::from(is_extended));
-        let [earliest, latest] = [least, most].map(|own| self.halts.deadline(&order.lines, accepted.index, own));
+        let [earliest, latest] = [least, most].map(|own| self.halts.deadline(order, accepted.index, own));
         let latest = latest.map(|latest| self.gaps.latest(accepted.at.0, latest));
         // The first entry after a standstill may find more holds than it can sweep.
         let after = |ms: u64| self.entries.iter().find(|(_, at)| *at > ms + HOLDS_SWEPT_WITHIN_MS);
@@ -105,7 +105,11 @@ impl Case<'_> {
         let Some((end, ended)) = life.get(1) else { return Ok(None) };
         if ended.status == OrderStatus::Expired {
             ensure!(earliest.is_some_and(|earliest| earliest <= end.at.0), "I43: a hold expires before its deadline {earliest:?}");
-            let told = if order.node == 0 { "an offer that a pause has lengthened" } else { "a hold that a pause has lengthened" };
+            let told = match self.halts.postponements(order, accepted.index).next() {
+                Some((from, _)) if from < end.at.0 => "an offer that a postponement has lengthened",
+                _ if order.node == 0 => "an offer that a pause has lengthened",
+                _ => "a hold that a pause has lengthened",
+            };
             return Ok((earliest > Some(least)).then_some(told));
         }
         ensure!(latest.is_none_or(|latest| end.at.0 < latest), "I43: a hold is live after its deadline {latest:?}");
@@ -146,21 +150,29 @@ mod tests {
 
     use super::*;
 
-    /// Times are also indexes. The pauses cover 100 to 400.
-    const ACTS: [(u64, &str); 6] = [
+    /// Times are also indexes. The pauses cover 100 to 400. A postponement and a pause cover 1,000 to 4,500.
+    const ACTS: [(u64, &str); 9] = [
         (100, "pause show"),
         (200, "pause shirt"),
         (300, "resume show"),
         (400, "resume shirt"),
+        (1_000, "postpone show: opens_at=1970-01-01T00:00:04.000Z"),
+        (3_000, "pause shirt"),
+        (4_500, "resume shirt"),
         (9_000, "call-off show"),
         (9_200, "call-off show"),
     ];
 
     /// Judges a basket that is held for 150 ms, and the notice of its payment.
     fn told(life: &[(u64, &str)], is_refunded: Option<bool>) -> String {
+        told_of(1, life, is_refunded)
+    }
+
+    /// An order of node 0 is an offer.
+    fn told_of(node: u64, life: &[(u64, &str)], is_refunded: Option<bool>) -> String {
         let acts = ACTS.map(|(at, act)| Act { index: at, at: Time(at), who: String::new(), act: format!("sku {act}"), refused: None });
         let event = |&(at, status): &(u64, &str)| {
-            let order = json!({ "id": "o", "status": status, "buyer": "b", "created_at": Time(life[0].0), "node": 1, "index": at,
+            let order = json!({ "id": "o", "status": status, "buyer": "b", "created_at": Time(life[0].0), "node": node, "index": at,
                 "lines": [{ "sku": "show-stalls", "quantity": 1 }, { "sku": "shirt", "quantity": 1 }],
                 "expires_at": (status == "held").then_some(Time(at + 150)), "payment": (status != "held").then_some("p") });
             from_value(json!({ "index": at, "position": 0, "at": Time(at), "type": format!("order-{status}"), "order": order })).unwrap()
@@ -182,6 +194,15 @@ mod tests {
         for at in [100, 350, 9_000] {
             assert!(told(&[(at, "held"), (at + 500, "expired")], None).contains("is made during"), "{at}");
         }
+    }
+
+    #[test]
+    fn only_an_offer_gets_the_time_until_the_new_opening() {
+        assert!(told_of(0, &[(900, "held"), (4_550, "expired")], None).contains("a postponement has lengthened"));
+        assert!(told_of(0, &[(900, "held"), (4_549, "expired")], None).contains("expires before"));
+        assert!(told_of(0, &[(900, "held"), (4_550, "confirmed")], None).contains("live after"));
+        assert_eq!(told_of(0, &[(850, "held"), (1_000, "expired")], None), "sound: []");
+        assert!(told(&[(900, "held"), (1_050, "confirmed")], None).contains("live after"));
     }
 
     #[test]
