@@ -11,6 +11,7 @@ and call a sale off. Afterwards responses, feed, webhooks, list and export must 
 
 import argparse
 import csv
+import itertools
 import json
 import subprocess
 import sys
@@ -50,11 +51,15 @@ class Run:
         for sale in (BOOTS, GIG):
             cluster.run("sale", "create", sale)
             for size in SIZES:
-                late = "reacquire" if size == "m" else "refuse"
-                cluster.run("sku", "create", f"{sale}-{size}", "--sale", sale, "--stock", 10**9, "--late-confirm", late)
+                cluster.run("sku", "create", f"{sale}-{size}", "--sale", sale, "--stock", 10**9)
+        self.take_late_payments("m")
         self.provider_url, self.is_over = receive(cluster, self.provider.take), threading.Event()
         cluster.callback(self.is_over.set)
         self.start_shop(switch)
+
+    def take_late_payments(self, *sizes: str) -> None:
+        for sale, size in itertools.product((BOOTS, GIG), SIZES):
+            self.cluster.run("sku", "set", f"{sale}-{size}", "--late-confirm", "reacquire" if size in sizes else "refuse")
 
     def start_shop(self, switch: float) -> None:
         self.switch, addresses = switch, {"api": self.store.shop.addresses, "admin": self.store.staff.addresses}
@@ -190,6 +195,8 @@ class Run:
         undone = before.keys() - listed(self.cluster).keys()
         self.start_shop(self.switch)
         of_gig = {order for buyer in self.buyers if buyer.sale == GIG for order in buyer.orders}
+        # The restored holds may have expired.
+        self.take_late_payments(*SIZES)
         with (lists / "later-changes.csv").open(encoding="utf-8-sig") as file:
             for row in csv.DictReader(file):
                 if row["change"] == "paid":
@@ -198,6 +205,7 @@ class Run:
                     self.store.cancel(row["order"], [{"sku": row["sku"], "quantity": int(row["units"])}])
                 elif row["change"] == "cancelled" and row["order"] not in of_gig:
                     self.store.cancel(row["order"], [])
+        self.take_late_payments("m")
         for buyer in {*self.buyers[::3], *self.buyers[::GIG_EVERY]}:
             buyer.unsent = list(buyer.payments)
         self.call_off()
