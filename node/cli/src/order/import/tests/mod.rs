@@ -135,13 +135,15 @@ fn the_rows_of_a_sale_keep_the_details_in_the_other_rows() {
 
 #[test]
 fn an_id_that_a_spreadsheet_has_formatted_as_a_number_gets_a_note() {
-    let is_noted = |buyer: &str, payment: &str| {
-        let text = format!("Order,Status,Buyer,SKU,Qty,Payment\n1,paid,\"{buyer}\",tee,1,\"{payment}\"\n");
-        entries("", text).unwrap()[0].note.contains("thousands")
-    };
-    for (id, is_formatted) in [("4,711", true), ("8.815.123", true), ("4\u{a0}711", true), ("471", false), ("4711", false), ("4.71", false)]
-    {
-        assert_eq!([is_noted(id, "p"), is_noted("ann", id)], [is_formatted; 2], "{id}");
+    const OPTIONS: &str = "--payment-column Payment";
+    let file = |buyer: &str, payment: &str| format!("Order,Status,Buyer,SKU,Qty,Payment\n1,paid,\"{buyer}\",tee,1,\"{payment}\"\n");
+    let is_noted = |text: String| entries(OPTIONS, text).unwrap()[0].note.contains("thousands");
+    for (id, is_formatted) in [("4,711", true), ("8.815.123", true), ("4'711", true), ("471", false), ("4711", false), ("4.71", false)] {
+        assert_eq!([file(id, "p"), file("ann", id)].map(is_noted), [is_formatted; 2], "{id}");
+    }
+    // No id has a space, so that separator stops the order.
+    for text in [file("4\u{a0}711", "p"), file("ann", "4\u{a0}711")] {
+        assert_eq!(outline(OPTIONS, text), ["2 1 wrong"]);
     }
 }
 
