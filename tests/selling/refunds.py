@@ -101,6 +101,13 @@ class Run:
         buyer.buy()
         return buyer
 
+    def unnoticed(self, sale: str) -> Buyer:
+        """A buyer with three confirmed units, whose payment's notice is unsent."""
+        self.buyers.append(buyer := Buyer(f"unnoticed-{len(self.buyers)}", sale, self.args.seed, self.store))
+        buyer.place(self.store.shop, buyer.lines(3), confirm=True)
+        buyer.kept = [buyer.pay(price_of(buyer.order["lines"]))]
+        return buyer
+
     def restart(self, node: int) -> None:
         self.cluster.kill(node)
         self.cluster.leader()
@@ -163,12 +170,12 @@ class Run:
                 time.sleep(1)
         self.for_each(self.erased, Buyer.come_back_erased)
 
-    def call_off(self) -> None:
-        """The last notices come meanwhile and afterwards."""
+    def call_off(self, meanwhile: float = 0.6) -> None:
+        """That share of the last notices comes meanwhile, and the rest afterwards."""
         with ThreadPoolExecutor() as pool:
             command = pool.submit(self.cluster.run, "sku", "call-off", GIG, "--apply", "--out=called-off.csv", seconds=5 * PATIENCE_SECONDS)
             until("the call-off", lambda: command.done() or self.store.shop.call(f"/v1/skus/{GIG}/availability")["state"] != "open")
-            self.for_each(self.buyers, lambda buyer: buyer.send(0.6))
+            self.for_each(self.buyers, lambda buyer: buyer.send(meanwhile))
             command.result()
         self.for_each(self.buyers, lambda buyer: buyer.send(1))
 
@@ -181,10 +188,19 @@ class Run:
                     step()
             buyer.send(1)
 
+        # Their first notice comes before, between and after two returns, or after the end of the order.
+        turns = {self.unnoticed(sale): turn for sale in (BOOTS, GIG) for turn in range(4)}
         self.cluster.run("sku", "adjust", "tee", "--delta=-1", "--reason=mistake")
         mistake = next(act["index"] for act in self.cluster.ask("audit", "log")["acts"] if act["act"].startswith("sku adjust"))
-        self.for_each(self.buyers[::3], change)
+        self.for_each([buyer for buyer in self.buyers[::3] if buyer not in turns], change)
+        for buyer, turn in turns.items():
+            for number, step in enumerate([buyer.return_unit, buyer.return_unit, buyer.cancel if buyer.sale == BOOTS else None]):
+                buyer.send(number == turn)
+                if step:
+                    step()
+            buyer.unsent = []
         self.call_off()
+        self.for_each(turns, lambda buyer: buyer.notice(buyer.payments[0]))
         until("the shop", lambda: self.tell_shop({}))
         before = listed(self.cluster)
         last = max(record["index"] for record in before.values())
@@ -206,9 +222,10 @@ class Run:
                 elif row["change"] == "cancelled" and row["order"] not in of_gig:
                     self.store.cancel(row["order"], [])
         self.take_late_payments("m")
-        for buyer in {*self.buyers[::3], *self.buyers[::GIG_EVERY]}:
+        for buyer in {*self.buyers[::3], *self.buyers[::GIG_EVERY], *turns}:
             buyer.unsent = list(buyer.payments)
-        self.call_off()
+        # The manual holds notices back until all is repeated.
+        self.call_off(meanwhile=0)
         after = listed(self.cluster)
         checks.that(bool(undone), f"the restore has undone {len(undone):,} records")
         # A record without a payment moves no money. It is not made again if its payment now comes first.

@@ -85,12 +85,14 @@ struct Lost {
 
 #[derive(Debug, Default)]
 struct Kept {
-    confirmed_at: Option<Stamp>,
-    payment: Option<(Stamp, Arc<str>)>,
-    reseated: Option<(Stamp, Vec<Seated>)>,
-    returns: Vec<(Stamp, OrderLines, Vec<Seated>)>,
+    confirmed_at: Option<EntryAt>,
+    payment: Option<(EntryAt, Arc<str>)>,
+    /// Its payments that have bought nothing.
+    refused: Vec<Arc<str>>,
+    reseated: Option<(EntryAt, Vec<Seated>)>,
+    returns: Vec<(EntryAt, OrderLines, Vec<Seated>)>,
     /// Its last ending.
-    ended: Option<(Stamp, Ending)>,
+    ended: Option<(EntryAt, Ending)>,
 }
 
 impl LaterOrders {
@@ -121,13 +123,21 @@ impl LaterOrders {
         LostOrder { order: &last.order, options: &last.options, paid_at: last.paid_at, payments, replaces: first.filter(was_confirmed) }
     }
 
-    /// The changes to repeat in the restored cluster before the lost orders are entered, by order, each with its time.
+    /// The changes to repeat in the restored cluster before the lost orders are entered, each with its time.
+    ///
+    /// They keep their sequence, because the records of returns depend on whether the payment had come. Only what a hold gave back moves
+    /// behind its confirm: the restored hold may have expired.
     pub(super) fn changes(&self) -> impl Iterator<Item = (OrderRef, Stamp, LaterChange<'_>)> {
-        self.kept.iter().flat_map(|(order, kept)| self.changes_of(kept).into_iter().map(|(at, change)| (*order, at, change)))
+        let mut all = Vec::new();
+        for (order, kept) in &self.kept {
+            let turn = |at: EntryAt| kept.confirmed_at.map_or(at.index, |confirmed| at.index.max(confirmed.index));
+            all.extend(self.changes_of(kept).into_iter().map(|(at, change)| (turn(at), (*order, at.stamp, change))));
+        }
+        all.sort_by_key(|(turn, _)| *turn);
+        all.into_iter().map(|(_, change)| change)
     }
 
-    fn changes_of<'a>(&self, kept: &'a Kept) -> Vec<(Stamp, LaterChange<'a>)> {
-        // The payment of a cancelled order is repeated too, so that the restored cluster has its refund.
+    fn changes_of<'a>(&self, kept: &'a Kept) -> Vec<(EntryAt, LaterChange<'a>)> {
         let cancelled = match kept.ended {
             Some((at, Ending::TakenBack)) => return vec![(at, LaterChange::TakenBack)],
             Some((at, Ending::Released | Ending::ReplacedUnpaid(_))) => return vec![(at, LaterChange::Released)],
@@ -135,9 +145,14 @@ impl LaterOrders {
             Some((at, Ending::Replaced(next))) => (!self.ends_confirmed(next)).then_some((at, LaterChange::Cancelled)),
             Some((_, Ending::Expired)) | None => None,
         };
-        let paid_at = kept.confirmed_at.or(kept.payment.as_ref().map(|(at, _)| *at));
-        let paid = paid_at.map(|at| (at, LaterChange::Paid(kept.payment.as_ref().map(|(_, id)| &**id))));
-        paid.into_iter()
+        // The payment of a cancelled order is repeated too, so that the restored cluster has its refund. One that came after the cancel
+        // is among the refused ones, which are repeated last.
+        let payment = kept.payment.as_ref().filter(|(at, id)| kept.confirmed_at == Some(*at) || !kept.refused.contains(id));
+        let confirm = kept.confirmed_at.filter(|confirmed| payment.is_none_or(|(at, _)| at.index > confirmed.index));
+        let confirm = confirm.map(|at| (at, LaterChange::Paid(None)));
+        confirm
+            .into_iter()
+            .chain(payment.map(|(at, id)| (*at, LaterChange::Paid(Some(&**id)))))
             .chain(kept.reseated.iter().map(|(at, seats)| (*at, LaterChange::Reseated(seats))))
             .chain(kept.returns.iter().map(|(at, lines, seats)| (*at, LaterChange::Reduced(lines, seats))))
             .chain(cancelled)
@@ -147,8 +162,9 @@ impl LaterOrders {
     /// Takes the events of the next entry after the point.
     pub(super) fn take(&mut self, applied @ Applied { index, stamp, events, .. }: &Applied, state: &Inventory) {
         self.stock.take(applied);
+        let entry = EntryAt { index: *index, stamp: *stamp };
         let cancel = |lines: &OrderLines, seats: &[Seated], is_partial| LostCancel {
-            at: EntryAt { index: *index, stamp: *stamp },
+            at: entry,
             id: None,
             lines: lines.clone(),
             seats: seats.to_vec(),
@@ -164,21 +180,21 @@ impl LaterOrders {
                         Lost { order: order.clone(), options: OrderOptions::NONE, status: *status, paid_at, cancels: Vec::new() },
                     );
                 }
-                EventKind::Changed { order, status, .. } => self.take_status(*order, *status, *stamp),
+                EventKind::Changed { order, status, .. } => self.take_status(*order, *status, entry),
                 EventKind::Reduced { order, returned, left, .. } => match self.lost.get_mut(order) {
                     Some(lost) => {
                         lost.order.lines.clone_from(left);
                         lost.cancels.extend((lost.status == Status::Confirmed).then(|| cancel(returned, &[], true)));
                     }
-                    None => self.kept.entry(*order).or_default().returns.push((*stamp, returned.clone(), Vec::new())),
+                    None => self.kept.entry(*order).or_default().returns.push((entry, returned.clone(), Vec::new())),
                 },
-                kind => kind.options().into_iter().for_each(|(order, options)| self.take_options(order, &options, *stamp)),
+                kind => kind.options().into_iter().for_each(|(order, options)| self.take_options(order, &options, entry)),
             }
         }
         // Only now, because the seats of a cancel follow it.
         for (order, ending) in (0..events.len()).filter_map(|at| Ending::in_entry(events, at)) {
             let Some(lost) = self.lost.get_mut(&order) else {
-                self.kept.entry(order).or_default().ended = Some((*stamp, ending));
+                self.kept.entry(order).or_default().ended = Some((entry, ending));
                 continue;
             };
             match ending {
@@ -190,7 +206,7 @@ impl LaterOrders {
         }
         for event in events {
             if let EventKind::RefundDue(refund) = &event.kind {
-                self.take_refund(EntryAt { index: *index, stamp: *stamp }, refund);
+                self.take_refund(entry, refund);
             }
         }
     }
@@ -210,18 +226,21 @@ impl LaterOrders {
         // A cancel of a kept order is repeated in the restored cluster, and gets its id again there.
         if refund.is_whole {
             self.refused.push((at, Arc::clone(refund)));
+            for paid in &refund.payments {
+                self.kept.entry(paid.order).or_default().refused.push(Arc::clone(&paid.payment));
+            }
         }
     }
 
-    fn take_status(&mut self, order: OrderRef, status: Status, at: Stamp) {
+    fn take_status(&mut self, order: OrderRef, status: Status, at: EntryAt) {
         match (self.lost.get_mut(&order), status) {
-            (Some(lost), _) => (lost.status, lost.paid_at) = (status, lost.paid_at.or((status == Status::Confirmed).then_some(at))),
+            (Some(lost), _) => (lost.status, lost.paid_at) = (status, lost.paid_at.or((status == Status::Confirmed).then_some(at.stamp))),
             (None, Status::Confirmed) => self.kept.entry(order).or_default().confirmed_at = Some(at),
             (None, Status::Held { .. } | Status::Expired | Status::Released | Status::Cancelled) => {}
         }
     }
 
-    fn take_options(&mut self, order: OrderRef, options: &OrderOptions, at: Stamp) {
+    fn take_options(&mut self, order: OrderRef, options: &OrderOptions, at: EntryAt) {
         if let Some(lost) = self.lost.get_mut(&order) {
             if let Some(cancel) = lost.cancels.last_mut() {
                 cancel.seats.extend_from_slice(options.seats_back());
