@@ -283,7 +283,8 @@ def money_lines() -> int:
 
 def show(checks: Checks, args: argparse.Namespace, mode: str, program: Path) -> int:
     """Returns the number of buyers whose money the shop has kept."""
-    with running(program, args.base_port, SETTINGS, access_secret=True) as cluster:
+    # With its key, an expired hold loses its late confirm, which the repeated payments need.
+    with running(program, args.base_port, "" if mode == "restore" else SETTINGS, access_secret=True) as cluster:
         run = Run(cluster, args, 0 if mode in ("records", "restore") else NEVER)
         webhooks = follow_webhooks(cluster) if mode == "records" else None
         run.sell(is_switching=mode == "switch")
