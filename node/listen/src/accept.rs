@@ -20,7 +20,7 @@ use crate::activity::ConnectionState;
 use crate::clients::Role;
 use crate::give_way::GiveWay;
 use crate::limits::{ACCEPT_PAUSE, ACCEPTS_A_ROUND, FULL_WARNING_EVERY, IDLE_AFTER, NEWCOMER_TICK};
-use crate::newcomers::{Allowance, Budget, Load, Newcomer, Newcomers, Pace};
+use crate::newcomers::{Allowance, Budget, Load, Newcomer, Newcomers, Pace, processor_time};
 use crate::room::Room;
 use crate::signal::Signal;
 use crate::socket::Socket;
@@ -52,7 +52,7 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
         room: Room::new(config.grace),
         give_way: GiveWay::new(),
         newcomers: Newcomers::new(),
-        pace: Pace::new(),
+        pace: Pace::new(config.tls.is_some()),
         warned: None,
         tasks: TaskTracker::new(),
         finish: Signal::default(),
@@ -92,7 +92,7 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
     drop(listener);
     acceptor.finish.announce();
     // Waiting clients have sent their requests, and get responses like all others.
-    acceptor.start_waiting(Instant::now(), Allowance { anybody: usize::MAX, proxies: 0 });
+    acceptor.start_waiting(Instant::now(), Allowance { anybody: usize::MAX, ..Allowance::default() });
     // Closes those above the limit.
     acceptor.newcomers = Newcomers::new();
     acceptor.shutdown.cancelled().await;
@@ -163,15 +163,17 @@ impl<S: Ordinary, F: FastPath> Acceptor<S, F> {
         }
         let waiting = self.room.backlog().length() + self.give_way.length();
         let load = Load { waiting, handshakes: self.handshakes.backlog.length(), polls: self.give_way.take_calls() };
-        let allowance = self.pace.allowance(now, load);
+        let allowance = self.pace.allowance(now, processor_time, load);
         self.start_waiting(now, allowance)
     }
 
-    /// On a full listener, a client that is not part of the crowd may evict a connection that is in use.
+    /// On a full listener, clients that are not part of the crowd may keep half of the permits above the limit. Further ones evict a
+    /// connection that is in use.
     fn enqueue(&mut self, mut newcomer: Newcomer, software: Software) {
         let role = self.room.clients().role(newcomer.address, software);
         if newcomer.is_above_limit && (role != Role::Stranger || self.room.is_rare(software)) {
-            newcomer.is_above_limit = !self.room.force(&mut newcomer.permit);
+            let may_keep = self.refusals.available_permits() >= self.config.max_refusals.div_ceil(2);
+            newcomer.is_above_limit = !may_keep && !self.room.force(&mut newcomer.permit);
         }
         if newcomer.is_above_limit { self.turn_away(newcomer) } else { self.newcomers.enqueue(newcomer, software, role) }
     }

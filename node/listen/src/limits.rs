@@ -62,7 +62,11 @@ pub const NEWCOMERS_A_ROUND: usize = 4;
 /// New connections wait while more requests, connections and handshakes than this wait for the node, per worker.
 pub const MAX_BACKLOG: usize = 32;
 /// Even then, one new connection starts at this interval.
-pub const NEWCOMER_TRICKLE: Duration = Duration::from_millis(10);
+pub const NEWCOMER_TRICKLE: Duration = Duration::from_millis(100);
+/// It starts sooner if the node has used this much processor time. A buyer's whole visit takes a fifth of it.
+pub const NEWCOMER_TRICKLE_WORK: Duration = Duration::from_millis(20);
+/// One that is not in the longest queue also starts at this interval.
+pub const PASSING_TRICKLE: Duration = Duration::from_millis(10);
 /// And one starts for this many polls of connections that had to wait for the processor. A buyer's whole visit takes fewer.
 pub const POLLS_A_NEWCOMER: usize = 128;
 /// Interval at which a listener checks whether waiting connections can start.

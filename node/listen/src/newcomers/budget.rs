@@ -25,7 +25,7 @@ impl Budget {
     }
 
     pub(crate) fn has_rest(&mut self) -> bool {
-        self.has_rest_at(read(ClockId::ProcessCPUTime), self.began.elapsed())
+        self.has_rest_at(processor_time(), self.began.elapsed())
     }
 
     /// Runs `work`, and charges its time.
@@ -42,6 +42,10 @@ impl Budget {
         self.spent = self.spent.max(earned);
         self.spent < earned + ACCEPTING_BURST
     }
+}
+
+pub(crate) fn processor_time() -> Duration {
+    read(ClockId::ProcessCPUTime)
 }
 
 fn read(clock: ClockId) -> Duration {

@@ -23,7 +23,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
 
-pub(crate) use self::budget::Budget;
+pub(crate) use self::budget::{Budget, processor_time};
 pub(crate) use self::pace::{Allowance, Load, Pace};
 use self::queues::Queues;
 use crate::clients::Role;
@@ -109,6 +109,12 @@ impl Newcomers {
             && let Some(newcomer) = self.queues.next(now, |_| true).or_else(|| self.take_unread())
         {
             allowance.anybody -= 1;
+            return Some(newcomer);
+        }
+        if allowance.passing > 0
+            && let Some(newcomer) = self.queues.next_beside_crowd(now)
+        {
+            allowance.passing -= 1;
             return Some(newcomer);
         }
         allowance.proxies = allowance.proxies.checked_sub(1)?;

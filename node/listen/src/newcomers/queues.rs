@@ -45,7 +45,16 @@ impl<T> Queues<T> {
 
     /// Takes a connection from the next queue whose role `is_wanted`.
     pub(super) fn next(&mut self, now: Instant, is_wanted: impl Fn(Role) -> bool) -> Option<T> {
-        let at = self.0.iter().position(|queue| is_wanted(queue.role))?;
+        self.take_turn(now, self.0.iter().position(|queue| is_wanted(queue.role))?)
+    }
+
+    /// Takes a connection from the next queue that is not the longest.
+    pub(super) fn next_beside_crowd(&mut self, now: Instant) -> Option<T> {
+        let (_, longest) = self.longest()?;
+        self.take_turn(now, (0..self.0.len()).find(|at| *at != longest)?)
+    }
+
+    fn take_turn(&mut self, now: Instant, at: usize) -> Option<T> {
         let mut queue = self.0.remove(at)?;
         let keeps_order = queue.role == Role::Proxy || now < queue.entries.front()?.0 + NEWCOMER_BURST;
         let (_, connection) = if keeps_order { queue.entries.pop_front() } else { queue.entries.pop_back() }?;
@@ -62,9 +71,13 @@ impl<T> Queues<T> {
 
     /// Takes the first connection of the longest queue, if that is a crowd's.
     pub(super) fn dispensable(&mut self) -> Option<T> {
-        let lengths = self.0.iter().map(|queue| queue.entries.len()).zip(0..);
-        let (_, at) = lengths.max().filter(|(length, _)| *length >= LONG_NEWCOMER_QUEUE)?;
+        let (_, at) = self.longest().filter(|(length, _)| *length >= LONG_NEWCOMER_QUEUE)?;
         self.take_first(at)
+    }
+
+    /// Its length and its position.
+    fn longest(&self) -> Option<(usize, usize)> {
+        self.0.iter().map(|queue| queue.entries.len()).zip(0..).max()
     }
 
     fn take_first(&mut self, at: usize) -> Option<T> {
@@ -99,6 +112,15 @@ mod tests {
         queues.push(Software(2), Role::Stranger, now, 10);
         queues.push(BROWSER, Role::Shop, now, 20);
         assert_eq!(order(queues, now), [0, 10, 20, 1, 2]);
+    }
+
+    #[test]
+    fn all_but_the_crowd_can_be_taken_beside_it() {
+        let now = Instant::now();
+        let mut queues = crowd(Role::Stranger, 3, now);
+        queues.push(Software(2), Role::Stranger, now, 10);
+        queues.push(BROWSER, Role::Shop, now, 20);
+        assert_eq!(from_fn(|| queues.next_beside_crowd(now)).collect::<Vec<_>>(), [10, 20]);
     }
 
     #[test]

@@ -1,13 +1,14 @@
 //! Tests of a full listener.
 
 use std::future::pending;
+use std::io::ErrorKind;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::routing::{any, get};
-use futures_util::{StreamExt as _, stream};
+use futures_util::{FutureExt as _, StreamExt as _, stream};
 use holdfast_api::headers::EVENT_STREAM;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -66,8 +67,9 @@ async fn a_connection_that_waits_or_reads_gives_its_place_to_a_new_one() {
         let (server, ..) = one_place().await;
         let mut first = send(&server, request).await;
         answer(&mut first, received).await;
-        // A connection that has not had its first turn is safe.
-        timeout(SOON, async { while !is_served(&server).await {} }).await.unwrap_or_else(|_| panic!("{request}"));
+        // A connection that has not had its first turn is safe. The new one is then refused, or gets a spare place.
+        let replaced = async { while !is_served(&server).await || first.peek(&mut [0]).now_or_never().is_none() {} };
+        timeout(SOON, replaced).await.unwrap_or_else(|_| panic!("{request}"));
         assert_eq!(rest(&mut first).await, "", "{request}");
     }
     let (server, mut starts, _gate) = one_place().await;
@@ -171,14 +173,17 @@ async fn a_connection_in_use_is_evicted_only_by_force_until_it_has_rested_for_lo
 }
 
 #[tokio::test]
-async fn a_page_keeps_its_connection_against_another_page_but_not_against_a_shop() {
+async fn a_page_keeps_its_connection_until_shops_have_used_up_their_spare_ones() {
     let request = |name| format!("GET /hello HTTP/1.1\r\nHost: x\r\nUser-Agent: {name}\r\n\r\n");
-    let server = start(router(), ListenConfig { max_connections: 1, ..bounds() }).await;
+    let server = start(router(), ListenConfig { max_connections: 1, max_refusals: 3, ..bounds() }).await;
     let mut page = send(&server, &request("Mozilla/5.0")).await;
     answer(&mut page, "hello").await;
     // After this a connection that was not in use would be evicted.
     tokio::time::sleep(IDLE_AFTER * 5 / 4).await;
+    let mut shop = send(&server, &request("holdfast-sdk-python")).await;
+    answer(&mut shop, "hello").await;
     assert!(rest(&mut send(&server, &request("Mozilla/5.0 (other)")).await).await.starts_with("HTTP/1.1 503 "));
-    answer(&mut send(&server, &request("holdfast-sdk-python")).await, "hello").await;
+    assert!(page.try_read(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock), "it is still open");
+    answer(&mut send(&server, &request("node")).await, "hello").await;
     assert_eq!(rest(&mut page).await, "");
 }

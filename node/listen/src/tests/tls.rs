@@ -154,13 +154,15 @@ async fn a_shutdown_waits_for_no_handshake_and_ends_idle_connections_cleanly() {
 }
 
 #[tokio::test]
-async fn a_full_listener_makes_no_handshake() {
+async fn a_full_listener_makes_no_handshake_for_the_crowd() {
     let site = Site::new();
     let (server, _) = site.start(false, ListenConfig { max_connections: 1, grace: SOON * 6, ..bounds() }).await;
-    let mut first = connect(&server).await;
+    let mut first = site.connect(&server).await.unwrap();
     greet(&mut first).await;
     assert_ne!(site.connect(&server).await.unwrap_err().kind(), std::io::ErrorKind::InvalidData, "it must not answer in plain text");
-    assert!(plain_refusal(&server).await.starts_with("HTTP/1.1 503 "));
+    let mut unknown = connect(&server).await;
+    unknown.write_all(b"GET /hel").await.unwrap();
+    assert!(rest(&mut unknown).await.starts_with("HTTP/1.1 503 "));
 }
 
 #[tokio::test]
