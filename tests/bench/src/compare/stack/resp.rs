@@ -21,8 +21,8 @@ struct Asked {
     answer: oneshot::Sender<Reply>,
 }
 
-/// Who waits for answers on one connection, in order. `None` stands for a `WAITAOF`.
-type Waiting = Arc<Mutex<VecDeque<Option<oneshot::Sender<Reply>>>>>;
+/// Who waits for answers on one connection, in order.
+type Waiting = Arc<Mutex<VecDeque<oneshot::Sender<Reply>>>>;
 
 /// A few connections to one Redis.
 #[derive(Debug)]
@@ -38,11 +38,15 @@ impl Resp {
         for _ in 0..REDIS_CONNECTIONS {
             let stream = TcpStream::connect(to).await?;
             stream.set_nodelay(true)?;
-            let ((reader, writer), (sender, asked)) = (stream.into_split(), mpsc::channel(REDIS_QUEUED));
-            let waiting = Waiting::default();
-            // Each ends with the connection; who still waits then hears that nobody answers.
-            tokio::spawn(write(writer, asked, Arc::clone(&waiting), is_durable));
-            tokio::spawn(read(reader, waiting, is_durable));
+            let (sender, asked) = mpsc::channel(REDIS_QUEUED);
+            // Each task ends with the connection; who still waits then hears that nobody answers.
+            if is_durable {
+                tokio::spawn(serve_durably(stream, asked));
+            } else {
+                let ((reader, writer), waiting) = (stream.into_split(), Waiting::default());
+                tokio::spawn(write(writer, asked, Arc::clone(&waiting)));
+                tokio::spawn(read(reader, waiting));
+            }
             connections.push(sender);
         }
         Ok(Resp { connections, next: AtomicUsize::new(0) })
@@ -68,7 +72,7 @@ fn encode(words: &[&[u8]]) -> Vec<u8> {
     bytes
 }
 
-async fn write(mut to: OwnedWriteHalf, mut asked: mpsc::Receiver<Asked>, waiting: Waiting, is_durable: bool) -> io::Result<()> {
+async fn write(mut to: OwnedWriteHalf, mut asked: mpsc::Receiver<Asked>, waiting: Waiting) -> io::Result<()> {
     let (mut together, mut bytes) = (Vec::new(), Vec::new());
     while asked.recv_many(&mut together, REDIS_QUEUED).await > 0 {
         {
@@ -76,11 +80,7 @@ async fn write(mut to: OwnedWriteHalf, mut asked: mpsc::Receiver<Asked>, waiting
             let mut waiting = waiting.lock().unwrap_or_else(PoisonError::into_inner);
             for one in together.drain(..) {
                 bytes.extend(one.command);
-                waiting.push_back(Some(one.answer));
-            }
-            if is_durable {
-                bytes.extend(encode(&[b"WAITAOF", b"1", b"1", b"0"]));
-                waiting.push_back(None);
+                waiting.push_back(one.answer);
             }
         }
         to.write_all(&bytes).await?;
@@ -89,25 +89,41 @@ async fn write(mut to: OwnedWriteHalf, mut asked: mpsc::Receiver<Asked>, waiting
     Ok(())
 }
 
-async fn read(mut from: OwnedReadHalf, waiting: Waiting, is_durable: bool) -> io::Result<()> {
+async fn read(mut from: OwnedReadHalf, waiting: Waiting) -> io::Result<()> {
     let mut buffer = BytesMut::new();
-    let mut unsynced = Vec::new();
     while from.read_buf(&mut buffer).await? > 0 {
         let mut waiting = waiting.lock().unwrap_or_else(PoisonError::into_inner);
         while let Some(reply) = take(&mut buffer) {
             // Whoever asked may have hung up.
-            match waiting.pop_front().flatten() {
-                Some(answer) if is_durable => unsynced.push((answer, reply)),
-                Some(answer) => drop(answer.send(reply)),
-                None => {
-                    for (answer, own) in unsynced.drain(..) {
-                        drop(answer.send(if reply == Reply::Numbers { own } else { reply.clone() }));
-                    }
-                }
-            }
+            drop(waiting.pop_front().map(|answer| answer.send(reply)));
         }
     }
     waiting.lock().unwrap_or_else(PoisonError::into_inner).clear();
+    Ok(())
+}
+
+/// Sends one group of commands at a time, so that all that arrive meanwhile share the next sync.
+async fn serve_durably(mut stream: TcpStream, mut asked: mpsc::Receiver<Asked>) -> io::Result<()> {
+    // A replica reports its sync only when it is asked, or once a second. It answers the first question before it syncs, so `WAITAOF` alone
+    // would often take that second.
+    let waits = [encode(&[b"WAIT", b"1", b"0"]), encode(&[b"WAITAOF", b"1", b"1", b"0"])];
+    let (mut together, mut buffer) = (Vec::new(), BytesMut::new());
+    while asked.recv_many(&mut together, REDIS_QUEUED).await > 0 {
+        let commands: Vec<&[u8]> = together.iter().map(|one| &one.command).chain(&waits).map(Vec::as_slice).collect();
+        stream.write_all(&commands.concat()).await?;
+        let mut replies = Vec::new();
+        while replies.len() < commands.len() {
+            match take(&mut buffer) {
+                Some(reply) => replies.push(reply),
+                None if stream.read_buf(&mut buffer).await? == 0 => return Ok(()),
+                None => {}
+            }
+        }
+        let failure = replies.pop().filter(|synced| *synced != Reply::Numbers);
+        for (one, own) in together.drain(..).zip(replies) {
+            drop(one.answer.send(failure.clone().unwrap_or(own)));
+        }
+    }
     Ok(())
 }
 
