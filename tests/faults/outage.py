@@ -15,7 +15,7 @@ from typing import Any
 
 from caller import Caller, add_hall, seats_of, seconds_of
 from crowd import post_all
-from harness import NODES, PATIENCE_SECONDS, Checks, Cluster, arguments, running
+from harness import NODES, PATIENCE_SECONDS, Answer, Checks, Cluster, arguments, running
 
 # The members, and how many of them stop.
 CASES = {"all": (NODES, 3), "one": ((1,), 1), "majority": (NODES, 2)}
@@ -58,14 +58,20 @@ class Sale:
         assert all(answer.status == 202 for answer in post_all(cluster, f"/v1/skus/{HALL}/line", joins, key))
         cluster.run("sku", "open", HALL)
 
+    def notify(self, order: str) -> Answer | None:
+        """On a new connection: a kept one may have been closed during the wait, and that failure would double the wait again."""
+        return Caller(self.shop.addresses, self.shop.credential).attempt(f"/v1/orders/{order}/confirm", {"payment": f"pay-{order}"})
+
     async def visit(self, offer: Any) -> None:
         last_moment = seconds_of(offer["expires_at"]) - NOTICE_SECONDS
-        if time.time() > last_moment or (self.has_outages_left and self.luck.random() < ABSENT):
+        if self.has_outages_left and self.luck.random() < ABSENT:
             return
         await asyncio.sleep(self.luck.uniform(0, last_moment - time.time()))
+        # A busy machine wakes her too late.
+        if time.time() > last_moment:
+            return
         self.payments[offer["id"]] = payment = Payment()
-        path, body = f"/v1/orders/{offer['id']}/confirm", {"payment": f"pay-{offer['id']}"}
-        while (answer := await asyncio.to_thread(self.shop.attempt, path, body)) is None:
+        while (answer := await asyncio.to_thread(self.notify, offer["id"])) is None:
             await asyncio.sleep(FIRST_WAIT_SECONDS * 2**payment.notices)
             payment.notices += 1
         payment.answer, payment.answered = answer.body, time.time()
