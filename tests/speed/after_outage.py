@@ -1,8 +1,12 @@
-"""Joined purchases among many open holds that an outage has prolonged ÷ the same without an outage. Two clusters take turns."""
+"""Joined purchases among many open holds that an outage has prolonged ÷ the same without an outage.
+
+Two clusters sell at the same time, so that a change of the machine's speed affects both alike.
+"""
 
 import statistics
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 
 from caller import Caller
 from harness import Checks, Cluster, arguments, running, until
@@ -34,8 +38,8 @@ def compare(checks: Checks, what: str, sides: tuple[Side, Side], rounds: int, ra
     rates: dict[Side, list[float]] = {side: [] for side in sides}
 
     def slowdown(number: int) -> float:
-        for side in sides[:: 1 if number % 2 else -1]:
-            rates[side].append(rate(side))
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda side: rates[side].append(rate(side)), sides[:: 1 if number % 2 else -1]))
         return rates[sides[0]][-1] / rates[sides[1]][-1]
 
     checks.median_at_most(1 / LEAST_RATE, f"time for {what}, after an outage ÷ without", lambda: list(map(slowdown, range(rounds))))

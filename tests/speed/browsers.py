@@ -22,6 +22,8 @@ PAGES = 6000
 # With the connections to the nodes, they fill the 16,384 of one worker of nginx.
 LARGEST_WAVE = 12_000
 LOAD_RATE = 1000
+# Straight from a node, a page needs a handshake. If loading fell behind, it would count as polling.
+TLS_LOAD_RATE = 400
 PROTOCOLS = ("TLSv1.2", "TLSv1.3")
 PLAIN_FACTOR = 2
 # The least successes ÷ capacity, by the percentage of the capacity that arrives.
@@ -159,7 +161,7 @@ def polling(trial: Trial) -> None:
     phases = []
     for _ in trial.rounds:
         with trial.shop(lambda config: config.replace("[http]\n", f"[http]\nmax_connections = {limit}\n")) as shop:
-            options = f"--front={shop.url(NODES[0])}", f"--pages={pages}", f"--load-rate={LOAD_RATE}", f"--seconds={seconds}"
+            options = f"--front={shop.url(NODES[0])}", f"--pages={pages}", f"--load-rate={TLS_LOAD_RATE}", f"--seconds={seconds}"
             phases.append(shop.bench("opening", *options, "--patience=1")["waiting"])
     what = f"{pages} pages poll a node that allows {limit}"
     lost, served = max(phase["lost_connections"] for phase in phases), min(phase["served"] for phase in phases)
