@@ -4,7 +4,7 @@ Needs an optimized build, a quiet machine, PostgreSQL and a C compiler. Each run
 """
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 from statistics import median
@@ -26,7 +26,8 @@ def ticks(most: float) -> range:
     return range(0, math.ceil(most) + step, step)
 
 
-def picture(offered: list[float], lines: dict[str, list[float]]) -> str:
+def picture(offered: Sequence[float], lines: dict[str, list[float]]) -> str:
+    """All rates are percentages of the nodes' capacity."""
     xs, ys = ticks(max(offered)), ticks(1.1 * max(map(max, lines.values())))
 
     def x(rate: float) -> int:
@@ -38,10 +39,10 @@ def picture(offered: list[float], lines: dict[str, list[float]]) -> str:
     parts = [
         '<svg xmlns="http://www.w3.org/2000/svg" width="730" height="345" viewBox="0 0 730 345" font-family="sans-serif" font-size="13">',
         '<rect width="100%" height="100%" fill="white"/>',
-        '<text x="14" y="22">purchases made a second</text>',
-        f'<text x="{(LEFT + RIGHT) // 2}" y="{BOTTOM + 43}" text-anchor="middle">purchases offered a second</text>',
-        *(f'<text x="{x(tick)}" y="{BOTTOM + 20}" text-anchor="middle">{tick:,}</text>' for tick in xs),
-        *(f'<text x="{LEFT - 8}" y="{y(tick) + 4}" text-anchor="end">{tick:,}</text>' for tick in ys),
+        '<text x="14" y="22">purchases made</text>',
+        f'<text x="{(LEFT + RIGHT) // 2}" y="{BOTTOM + 43}" text-anchor="middle">purchases offered, as a share of the three nodes&apos; capacity</text>',
+        *(f'<text x="{x(tick)}" y="{BOTTOM + 20}" text-anchor="middle">{tick} %</text>' for tick in xs),
+        *(f'<text x="{LEFT - 8}" y="{y(tick) + 4}" text-anchor="end">{tick} %</text>' for tick in ys),
         *(f'<path d="M{LEFT} {y(tick)}H{RIGHT}" stroke="#ddd"/>' for tick in ys),
     ]
     for (name, made), colour in zip(lines.items(), COLOURS, strict=True):
@@ -77,10 +78,11 @@ def main() -> None:
         ours[rate].append(once(partial(Shop.crowd, seconds=args.seconds, capacity=rate, percent=100)).rate)
         theirs[rate].append(postgresql_crowd.purchases(args.seconds, pool, rate))
     sides = {"Holdfast, three nodes": ours, f"PostgreSQL, three copies, pool of {pool}": theirs}
-    lines = {name: [median(side[rate]) for rate in offered] for name, side in sides.items()}
-    args.out.write_text(picture(offered, lines))
-    for name, rates in {"offered": offered, **lines}.items():
-        print(f"{name}:", *(f"{rate:.0f}" for rate in rates))
+    lines = {name: [100 * median(side[rate]) / capacity for rate in offered] for name, side in sides.items()}
+    args.out.write_text(picture(PERCENTS, lines))
+    print(f"capacity: {capacity:.0f} purchases a second")
+    for name, shares in {"offered": PERCENTS, **lines}.items():
+        print(f"{name}:", *(f"{share:.0f} %" for share in shares))
 
     runs = (once(partial(Shop.crowd, seconds=args.sustained_seconds, capacity=capacity, percent=share)) for share in SUSTAINED_PERCENTS)
     sustained = next((run for run in runs if not run.lost_holds and not run.point["first_confirm_problems"]), None)
