@@ -105,7 +105,7 @@ def one_machine(year: Year) -> None:
     machine.types("systemctl stop holdfast@1")
     year.refuses(restore_onto("10.0.0.1"), "has data")
     machine.types("rm -r /var/lib/holdfast/node-1 && ! systemctl start holdfast@1 2>/dev/null")
-    year.refuses(restore_onto("10.0.0.1"), "newest cluster")
+    year.refuses(restore_onto("10.0.0.1").replace(" --closed", ""), "newest cluster")
     year.mends("only its data is lost", f"holdfast setup --restore {machine.root}/var/lib/holdfast-backups 10.0.0.1")
     move, name = blocks(MACHINES_PAGE, "Change an address or add a name")
     machine.types("ip address add 10.0.0.21/24 dev eth0 && hostname renamed")
