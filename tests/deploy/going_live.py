@@ -168,7 +168,7 @@ def start_without_ssh(operator: Operator, machines: dict[int, Machine]) -> None:
 def finds_nothing(operator: Operator) -> bool:
     """The page's output also has the backups and the webhook sender, which start later."""
     lines = operator.awaits(*blocks(PAGE, "Ask the doctor")).splitlines()
-    return [line.split(":")[0] for line in lines] == ["expected orders", "not set up", "ok"]
+    return [line.split(":")[0] for line in lines] == ["expected orders", "not set up", "skipped", "ok"]
 
 
 def go_live(checks: Checks, operator: Operator) -> None:

@@ -5,6 +5,7 @@ Needs what `going_live.py` needs for its machines, and sudo.
 """
 
 import json
+import re
 import secrets
 import shutil
 import ssl
@@ -139,13 +140,28 @@ def replace(checks: Checks, first: Machine, second: Machine) -> None:
     checks.that(voters == [1, 3, 4], f"through sudo, and repeated, a replacement leaves the voters {voters}")
 
 
-def a_webhook_sender_starts(checks: Checks, first: Machine) -> None:
+def webhook_senders_start(checks: Checks, first: Machine, second: Machine) -> None:
+    def senders() -> int:
+        return len(re.findall(r"^webhook", first.types("cluster/holdfast monitor list"), re.MULTILINE))
+
     prepare, send = blocks(PAGE, "Send webhooks")
     first.types(prepare)
     first.types(send.replace("https://shop.example", "http://127.0.0.1"))
-    until("the sender's monitor", lambda: "webhook" in first.types("cluster/holdfast monitor list"))
-    checks.that(first.types("pgrep -cf '^[^ ]*holdfast webhook .*--refunds'") == "1", "a webhook sender runs beside the node, with refunds")
-    first.types("systemctl disable --now holdfast-webhook@shop")
+    until("the sender's monitor", lambda: senders() == 1)
+    first.types(*blocks(PAGE, "Start a second sender"))
+    until("the second sender's monitor", lambda: senders() == 2)
+    for machine in (first, second):
+        checks.that(machine.types("pgrep -cf '^[^ ]*holdfast webhook .*--refunds'") == "1", "a webhook sender runs beside a node, with refunds")
+        machine.types("systemctl disable --now holdfast-webhook@shop")
+
+
+def the_monthly_job_renews(checks: Checks, first: Machine, second: Machine) -> None:
+    certificate = "cat /etc/holdfast/cert.pem"
+    before = second.types(certificate)
+    first.types(*blocks(PAGE, "Renew the certificates"))
+    # A certificate that is a minute old is renewed only for a longer life.
+    first.types('cd / && sh -c "$(cut -d " " -f 7- /etc/cron.d/holdfast-setup) --days 730"')
+    checks.that(second.types(certificate) != before, "the command of the cron job renews another machine's certificate")
 
 
 def the_journal_has_priorities(checks: Checks, first: Machine) -> None:
@@ -175,7 +191,7 @@ def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("--needrestart", type=Path, required=True, help="a folder with that package, and those of its dependencies that are missing")
     args = parser.parse_args()
-    assert sum((TOP / page).read_text().count("```console") for page in (PAGE, MACHINES_PAGE)) == 17, "a block of the page is not typed"
+    assert sum((TOP / page).read_text().count("```console") for page in (PAGE, MACHINES_PAGE)) == 19, "a block of the page is not typed"
     isolate()
     with Site(args.holdfast, args.base_port) as site:
         network = Network(site)
@@ -185,7 +201,8 @@ def main() -> None:
         refusals_change_nothing(checks, first, second)
         grow(checks, first, second)
         replace(checks, first, second)
-        a_webhook_sender_starts(checks, first)
+        the_monthly_job_renews(checks, first, second)
+        webhook_senders_start(checks, first, second)
         the_journal_has_priorities(checks, first)
         the_package_restarts_no_node(checks, network, first, args.needrestart)
     checks.end()
