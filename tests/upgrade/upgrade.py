@@ -235,7 +235,8 @@ class Upgrade:
             self.joined_calls_buy()
         if self.level >= JOURNALS:
             self.remedies_work()
-        if self.level >= REMEDIES:
+        # Its late payment amends a cancelled order, which the load generator of an older release takes for a violation.
+        if self.level >= REMEDIES and self.uses_chains:
             self.remedies_are_safe()
         wrong = [
             (node, path, now)
