@@ -30,10 +30,17 @@ OF_THE_NODE = re.compile(
     r'^retry: \d+|"request_id":"\w+"|(?<="turned_away":\{)"node":\d,"since":"[^"]+"'
     r'|[-:.T\d]{23}Z(?=\\",\\"requests)|(?<=requests to node )\d'
 )
+# Since 0.8.0 this column ends the export of a call-off's refunds.
+NEW_COLUMN = r',\"refund_id\"\n'
 # The cases that each comparison must have met.
 IN_RESPONSES = ["taken_back", "replaced_by", '"imported":true', '"in_call_off":true', '"partial":true', '"erased":true', "written_off"]
 IN_RESPONSES += ["order-amended", "box_office", '"refund_required":true', '"refund_required":false']
 IN_LISTS = ['"paid"', '"reduced"', '"released"', '"cancelled"', '"taken-back"', '"units-added"', '"written-off"', '"earlier-payment"']
+
+
+def without_refund_ids(page: str) -> str:
+    """Takes the new column out of a page's JSON. It must be empty, because the release has written no refund records."""
+    return page.replace(r',\"\"\n', r"\n").replace(NEW_COLUMN, r"\n")
 
 
 def where_they_part(old: str, new: str) -> str:
@@ -93,7 +100,8 @@ class Responses(Comparison):
     def compared(answer: Answer, is_logged: bool) -> str:
         """A request that goes through the log gets an entry and a time of its own."""
         if not is_logged:
-            return f"{answer.status} {OF_THE_NODE.sub('', answer.text)}"
+            text = without_refund_ids(answer.text) if NEW_COLUMN in answer.text else answer.text
+            return f"{answer.status} {OF_THE_NODE.sub('', text)}"
         fields = {name: value for name, value in answer.body.items() if name not in ("index", "stamp_ms", "server_time", "request_id")}
         return f"{answer.status} {json.dumps(fields, separators=(',', ':'))}"
 
