@@ -67,6 +67,8 @@ def is_beyond_its_format(case):
     """The formats int32 and int64 stand for numbers without a sign too, which go twice as far."""
     query = case.query or {}
     numbers = [(query.get("offset"), 31), (query.get("before"), 63), (fields(case.body).get("max_hold_ttl_ms"), 63)]
+    if case.path == "/v1/refunds":
+        numbers.append((query.get("from"), 63))
     if case.path.startswith("/v1/backup/"):
         sizes = {"id": 31, "after": 63, "index": 63, "keep_for_ms": 63, "growth_bytes": 63}
         numbers += [(fields(case.body).get(name), bits) for name, bits in sizes.items()]
