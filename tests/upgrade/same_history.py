@@ -1,9 +1,12 @@
-"""A release writes a history with all its features. Both programs must then say the same about it, byte for byte.
+"""A release writes a history with all its features. Both programs must then say the same about it.
 
 Node 1 runs the release and node 2 the new program. Both get the same requests: the feed, orders with their histories, reports, refunds,
 exports, take-backs on trial, and payments for orders that have ended. Both programs also write the lists of what a restore leaves out.
+Responses and the list of orders must agree byte for byte, and the other lists cell for cell.
 """
 
+import csv
+import io
 import json
 import re
 import shutil
@@ -41,6 +44,25 @@ IN_LISTS = ['"paid"', '"reduced"', '"released"', '"cancelled"', '"taken-back"', 
 def without_refund_ids(page: str) -> str:
     """Takes the new column out of a page's JSON. It must be empty, because the release has written no refund records."""
     return page.replace(r',\"\"\n', r"\n").replace(NEW_COLUMN, r"\n")
+
+
+def rows_of(text: str) -> list[list[str]]:
+    return list(csv.reader(io.StringIO(text, newline="")))
+
+
+def text_of(rows: list[list[str]]) -> str:
+    return "\n".join(json.dumps(row) for row in rows)
+
+
+def changes_by_order(rows: list[list[str]]) -> list[list[str]]:
+    """Since 0.8.0 the changes are in their sequence, and a payment that was named after its confirm has a `paid` row of its own."""
+    paid: dict[str, list[str]] = {}
+    for row in rows:
+        if row[1] == "paid":
+            first = paid.setdefault(row[0], row)
+            assert first is row or not first[3], f"{first} and {row} both name a payment"
+            first[3] = row[3]
+    return sorted([*paid.values(), *(row for row in rows if row[1] != "paid")], key=lambda row: row[0])
 
 
 def where_they_part(old: str, new: str) -> str:
@@ -203,6 +225,15 @@ def lists_of(program: Path, log: Log, *command: object) -> dict[str, str]:
         printed = json.loads(run(program, *command, "--out", "out", "--json", cwd=Path(folder), env={}, seconds=2 * PATIENCE_SECONDS))
         lists = {file.name: file.read_bytes().decode() for file in Path(folder).glob("out*/*.csv")}
     assert len(lists) == 3, printed
+    headings, *changes = rows_of(lists["later-changes.csv"])
+    figures = printed.get("lists") or printed["left_out"]["lists"]
+    assert figures.pop("changes") == len(changes), printed
+    lists["later-changes.csv"] = text_of([headings, *changes_by_order(changes)])
+    refunds = rows_of(lists["left-out-refunds.csv"])
+    if refunds[0][-1] == "refund_id":
+        ids = {row.pop() for row in refunds}
+        assert ids <= {"refund_id", ""}, f"the release has written no refund records, but the list has {ids}"
+    lists["left-out-refunds.csv"] = text_of(refunds)
     return lists | {"printed": json.dumps([printed.get("left_out"), printed.get("lists"), printed.get("backup", {}).get("folder")])}
 
 
