@@ -13,6 +13,7 @@ use super::history::{History, Wish};
 use super::offers::Offers;
 use super::outages::Outages;
 use super::parts::Returned;
+use super::postponements::Postponements;
 use super::refunds::Refunds;
 use super::sales::{shape, sums};
 use super::seats::Maps;
@@ -70,6 +71,7 @@ pub(super) struct Ledger {
     pub(super) offers: Offers,
     pub(super) refunds: Refunds,
     outages: Outages,
+    postponements: Postponements,
     /// The partial returns under each key.
     pub(super) returned: BTreeMap<KeyHash, Vec<Returned>>,
     /// Stamp of every entry.
@@ -94,6 +96,7 @@ impl Ledger {
         let mut ledger = Self {
             refunds: Refunds::default(),
             outages: Outages::new(head),
+            postponements: Postponements::default(),
             offers: Offers::default(),
             returned: BTreeMap::new(),
             orders: BTreeMap::new(),
@@ -148,12 +151,13 @@ impl Ledger {
         tally: &mut Tally,
     ) -> Checked {
         self.note_time(command, applied)?;
-        self.outages.note(applied, head, &mut self.orders, tally);
+        self.outages.note(applied, head, (&self.postponements, self.offers.before(applied.index)), &mut self.orders, tally);
         self.note_session(applied, head, tally)?;
         let mut makers = Makers::default();
         if let Some((_, command)) = command {
             if let CommandOutcome::Sku(result) = applied.outcome {
                 self.note_offers(head);
+                self.postponements.note(applied, head.level(), &self.offers, &mut self.orders);
                 match retiring::retired_by(command) {
                     Some(sku) => retiring::judge(sku, result, self, head, tally)?,
                     None if crate::remedies::judge(command, result, self, head)? => {}

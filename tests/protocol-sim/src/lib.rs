@@ -30,6 +30,7 @@
 //! | `seats` | halls and trains, and their checks |
 //! | `changes` | replacements, house seats, write-offs, setting a stock, removing a plan, and their checks |
 //! | `remedies` | pauses, call-offs and postponements, and their checks |
+//! | `outages`, `postponements` | what they do to the deadlines in the ledger |
 //! | `turns` | checks of the lines |
 //! | `roster`, `completion` | checks of the members |
 //! | `oracle` | the oracle of chaos and bench, for suitable runs |
@@ -64,6 +65,7 @@ mod parts;
 mod payments;
 mod plan;
 mod planting;
+mod postponements;
 mod random;
 mod refunds;
 mod refusals;

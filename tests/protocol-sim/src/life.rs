@@ -54,7 +54,7 @@ pub(super) fn is_noted(order: OrderRef, attempt: &Attempt, events: &[Event]) -> 
 pub(super) fn is_an_arrow(order: OrderRef, sold: &Sold, to: Status, stamp: Stamp, head: &Inventory, tally: &mut Tally) -> Checked {
     let from = sold.status();
     match (from, to) {
-        // Before a hold ends, history is told the deadline that an outage has given it.
+        // Before a hold ends, history is told the deadline that an outage or a postponement has given it.
         (Status::Held { .. }, _) if to == from && sold.statuses.len() > 1 && head.level() >= Level::OUTAGES => {}
         (Status::Held { until, extended }, Status::Held { until: later, extended: again }) => {
             hold!(OneLife, !extended && again && later >= until, "{order} goes from {from:?} to {to:?}");

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use holdfast_inventory::{Applied, Inventory, Level, Millis, OrderRef, Stamp, Status};
 
+use super::offers::Shop;
+use super::postponements::Postponements;
 use super::sold::Sold;
 use super::tally::{Seen, Tally};
 
@@ -23,7 +25,14 @@ impl Outages {
     }
 
     /// Takes an entry that was applied to the state `head`, before its events.
-    pub(super) fn note(&mut self, applied: &Applied, head: &Inventory, orders: &mut BTreeMap<OrderRef, Sold>, tally: &mut Tally) {
+    pub(super) fn note(
+        &mut self,
+        applied: &Applied,
+        head: &Inventory,
+        (postponements, shop): (&Postponements, Shop<'_>),
+        orders: &mut BTreeMap<OrderRef, Sold>,
+        tally: &mut Tally,
+    ) {
         let (level, began) = std::mem::replace(&mut self.before, (head.level(), applied.stamp));
         let away = applied.stamp - began;
         for (order, sold) in orders.iter_mut().filter(|_| level >= Level::OUTAGES && away > GAP) {
@@ -33,7 +42,8 @@ impl Outages {
                 let gained = self.bonuses.entry(*order).or_default();
                 let bonus = away.0.min(MOST_BONUS - *gained);
                 *gained += bonus;
-                sold.statuses.push((applied.index, Status::Held { until: until + away + Millis(bonus), extended }));
+                let lost = applied.stamp - postponements.stand_until(*order, sold, shop, began).min(applied.stamp);
+                sold.statuses.push((applied.index, Status::Held { until: until + lost + Millis(bonus), extended }));
                 tally.saw(Seen::KeptThroughOutage);
             }
         }
