@@ -4,7 +4,7 @@ use super::{Author, OrderOption, OrderOptions, Passes};
 use crate::{ChainPayments, Fingerprint, LogIndex, Millis, RefundDue, Request, SeatPreference, Seated, SkuId, Stamp, Status};
 
 impl OrderOptions {
-    /// Builds a list from the three options that [`Level::L1_SHOPS`] serialized as fields.
+    /// Builds a list from the three options that [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) serialized as fields.
     pub fn of_order(hold_ttl: Option<Millis>, reference: Option<&str>, metadata: Option<&str>) -> Self {
         let mut options = Self::NONE;
         options.extend(hold_ttl.map(OrderOption::HoldTtl));

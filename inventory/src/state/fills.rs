@@ -55,7 +55,7 @@ pub struct Gauges {
     pub orders: u64,
     /// Orders that are held, including those past their deadline that the state has not expired yet.
     pub held_orders: u64,
-    /// Remembered orders whose idempotency key is forgotten. [`Params::max_orders`] limits the sum of this number and `keys`.
+    /// Remembered orders whose idempotency key is forgotten. [`crate::Params::max_orders`] limits the sum of this number and `keys`.
     pub keyless_orders: u64,
     /// Buyers that the state remembers.
     pub buyers: u64,
