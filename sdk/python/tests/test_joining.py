@@ -118,6 +118,30 @@ def test_a_failed_request_costs_one_retry(nodes: Nodes, kind: Kind, setback: str
 
 @both_clients
 @pytest.mark.usefixtures("lasting_slots")
+def test_requests_that_meet_a_rate_limit_together_cost_one_retry(nodes: Nodes, kind: Kind) -> None:
+    def limited(exchange: Exchange) -> None:
+        have_arrived.wait(30)
+        exchange.act("limited for 300 ms")
+
+    async def run() -> None:
+        shop = Shop(kind, node, retry_burst=1)
+        await shop.fill_slots()
+        shop.create(*range(12), metadata={"padding": "x" * 10_000})
+        await shop.sent(8)
+        await shop.waiting(6)
+        answers.set()
+        await shop.sent(14)
+        have_arrived.set()
+        await shop.each_gets_its_own()
+
+    answers, have_arrived = threading.Event(), threading.Event()
+    node = nodes.start(after(answers), after(answers), limited, limited, echo)
+    asyncio.run(run())
+    assert node.sizes[:4] == [1, 1, 6, 6] and sum(node.sizes[4:]) == 12
+
+
+@both_clients
+@pytest.mark.usefixtures("lasting_slots")
 @pytest.mark.parametrize(("setback", "retry_burst"), [("limited for 300 ms", 2), ("no leader", 4)])
 def test_retries_join_and_pay_for_each_request_to_a_node_in_trouble(nodes: Nodes, kind: Kind, setback: str, retry_burst: int) -> None:
     def second(exchange: Exchange) -> None:
