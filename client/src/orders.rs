@@ -74,7 +74,7 @@ impl Client {
                 return Err(if units < paid { ClientError::Refused(Box::new(stale)) } else { refusal });
             }
         }
-        self.confirm_as_asked(id, &body.payment.as_deref().map(ConfirmOrder::paid_by).unwrap_or_default(), refund).await
+        self.confirm_as_asked(id, &body.payment.as_deref().map_or_default(ConfirmOrder::paid_by), refund).await
     }
 
     async fn confirm_as_asked(&self, id: &str, body: &ConfirmOrder, refund: Option<&RefundSlot>) -> Result<OrderInfo, ClientError> {

@@ -1,5 +1,5 @@
 # From the top of the repository: docker build -f deploy/docker/Dockerfile -t holdfast .
-ARG BUILDER=docker.io/library/rust:1.95.0-bookworm
+ARG BUILDER=docker.io/library/rust:1.100.1-bookworm
 ARG BASE=docker.io/library/debian:bookworm-slim
 
 FROM ${BUILDER} AS build

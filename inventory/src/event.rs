@@ -88,10 +88,8 @@ pub enum EventKind {
         /// The order that was reduced.
         order: OrderRef,
         /// The units that went back to the pool.
-        #[serde(deserialize_with = "crate::cautious::list")]
         returned: OrderLines,
         /// The order lines that remain.
-        #[serde(deserialize_with = "crate::cautious::list")]
         left: OrderLines,
         /// The order's unchanged status: held or confirmed.
         status: Status,
@@ -187,7 +185,7 @@ impl EventKind {
     /// The options that this event attaches to the preceding event. Empty unless this event is an annotation, that is, `Noted` or
     /// `Annotated`.
     pub fn annotation(&self) -> OrderOptions {
-        self.options().filter(|_| !matches!(self, Self::Amended { .. })).map(|(_, options)| options).unwrap_or_default()
+        self.options().filter(|_| !matches!(self, Self::Amended { .. })).map_or_default(|(_, options)| options)
     }
 
     /// If this event adds options to an order, returns that order and the options.

@@ -279,7 +279,7 @@ fn seat_commands() -> [Command<'static>; 6] {
     let create = CreateSku { name: SkuName::new("train").expect("a name"), stock: 0, settings: SettingsPatch::default() };
     let options: SkuOptions = [SkuOption::Plan(plan.id()), SkuOption::Stops(["a", "b", "c"].map(Into::into).into())].into_iter().collect();
     let block = Block { sku, seats: vec![Seat(3)], blocked: true, reason: "guard".into(), reference: None, key: "block".into() };
-    let (lines, apply_before) = (|units| OrderLines::from_slice(&[OrderLine { sku, units }]), Stamp(u64::MAX));
+    let (lines, apply_before) = (|units| OrderLines::from([OrderLine { sku, units }]), Stamp(u64::MAX));
     let preference = |seats: &[Seat]| {
         OrderOption::SeatPreferences(vec![SeatPreference { sku, journey: Some(journey), seats: seats.into(), apart: false }])
     };

@@ -36,13 +36,11 @@
 //! | `membership_reconciler` | the leader's membership reconciler: makes the membership follow the member records |
 //! | `codec` | encoding of everything that is written or sent |
 //! | `fast_codec` | hand-written codecs for the most frequent commands, events and records |
-//! | `cautious` | reads lists without trusting their announced length |
 //! | `planted` | deliberate bugs that tests must catch; empty without its Cargo feature |
 //! | `fuzz` | properties that must hold for any input bytes, checked by the fuzzer and by tests |
 
 mod access;
 mod buyer_name;
-mod cautious;
 pub mod codec;
 mod command;
 pub mod desk;

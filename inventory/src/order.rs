@@ -19,7 +19,7 @@ pub struct OrderLine {
 }
 
 /// The lines of an order: each SKU once, in the order that the buyer sent. One or two lines need no allocation.
-pub type OrderLines = SmallVec<[OrderLine; 2]>;
+pub type OrderLines = SmallVec<OrderLine, 2>;
 
 /// The total number of units of `sku` in these order lines.
 pub(crate) fn units_of(lines: &[OrderLine], sku: SkuId) -> u32 {
@@ -58,7 +58,6 @@ impl Order {
 struct OrderV1 {
     at: OrderRef,
     buyer: BuyerName,
-    #[serde(deserialize_with = "crate::cautious::list")]
     lines: OrderLines,
     created: Stamp,
     node: NodeId,

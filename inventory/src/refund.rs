@@ -32,7 +32,6 @@ pub struct RefundDue {
     /// Whether the whole payment is due. `lines` then only say which goods it was for.
     pub is_whole: bool,
     /// The units to refund.
-    #[serde(deserialize_with = "crate::cautious::list")]
     pub lines: OrderLines,
     /// The seats of those units.
     pub seats: Seats,

@@ -130,7 +130,6 @@ pub struct OrderRequest<'a> {
     #[serde(borrow)]
     pub buyer: Cow<'a, str>,
     /// SKUs and units; each SKU once.
-    #[serde(deserialize_with = "crate::cautious::list")]
     pub lines: OrderLines,
     /// Confirm the order at once instead of holding it.
     pub confirm: bool,
@@ -151,7 +150,6 @@ pub struct Part<'a> {
     #[serde(borrow)]
     pub key: Cow<'a, str>,
     /// The units to return; each SKU once.
-    #[serde(deserialize_with = "crate::cautious::list")]
     pub lines: OrderLines,
 }
 
@@ -176,7 +174,6 @@ pub struct Content<'a> {
     #[serde(borrow)]
     pub buyer: Cow<'a, str>,
     /// SKUs and units.
-    #[serde(deserialize_with = "crate::cautious::list")]
     pub lines: OrderLines,
     /// The cluster time at which the order was accepted.
     pub created: Stamp,

@@ -74,10 +74,10 @@ async fn start(
     }
     let (mut identity, mut stores) = Stores::open(&data, config.node).await?;
     stores.alarm_on_fault(&alarm);
-    let vetting = Vetting::new(Some(stores.content()?).filter(|_| !is_readmission(identity.incarnation)), config.timing);
+    let vetting = Vetting::new((!is_readmission(identity.incarnation)).then_some(stores.content()?), config.timing);
     let (gate, succession) = (Gate::new(&identity, keys(&config), data.peers(&identity)?, vetting, alarm.clone()), data.succession()?);
     let dialer = dialer(&config, gate, succession, &roll)?;
-    let configured = config.members.get(&config.node).map(PeerNode::addresses).unwrap_or_default();
+    let configured = config.members.get(&config.node).map_or_default(PeerNode::addresses);
     dialer.set_moving(last_known.as_ref().is_some_and(|known| known.own.peer != configured.peer));
     let roster = identity.cluster.as_ref().map(bootstrap::to_wire);
     let own = BootstrapInfo { members: config.members.keys().map(|id| id.0).collect(), roster };
@@ -251,7 +251,7 @@ fn enter(
     roll: &Roll,
     admitted: Admitted,
 ) -> Result<(), StartError> {
-    let own = config.members.get(&config.node).map(PeerNode::addresses).unwrap_or_default();
+    let own = config.members.get(&config.node).map_or_default(PeerNode::addresses);
     let members = KnownMembers { own, ..admitted.members };
     data.set_members(&members)?;
     identity.level = admitted.level;

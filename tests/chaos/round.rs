@@ -170,7 +170,7 @@ fn note_silences(book: &Book, nemesis: &mut Nemesis, tally: &mut Tally) {
 /// Panics and differing digests (I14) in the logs of all nodes, also of removed ones.
 fn defects(site: &Site) -> Vec<String> {
     let told = |id: u64| {
-        let log = std::fs::read(site.cluster.log(id)).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default();
+        let log = std::fs::read(site.cluster.log(id)).map_or_default(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         defects_in(&log).into_iter().map(|line| format!("node {id}: {line}")).collect::<Vec<_>>()
     };
     site.cluster.ids().into_iter().flat_map(told).collect()

@@ -79,7 +79,7 @@ impl Site {
         options.can_abort = plan.has(FaultKind::F2) || plan.has(FaultKind::F17);
         options.founding_level = plan.begins_at_level_0().then_some(0);
         let cables = if on_cables { Some(Cables::join(HOSTS).await?) } else { None };
-        options.hosts = cables.as_ref().map(Cables::hosts).unwrap_or_default();
+        options.hosts = cables.as_ref().map_or_default(Cables::hosts);
         let cluster = Cluster::prepare(turn, Protection::configure(plan, options))?;
         let protection = Protection::prepare(plan, &cluster).await?;
         let links = Arc::new(if on_cables { Links::default() } else { Links::between(&cluster).await? });

@@ -166,7 +166,7 @@ fn serve(config: &Path, id: u64, data: &Path) -> Command {
 
 fn members(count: usize) -> Result<Vec<Member>> {
     let addresses = ports::free(3 * count)?;
-    Ok((1..).zip(addresses.chunks_exact(3)).map(|(id, a)| Member { id, api: a[0], admin: a[1], peer: a[2], weight: 1 }).collect())
+    Ok((1..).zip(addresses.as_chunks::<3>().0).map(|(id, a)| Member { id, api: a[0], admin: a[1], peer: a[2], weight: 1 }).collect())
 }
 
 /// Fails unless the exit code is `code` and the message contains `helps` and no stack trace.

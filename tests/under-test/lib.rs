@@ -20,3 +20,7 @@ macro_rules! program {
         env!("CARGO_BIN_EXE_holdfast-under-test")
     };
 }
+
+// A dependency only so that this feature turns on the simulator's own.
+#[cfg(feature = "planted-bugs")]
+use holdfast_sim as _;

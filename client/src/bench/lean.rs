@@ -70,7 +70,7 @@ struct Purchases {
 
 impl Purchases {
     fn count_down(&self, purchases: u64) {
-        self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| Some(left.saturating_sub(purchases))).ok();
+        self.left.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| Some(left.saturating_sub(purchases))).ok();
     }
 }
 

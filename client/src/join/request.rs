@@ -113,7 +113,7 @@ impl Client {
     fn outcome(&self, kind: Kind, attempt: &Attempt, whole: &Reply, result: OneResult<'_>, retries: &SharedRetries) -> Outcome {
         let part = |json: &str| whole.body.slice_ref(json.as_bytes());
         let Some(body) = result.problem.map(part) else {
-            return Outcome::Order { json: result.order.map(part).unwrap_or_default(), plain: result.plain, replayed: result.replayed };
+            return Outcome::Order { json: result.order.map_or_default(part), plain: result.plain, replayed: result.replayed };
         };
         let head = serde_json::from_slice::<ProblemHead>(&body).ok().filter(|head| head.status >= 400);
         let Some((status, stamp)) = head.and_then(|head| Some((StatusCode::from_u16(head.status).ok()?, head.stamp_ms))) else {

@@ -120,7 +120,7 @@ impl History {
             Asked::Order { key, body, apply_before } => {
                 let Body { buyer, lines, confirm } = self.body_of(body);
                 let at_once = if *confirm { ", at once" } else { "" };
-                let before = apply_before.map(|ms| format!(", before {ms}")).unwrap_or_default();
+                let before = apply_before.map_or_default(|ms| format!(", before {ms}"));
                 format!("order of {} by {} with key {}{at_once}{before}", self.lines_text(lines), text(*buyer), text(key))
             }
             Asked::Step { order, step } => format!("{step:?} {}", text(order)),
@@ -139,9 +139,9 @@ impl History {
             Heard::Available { index, available, held } => format!("{available} available, {held} held at index {index}"),
             Heard::Adjusted { index } => format!("adjusted at index {index}"),
             Heard::Refused { sku, index, available, is_final, .. } => {
-                let about = sku.map(|sku| format!(" ({})", self.names.text(sku))).unwrap_or_default();
-                let at = index.map(|index| format!(" at index {index}")).unwrap_or_default();
-                let left = available.map(|units| format!(", {units} left")).unwrap_or_default();
+                let about = sku.map_or_default(|sku| format!(" ({})", self.names.text(sku)));
+                let at = index.map_or_default(|index| format!(" at index {index}"));
+                let left = available.map_or_default(|units| format!(", {units} left"));
                 format!("{}{}{at}{left}{about}", heard.problem().map_or("", ProblemKind::name), if is_final { " (final)" } else { "" })
             }
             Heard::Nothing => "no answer".into(),

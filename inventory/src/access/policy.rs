@@ -30,7 +30,7 @@ impl Policy {
         struct Document {
             refused_buyers: BTreeSet<Box<str>>,
         }
-        serde_json::from_slice::<Document>(&self.bytes).map(|document| document.refused_buyers).unwrap_or_default()
+        serde_json::from_slice::<Document>(&self.bytes).map_or_default(|document| document.refused_buyers)
     }
 }
 

@@ -102,7 +102,7 @@ impl<W> Pending<W> {
     pub(super) fn follow_moves(&mut self, records: &impl Records) {
         let Some(order) = self.order().filter(|_| !planted::is(Planted::DeskForgetsSale)) else { return };
         let all = records.state().with_implied(&order.lines);
-        let (implied, scan_words) = (OrderLines::from_slice(&all[order.lines.len()..]), scan_words(&all, &self.submitted.request, records));
+        let (implied, scan_words) = (OrderLines::from(&all[order.lines.len()..]), scan_words(&all, &self.submitted.request, records));
         match &mut self.in_sale {
             Some(in_sale) => (in_sale.implied, in_sale.scan_words) = (implied, scan_words),
             None if implied.is_empty() && scan_words == 0 => {}

@@ -167,7 +167,7 @@ impl<W> Desk<W> {
             cached.provisional = 0;
             (cached.refill_asked, cached.reported_need) = (None, 0);
         }
-        let flying = self.flight.take().map(|flight| flight.items).unwrap_or_default();
+        let flying = self.flight.take().map_or_default(|flight| flight.items);
         let mut forming = std::mem::take(&mut self.forming);
         if planted::is(Planted::ForgetWaitersOfSession) {
             forming.clear();

@@ -137,7 +137,7 @@ impl<'a> Rest<'a> {
         if count == 1 {
             // Build the list in one step, without a push. Moving the list right after a push would make the processor wait for the push's
             // writes to memory.
-            return Some(OrderLines::from_buf_and_len([self.line()?; 2], 1));
+            return Some(OrderLines::from([self.line()?]));
         }
         let mut lines = OrderLines::new();
         for _ in 0..count {

@@ -46,7 +46,7 @@ impl Ending {
     fn of_event(event: &EventKind, next: Option<&EventKind>) -> Option<(OrderRef, Self)> {
         match event {
             EventKind::Changed { order, status, .. } => {
-                let annotation = next.map(EventKind::annotation).unwrap_or_default();
+                let annotation = next.map_or_default(EventKind::annotation);
                 Some((*order, Self::of(*status, &annotation)?))
             }
             // An amendment repeats the order's status. One that brings a late payment to a cancelled order is no second cancel.

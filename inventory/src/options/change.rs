@@ -16,7 +16,6 @@ pub struct Former {
     /// The buyer's name.
     pub buyer: Box<str>,
     /// SKUs and units.
-    #[serde(deserialize_with = "crate::cautious::list")]
     pub lines: OrderLines,
     /// The seats of the order's lines.
     pub seats: Seats,

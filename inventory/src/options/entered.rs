@@ -84,6 +84,6 @@ impl OrderOptions {
 
     /// The rules that the order may pass. None unless staff enter it.
     pub fn passes(&self) -> Passes {
-        self.entered().map(|entered| entered.passes).unwrap_or_default()
+        self.entered().map_or_default(|entered| entered.passes)
     }
 }

@@ -37,7 +37,7 @@ pub enum OrderOption {
     /// history records the name from [`Level::L12_CHAINS`] on.
     Presale(Arc<str>),
     /// The goods for which a buyer joins the line of a sale: 1 to [`MAX_CHOICES`], each once.
-    Choices(#[serde(deserialize_with = "crate::cautious::list")] Choices),
+    Choices(Choices),
     /// Lets a full or partial cancel work however old the order is. If the state has forgotten the order, `apply` trusts `status` and
     /// the order content in the request.
     Forgotten {

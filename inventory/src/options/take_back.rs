@@ -14,7 +14,6 @@ pub struct TakeBack {
     /// The order's [`Entered::import`](crate::Entered::import).
     pub import: KeyHash,
     /// The units that the order has brought to goods and sales, less those written off since. Each SKU appears once.
-    #[serde(deserialize_with = "crate::cautious::list")]
     pub units: OrderLines,
     /// The seats that the order has unblocked. Each map appears once, with ascending seats.
     pub seats: Seats,

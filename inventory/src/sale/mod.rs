@@ -30,10 +30,10 @@ pub use refusal::*;
 use crate::{OrderLine, SkuId};
 
 /// A SKU, followed by the sales above it.
-pub type Path = SmallVec<[SkuId; MAX_PATH]>;
+pub type Path = SmallVec<SkuId, MAX_PATH>;
 
 /// The goods that a place in a sale's waiting line asks for, most preferred first.
-pub type Choices = SmallVec<[SkuId; MAX_CHOICES]>;
+pub type Choices = SmallVec<SkuId, MAX_CHOICES>;
 
 /// Returns the order lines in `written`, followed by one implied line for each sale above them. `sale_of` gives the sale that a SKU
 /// belongs to.

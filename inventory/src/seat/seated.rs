@@ -9,7 +9,7 @@ use super::{Journey, Seat};
 use crate::{Applied, Event, EventKind, OrderOption, OrderRef, SkuId};
 
 /// The seats of one order line, ascending.
-pub type SeatList = SmallVec<[Seat; 4]>;
+pub type SeatList = SmallVec<Seat, 4>;
 
 /// The seats of an order: one item for each line that has a map, in the order of the lines.
 pub type Seats = Arc<[Seated]>;
@@ -24,7 +24,6 @@ pub struct SeatPreference {
     pub journey: Option<Journey>,
     /// One chosen seat for each unit. If empty, an order gets the best available seats, and a return gives back the order line's last
     /// ones.
-    #[serde(deserialize_with = "crate::cautious::list")]
     pub seats: SeatList,
     /// Whether the buyer accepts the closest free seats if none are side by side.
     pub apart: bool,
@@ -40,7 +39,6 @@ pub struct Seated {
     /// The legs for which the seats are taken.
     pub journey: Journey,
     /// One seat for each unit.
-    #[serde(deserialize_with = "crate::cautious::list")]
     pub seats: SeatList,
 }
 

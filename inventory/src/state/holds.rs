@@ -37,8 +37,8 @@ impl Inventory {
     /// The hold of each of these orders, if it is live. Faster than [`order`](Self::order) for each, because the cache misses overlap.
     pub fn live_holds<'a>(&'a self, orders: &'a [OrderRef]) -> impl Iterator<Item = Option<LiveHold<'a>>> {
         orders.chunks(STEPS_AHEAD).flat_map(move |orders| {
-            let packed: SmallVec<[Packed; STEPS_AHEAD]> = orders.iter().copied().filter_map(Packed::try_new).collect();
-            let holds: SmallVec<[&Hold; STEPS_AHEAD]> = self.held.fetch(&packed).map(|rest| &rest[0].1).collect();
+            let packed: SmallVec<Packed, STEPS_AHEAD> = orders.iter().copied().filter_map(Packed::try_new).collect();
+            let holds: SmallVec<&Hold, STEPS_AHEAD> = self.held.fetch(&packed).map(|rest| &rest[0].1).collect();
             HeldOrder::prefetch(&holds);
             orders.iter().map(move |order| self.live_hold(Packed::try_new(*order)?))
         })

@@ -154,7 +154,7 @@ impl Failure {
                 } else if problem.kind() == Some(ProblemType::NotFound) {
                     format!(" {CHECK_ADMIN}")
                 } else {
-                    advice::of(problem).map(|advice| format!(" {advice}")).unwrap_or_default()
+                    advice::of(problem).map_or_default(|advice| format!(" {advice}"))
                 };
                 format!("refused, {name}: {}{way_out}", problem.detail)
             }

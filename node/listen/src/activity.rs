@@ -161,7 +161,7 @@ impl Activity {
     fn set(&self, state: ConnectionState) -> bool {
         // A working connection is never evicted, so it needs no timestamp. That saves each order a clock read.
         let since = if state == ConnectionState::Working { 0 } else { u64::try_from(self.epoch.elapsed().as_micros()).unwrap_or(0) };
-        self.word.fetch_update(Relaxed, Relaxed, |word| (word != EVICTED).then_some(since << STATE_BITS | state as u64)).is_ok()
+        self.word.try_update(Relaxed, Relaxed, |word| (word != EVICTED).then_some(since << STATE_BITS | state as u64)).is_ok()
     }
 
     fn note(&self, role: Role) {

@@ -68,7 +68,7 @@ impl Claim {
             return Ok(());
         }
         let Account { max_bytes, used_bytes, refusals } = &*self.account;
-        if used_bytes.fetch_update(Relaxed, Relaxed, |used| used.checked_add(bytes - held).filter(|sum| sum <= max_bytes)).is_err() {
+        if used_bytes.try_update(Relaxed, Relaxed, |used| used.checked_add(bytes - held).filter(|sum| sum <= max_bytes)).is_err() {
             refusals.fetch_add(1, Relaxed);
             return Err(MemoryFull);
         }

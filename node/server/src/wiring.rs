@@ -97,7 +97,7 @@ pub(crate) fn raft_config(options: &ServeOptions, listener: PeerListener) -> Raf
         params: config.params(),
         founding_level: options.founding_level,
         cluster_name: config.cluster.name.clone(),
-        cluster_secret: config.cluster.secret.as_ref().map(|secret| secret.reveal().to_owned()).unwrap_or_default(),
+        cluster_secret: config.cluster.secret.as_ref().map_or_default(|secret| secret.reveal().to_owned()),
         other_secret: config.cluster.other_secret.as_ref().map(|secret| secret.reveal().to_owned()),
         // Releases without TLS reject the key `access.required`, so no member that shares this configuration runs such a release.
         tls_only: config.access.required,

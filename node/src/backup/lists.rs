@@ -185,7 +185,7 @@ fn change_rows(state: &Inventory, later: &LaterOrders) -> impl Iterator<Item = R
 
 fn stock_row(state: &Inventory, change: &'static str, sku: SkuId, sum: &StockSum) -> Row {
     let name = state.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str()).to_owned();
-    let seats = state.seating(sku).map(|seating| seating.names(&sum.seats)).unwrap_or_default();
+    let seats = state.seating(sku).map_or_default(|seating| seating.names(&sum.seats));
     let (at, units) = (Cell::Time(Time(sum.since.0)), Cell::Number(sum.units));
     vec![Cell::Empty, Cell::text(change), at, Cell::Empty, Cell::text(name), units, Cell::text(name_list(&seats))]
 }

@@ -90,7 +90,7 @@ fn name(command: &Command) -> &str {
 }
 
 fn about(command: &Command) -> String {
-    command.get_about().map(ToString::to_string).unwrap_or_default()
+    command.get_about().map_or_default(ToString::to_string)
 }
 
 fn usage(command: &Command) -> String {
@@ -135,7 +135,7 @@ fn table<'a>(page: &mut String, args: impl Iterator<Item = &'a Arg>) {
 }
 
 fn meaning(arg: &Arg) -> String {
-    let mut text = sentence(&arg.get_help().map(ToString::to_string).unwrap_or_default());
+    let mut text = sentence(&arg.get_help().map_or_default(ToString::to_string));
     let defaults: Vec<String> = arg.get_default_values().iter().map(|value| code(&value.to_string_lossy())).collect();
     if arg.get_action().takes_values() && !defaults.is_empty() {
         text.extend([" Default: ", &defaults.join(", "), "."]);

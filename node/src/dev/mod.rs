@@ -233,7 +233,7 @@ fn report_end(layout: &Layout, ended: &Ended, restart: bool) -> Result<(), Failu
         "it cannot be started again as it is".to_owned()
     } else {
         let (config, data) = (layout.config_file(), layout.data(node));
-        let bind = layout.bind_host.map(|host| format!(" --bind-host {host}")).unwrap_or_default();
+        let bind = layout.bind_host.map_or_default(|host| format!(" --bind-host {host}"));
         format!("start it again with: holdfast serve --config {} --node {node} --data {}{bind}", config.display(), data.display())
     };
     report(&format!("node {node} ended ({how}); {next}"))

@@ -61,7 +61,7 @@ impl<'a> Node<'a> {
     pub(super) fn update(&mut self, top: &Top<'_>, members: &[Member], lists_members: bool, life: Life) -> Result<(), Failure> {
         let (node, pair) = (self.member.id, self.next_certificate(top, life)?);
         let config = lists_members.then(|| edit::with_members(&self.installed.config, members)).transpose()?;
-        let authorities = Some(top.authorities()?).filter(|_| self.installed.authorities.is_empty());
+        let authorities = self.installed.authorities.is_empty().then_some(top.authorities()?);
         let certificate = pair.as_ref().map(|pair| pair.certificate.clone());
         let key = pair.as_ref().map(|pair| pair.key.clone());
         if config.is_some() || certificate.is_some() || authorities.is_some() {

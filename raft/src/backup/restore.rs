@@ -66,7 +66,7 @@ impl Backup {
     /// Writes the data directories of the founders of `new`. `file` must read the same backup file (for a folder, its base) a second time,
     /// from the first byte. Everything is durable when this returns. After an error the directories must be discarded. Blocks.
     pub fn restore(mut self, file: impl Read, new: &NewCluster) -> Result<Restored, BackupError> {
-        let taken = Some(self.manifest.clock).filter(|_| !new.reset_time && !self.is_ahead_of(new.now));
+        let taken = (!new.reset_time && !self.is_ahead_of(new.now)).then_some(self.manifest.clock);
         let index = leap::first_index(self.manifest.index, taken, new.now).ok_or(BackupError::IndexTooHigh)?;
         let roster = self.found(new)?;
         let histories = new.founders.iter().map(|founder| founder.data.orders()).collect::<Result<Vec<_>, _>>()?;

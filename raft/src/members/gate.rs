@@ -180,7 +180,7 @@ impl Gate {
     fn refusal(&self, error: &AdmitError) -> Option<Refusal> {
         match error {
             AdmitError::OlderCopy { .. } => Some(Refusal::OlderCopy),
-            AdmitError::UnknownDisk { .. } => Some(Refusal::UnknownDisk).filter(|_| !planted::is(Planted::BelieveAnyDisk)),
+            AdmitError::UnknownDisk { .. } => (!planted::is(Planted::BelieveAnyDisk)).then_some(Refusal::UnknownDisk),
             AdmitError::Removed { .. } => Some(Refusal::Removed),
             AdmitError::Io(error) => {
                 self.alarm.fault(format!("cannot record a peer: {error}"));

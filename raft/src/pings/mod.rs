@@ -117,7 +117,7 @@ impl Pings {
     }
 
     fn address(&self, peer: u64) -> String {
-        self.members().get_node(&peer).map(|node| node.peer.clone()).unwrap_or_default()
+        self.members().get_node(&peer).map_or_default(|node| node.peer.clone())
     }
 
     fn targets(&self) -> Vec<u64> {

@@ -147,7 +147,7 @@ impl Map {
         let bits = inventory.seat_map(self.seating.map, journey);
         let differs = |seat: &Seat| bits.as_ref().is_none_or(|bits| !agrees(bits, *seat));
         let Some(seat) = (0..self.seating.plan.seat_count()).map(Seat).find(differs) else { return Ok(()) };
-        let ends = self.seating.ends(journey).map(|(from, to)| format!(" from {from} to {to}")).unwrap_or_default();
+        let ends = self.seating.ends(journey).map_or_default(|(from, to)| format!(" from {from} to {to}"));
         Err(self.fault(seat, &format!("is not free, held, sold or blocked{ends} in it as it is in the state")))
     }
 

@@ -77,7 +77,7 @@ impl Peers {
             None => BTreeMap::new(),
             Some(body) => codec::decode(&body).map_err(|e| OpenError::Damaged { path: file.path().to_owned(), reason: e.to_string() })?,
         };
-        let members = roster.map(|roster| roster.members.clone()).unwrap_or_default();
+        let members = roster.map_or_default(|roster| roster.members.clone());
         Ok(Self { file, known: Mutex::new(Known { members, removed: BTreeSet::new(), starts }), recording: Mutex::default() })
     }
 

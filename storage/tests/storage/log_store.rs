@@ -332,5 +332,5 @@ fn looking_at_a_log_writes_nothing() {
     append_and_wait(&started(root.path()).log().unwrap(), vec![record(0, 100)]);
     let before = files();
     assert_eq!(started(root.path()).log().unwrap().read(0, 1, 0).unwrap().len(), 1);
-    assert!(before == files());
+    assert_eq!(before, files());
 }

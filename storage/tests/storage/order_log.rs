@@ -288,7 +288,7 @@ fn missing_pages_come_from_a_peer_piece_by_piece_and_newer_statuses_stay() {
     assert_eq!(list_all(&late, Query { skus: vec![SkuId(1)], limit: 99, ..Query::default() }).len(), 14 * 50);
     assert_eq!(late.order(at(15, 0)).unwrap().unwrap().status.status, Status::Cancelled);
     assert_eq!(late.order(at(15, 1)).unwrap().unwrap().status.status, Status::Confirmed);
-    assert!(late.events((LogIndex(0), 0), usize::MAX).unwrap() == full.events((LogIndex(0), 0), usize::MAX).unwrap());
+    assert_eq!(late.events((LogIndex(0), 0), usize::MAX).unwrap(), full.events((LogIndex(0), 0), usize::MAX).unwrap());
 }
 
 #[test]

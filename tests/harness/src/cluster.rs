@@ -72,7 +72,7 @@ impl Cluster {
     pub fn prepare(_turn: &Turn, options: ClusterOptions) -> Result<Cluster> {
         let dir = TempDir::with_prefix("holdfast-test-")?;
         let addresses = ports::free(3 * usize::try_from(options.nodes)?)?;
-        let members: Vec<Member> = (1..).zip(addresses.chunks_exact(3)).map(|(id, local)| starts::member(&options, id, local)).collect();
+        let members: Vec<Member> = (1..).zip(addresses.as_chunks::<3>().0).map(|(id, local)| starts::member(&options, id, local)).collect();
         std::fs::write(dir.path().join("cluster.toml"), options.cluster_file(&members))?;
         let running = members.iter().map(|_| None).collect();
         Ok(Cluster { options, dir, members, running, joins: BTreeMap::new(), ended: false, turn: None })

@@ -88,7 +88,7 @@ pub async fn ask(cluster: &Cluster, id: u64, args: &[&str]) -> Result<Said> {
 /// The same for a line of words, in the directory of the cluster, with this key and with time for a change of members or a restore.
 pub async fn enter(cluster: &Cluster, id: u64, key: &str, line: &str) -> Result<Said> {
     let mut command = against(&cluster.options().program, &[cluster.node(id)], &line.split(' ').collect::<Vec<_>>());
-    command.current_dir(cluster.dir()).envs(Some(("HOLDFAST_KEY", key)).filter(|_| !key.is_empty()));
+    command.current_dir(cluster.dir()).envs((!key.is_empty()).then_some(("HOLDFAST_KEY", key)));
     run_within(command, READY_WITHIN).await
 }
 

@@ -61,7 +61,7 @@ pub async fn read(admin: SocketAddr, sku: &str) -> Result<Vec<Entry>> {
     let mut connection = Connection::to(admin);
     let (mut entries, mut cursor) = (Vec::new(), None::<String>);
     loop {
-        let from = cursor.as_ref().map(|cursor| format!("&cursor={}", escaped(cursor))).unwrap_or_default();
+        let from = cursor.as_ref().map_or_default(|cursor| format!("&cursor={}", escaped(cursor)));
         let path = format!("/v1/orders?sku={sku}&limit={LEDGER_PAGE}{from}");
         let page = http::read(&mut connection, &path).await?;
         let orders = page["orders"].as_array().context("a page without orders")?;

@@ -59,7 +59,7 @@ pub fn status(id: u32, field: &str) -> Option<String> {
 
 /// The fields behind its name, which may hold spaces and brackets.
 fn stat(id: u32) -> String {
-    read(id, "stat").rsplit_once(") ").map(|(_, rest)| rest.to_owned()).unwrap_or_default()
+    read(id, "stat").rsplit_once(") ").map_or_default(|(_, rest)| rest.to_owned())
 }
 
 fn read(id: u32, file: &str) -> String {

@@ -111,7 +111,7 @@ impl World {
     pub(super) fn some_lines(&mut self) -> OrderLines {
         let first = self.any_goods();
         let units = |world: &mut Self| u32::try_from(world.random.between(1, world.plan.most_units)).unwrap_or(1);
-        let mut lines = OrderLines::from_slice(&[OrderLine { sku: first, units: units(self) }]);
+        let mut lines = OrderLines::from([OrderLine { sku: first, units: units(self) }]);
         let second = self.any_goods();
         if second != first && self.random.chance(400) {
             lines.push(OrderLine { sku: second, units: units(self) });
@@ -272,7 +272,7 @@ impl World {
 
     /// One buyer, one unit, one order.
     pub(super) fn ask_one(&mut self, at: usize, sku: SkuId, key: &str) -> Option<usize> {
-        let lines = OrderLines::from_slice(&[OrderLine { sku, units: 1 }]);
+        let lines = OrderLines::from([OrderLine { sku, units: 1 }]);
         self.ask(at, Wish::Order { key: key.into(), buyer: format!("buyer-of-{key}"), lines, terms: Terms::at_once() })
     }
 

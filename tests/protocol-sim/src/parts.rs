@@ -132,7 +132,7 @@ impl Court<'_> {
 
     fn lines_at(&self, attempt: &Attempt, index: LogIndex) -> &[(LogIndex, OrderLines)] {
         let sold = attempt.wish.order().and_then(|order| self.ledger.orders.get(&order));
-        sold.map(|sold| sold.lines_at(index)).unwrap_or_default()
+        sold.map_or_default(|sold| sold.lines_at(index))
     }
 
     /// The returns that were made under the key of an attempt.

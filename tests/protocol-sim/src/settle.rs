@@ -225,7 +225,7 @@ impl World {
         terms.options.set_seat_preferences(leg.map(|leg| SeatPreference { sku, journey: Some(leg), seats: SeatList::new(), apart: true }));
         let most = if leg.is_some() { MAX_PARTY } else { self.plan.params.max_line_units };
         let units = u32::try_from(units.min(u64::from(most))).unwrap_or(u32::MAX);
-        let lines = OrderLines::from_slice(&[OrderLine { sku, units }]);
+        let lines = OrderLines::from([OrderLine { sku, units }]);
         let attempt = self.ask(at, Wish::Order { key: key.into(), buyer: format!("buyer-of-{key}"), lines, terms })?;
         self.await_answer(attempt)
     }

@@ -389,7 +389,7 @@ impl Court<'_> {
 
     fn had_status(&self, attempt: &Attempt, index: LogIndex, is: impl Fn(Status) -> bool) -> Checked {
         let Some(order) = attempt.wish.order() else { return Ok(()) };
-        let statuses = self.ledger.orders.get(&order).map(|sold| sold.statuses_at(index)).unwrap_or_default();
+        let statuses = self.ledger.orders.get(&order).map_or_default(|sold| sold.statuses_at(index));
         hold!(HonestRefusal, statuses.iter().any(|(_, status)| is(*status)), "{order} is refused a step at {index}: {statuses:?}");
         Ok(())
     }

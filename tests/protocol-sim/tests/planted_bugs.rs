@@ -180,7 +180,7 @@ fn search_by_oracle(bug: Planted, named: &[Judged]) -> bool {
     sim::plant(Some(bug));
     for seed in first_for_the_oracle(bug)..first_for_the_oracle(bug) + SEEDS {
         let judgement = sim::judged_by_oracle_alone(seed);
-        let told = judgement.map(|judgement| judgement.violations).unwrap_or_default();
+        let told = judgement.map_or_default(|judgement| judgement.violations);
         if let Some(violation) = told.into_iter().find(|violation| named.contains(&violation.invariant)) {
             println!("{bug:?} → seed {seed} → the oracle: {:?}: {}", violation.invariant, violation.told);
             return true;

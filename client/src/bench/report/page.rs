@@ -40,7 +40,7 @@ fn write_page(page: &mut String, report: &Report, tables: &[(&str, Table)]) -> s
         report.cores
     )?;
     if let Some(plateau) = report.plateau {
-        let at = plateau.connections.map(|connections| format!(", reached with {connections} connections")).unwrap_or_default();
+        let at = plateau.connections.map_or_default(|connections| format!(", reached with {connections} connections"));
         writeln!(page, "<p>Plateau: {:.0} orders/s{at}.</p>", plateau.per_second)?;
     }
     if report.interrupted {

@@ -95,13 +95,13 @@ impl Inventory {
     fn fetch_for_confirms(&self, requests: &[Request<'_>]) {
         let of_confirm =
             |request: &Request<'_>| if let Request::Confirm(step) = request.bare() { Packed::try_new(step.order) } else { None };
-        let orders: SmallVec<[Packed; STEPS_AHEAD]> = requests.iter().filter_map(of_confirm).collect();
+        let orders: SmallVec<Packed, STEPS_AHEAD> = requests.iter().filter_map(of_confirm).collect();
         if orders.len() < 2 {
             return;
         }
         // A confirm removes a hold and below level 13 inserts a payment. Both shift the records that follow in the same page of their
         // table, so prefetch those records too.
-        let holds: SmallVec<[&Hold; STEPS_AHEAD]> =
+        let holds: SmallVec<&Hold, STEPS_AHEAD> =
             self.held.fetch(&orders).inspect(|rest| prefetch_all(rest)).map(|rest| &rest[0].1).collect();
         if self.level < Level::PAYMENT_IN_RECORD {
             self.payments.fetch(&orders).for_each(prefetch_all);

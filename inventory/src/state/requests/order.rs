@@ -203,7 +203,7 @@ impl Inventory {
         let order = Order {
             at: OrderRef { index, position: cx.next_position() },
             buyer: buyer.into(),
-            lines: OrderLines::from_slice(lines),
+            lines: OrderLines::from(lines.as_slice()),
             created: cx.clock,
             node: proposer.node,
             key: decision.key,

@@ -76,7 +76,7 @@ impl Inventory {
 
     /// Adds a SKU to the index of `sale` and of all sales above it, or removes it if `is_in` is false.
     pub(super) fn note_in_sale(&mut self, sku: SkuId, sale: Option<SkuId>, is_in: bool) {
-        for sale in sale.map(|sale| self.path(sale)).unwrap_or_default() {
+        for sale in sale.map_or_default(|sale| self.path(sale)) {
             let sales = Arc::make_mut(&mut self.sales.under);
             let under = Arc::make_mut(sales.entry(sale).or_default());
             match under.binary_search(&sku) {

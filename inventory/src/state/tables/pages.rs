@@ -10,7 +10,7 @@
 use std::collections::VecDeque;
 use std::hint::select_unpredictable;
 
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::Shared;
 use crate::state::hashing::{StateHash, record_hash};
@@ -69,7 +69,7 @@ impl<V: Clone + StateHash> Pages<V> {
     ///
     /// Each step of a binary search is a cache miss. This function interleaves the steps of all searches, so that their misses overlap.
     pub(in crate::state) fn fetch(&self, orders: &[Packed]) -> impl Iterator<Item = &[(Packed, V)]> + use<'_, V> {
-        let mut numbers: SmallVec<[usize; STEPS_AHEAD]> = smallvec![0; orders.len()];
+        let mut numbers: SmallVec<usize, STEPS_AHEAD> = std::iter::repeat_n(0, orders.len()).collect();
         let mut count = self.by_first.len();
         while count > 1 {
             for (at, number) in orders.iter().zip(&mut numbers) {
@@ -79,7 +79,7 @@ impl<V: Clone + StateHash> Pages<V> {
             count -= count / 2;
         }
         let pages = orders.iter().zip(numbers).filter_map(|(at, number)| Some((*at, self.by_first.get(number)?)));
-        let mut searches: SmallVec<[_; STEPS_AHEAD]> =
+        let mut searches: SmallVec<_, STEPS_AHEAD> =
             pages.filter(|(at, (key, _))| key <= at).map(|(at, (_, page))| (at, page.as_slice(), 0, page.len())).collect();
         for _ in 0..PAGE_RECORDS.ilog2() {
             for (at, page, first, count) in &mut searches {

@@ -51,7 +51,7 @@ pub struct Sku {
     /// Units of confirmed orders.
     pub confirmed: u64,
     /// The slices of nodes, ascending by session.
-    pub slices: SmallVec<[Slice; 4]>,
+    pub slices: SmallVec<Slice, 4>,
     /// Last entry that changed the SKU.
     pub changed_at: LogIndex,
     /// Whether the SKU was removed or retired. Its record is then kept so that history can resolve its id to a name.
@@ -84,8 +84,7 @@ struct SkuV1 {
     pool: u64,
     held: u64,
     confirmed: u64,
-    #[serde(deserialize_with = "crate::cautious::list")]
-    slices: SmallVec<[Slice; 4]>,
+    slices: SmallVec<Slice, 4>,
     changed_at: LogIndex,
     #[serde(skip)]
     removed: bool,

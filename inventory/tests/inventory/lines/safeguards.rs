@@ -150,7 +150,7 @@ fn the_record_follows_an_order_through_a_late_confirm_a_part_and_a_cancel_after_
     world.tick_at(2_000);
     assert_eq!((world.mark(0).fate, world.board().shortest_offer), (Some(Fate::Expired), Some(Millis(100))));
     world.request(1, Request::Confirm(world.step(offer, true)));
-    let lines = OrderLines::from_slice(&[OrderLine { sku: SKU, units: 1 }]);
+    let lines = OrderLines::from([OrderLine { sku: SKU, units: 1 }]);
     let part = Part { step: world.step(offer, true), caller: "".into(), key: "k".into(), lines };
     world.request(1, Request::CancelPart(Box::new(part)));
     assert_eq!(world.mark(0), Mark { fate: Some(Fate::Paid), by: None, changed_by: Some(Party::Shop) });

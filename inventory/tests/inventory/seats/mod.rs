@@ -204,7 +204,7 @@ impl Venue {
     }
 
     pub(crate) fn seats_of(&self, order: OrderRef) -> Vec<u32> {
-        self.seats.get(&order).map(|seats| numbers(seats)).unwrap_or_default()
+        self.seats.get(&order).map_or_default(|seats| numbers(seats))
     }
 
     /// Builds a request of the given `kind`, such as a confirm, that carries the order's content and seats. A cancel is built so that it

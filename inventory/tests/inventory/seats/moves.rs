@@ -76,7 +76,7 @@ pub(super) fn any_move() -> impl Strategy<Value = Move> {
 
 impl Model {
     fn own(&self, old: Option<usize>) -> Vec<u32> {
-        old.map(|at| self.orders[at].lines.concat()).unwrap_or_default()
+        old.map_or_default(|at| self.orders[at].lines.concat())
     }
 
     fn asked(&self, wanted: &Move, old: Option<usize>) -> Asked {

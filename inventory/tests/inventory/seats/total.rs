@@ -118,7 +118,7 @@ fn told(venue: &Venue, at: Index, lie: Lie) -> Option<(Transition<'static>, Vec<
     let order = *orders.get(at.index(orders.len().max(1)))?;
     let told = if let Lie::Of(other) = &lie { *other.get(&orders) } else { order };
     let mut step = Transition { order, ..venue.world.step(told, true) };
-    let mut seats = venue.seats.get(&told).map(|seats| seats.to_vec()).unwrap_or_default();
+    let mut seats = venue.seats.get(&told).map_or_default(|seats| seats.to_vec());
     match (lie, seats.first_mut()) {
         (Lie::NoSeats, _) => seats.clear(),
         (Lie::Seats(others), Some(first)) => first.seats = others,

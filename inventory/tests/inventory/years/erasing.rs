@@ -128,7 +128,7 @@ fn the_tickets_of_a_buyer_in_one_line_go_together_whichever_is_listed() {
 
 #[test]
 pub(super) fn no_event_of_an_erased_order_keeps_a_text_or_a_hash_of_its_buyer() {
-    let (hash, lines) = (u128::from_le_bytes(*b"the buyer's hash"), OrderLines::from_slice(&[OrderLine { sku: SkuId(0), units: 1 }]));
+    let (hash, lines) = (u128::from_le_bytes(*b"the buyer's hash"), OrderLines::from([OrderLine { sku: SkuId(0), units: 1 }]));
     let events = |order: OrderRef| {
         let (status, key) = (Status::Confirmed, KeyHash(hash));
         let content =

@@ -36,7 +36,7 @@ fn partial_returns_of_tokens_end_first_and_all_have_room_again_when_their_keys_a
                 step,
                 caller: "".into(),
                 key: format!("{name}-{unit}").into(),
-                lines: OrderLines::from_slice(&[OrderLine { sku, units: 1 }]),
+                lines: OrderLines::from([OrderLine { sku, units: 1 }]),
             };
             Request::ReleasePart(Box::new(part)).with(OrderOption::By(by.clone()).into())
         };

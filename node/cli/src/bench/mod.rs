@@ -278,7 +278,7 @@ fn unwritten(file: &Path, error: &io::Error) -> Failure {
 
 fn show(report: &Report, tables: &[(&str, Table)]) -> Result<(), Failure> {
     if let Some(plateau) = report.plateau {
-        let at = plateau.connections.map(|connections| format!(" with {connections} connections")).unwrap_or_default();
+        let at = plateau.connections.map_or_default(|connections| format!(" with {connections} connections"));
         output::line(&format!("plateau: {:.0} orders/s{at}", plateau.per_second))?;
     }
     for (_, table) in tables {

@@ -42,7 +42,7 @@ pub(super) fn counts(examined: &Examined, has_choices: bool) -> Vec<(&'static st
         let each: Vec<_> = counts.iter().map(|count| format!("{} {}", count.tickets, words(count.fate, count.by, has_choices))).collect();
         (!each.is_empty()).then(|| each.join(", "))
     };
-    let shortest = examined.shortest_offer_ms.map(|ms| format!("; each could wait at least {ms} ms")).unwrap_or_default();
+    let shortest = examined.shortest_offer_ms.map_or_default(|ms| format!("; each could wait at least {ms} ms"));
     let offers = listed(&examined.offers).map(|offers| ("offers", offers + &shortest));
     let exchanges = (!examined.exchanges.is_empty()).then(|| ("exchanged", tickets(examined.exchanges.iter().map(|told| told.ticket))));
     offers.into_iter().chain(exchanges).chain(listed(&examined.passes).map(|passes| ("passed", passes))).collect()

@@ -16,7 +16,7 @@ pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
     }
     let board = &shown.board;
     let hold = board.offer_ttl_ms.map_or_else(|| "as the SKU says".to_owned(), |ms| format!("for {ms} ms"));
-    let pace = board.per_second.map(|places| format!(", {places} a second")).unwrap_or_default();
+    let pace = board.per_second.map_or_default(|places| format!(", {places} a second"));
     let mut fields = vec![
         ("sku", board.sku.clone()),
         ("order", board.order.to_string()),
@@ -99,7 +99,7 @@ pub(super) fn status(shown: &LinePlace) -> String {
 
 /// The choices of a place, best first, and the one that it got.
 pub(super) fn choices(shown: &LinePlace) -> String {
-    let got = shown.goods.as_ref().map(|goods| format!("; got {}", word(goods))).unwrap_or_default();
+    let got = shown.goods.as_ref().map_or_default(|goods| format!("; got {}", word(goods)));
     shown.choices.iter().map(|choice| word(choice)).collect::<Vec<_>>().join(" ") + &got
 }
 

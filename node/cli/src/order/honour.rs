@@ -103,7 +103,7 @@ pub(crate) async fn point_to_expired(endpoints: &Endpoints, buyer: &str, payment
 async fn newest_orders(endpoints: &Endpoints, buyer: &str, status: OrderStatus) -> Result<Vec<OrderInfo>, Failure> {
     let mut query = OrderSearch::default();
     (query.buyer, query.status) = (Some(buyer.to_owned()), Some(status));
-    Ok(endpoints.glancing_client()?.search_orders(&query).await.map(|page| page.orders).unwrap_or_default())
+    Ok(endpoints.glancing_client()?.search_orders(&query).await.map_or_default(|page| page.orders))
 }
 
 fn ask_to_enter(endpoints: &Endpoints) -> Result<(), Failure> {

@@ -9,7 +9,7 @@ use crate::{output, seats};
 
 /// Prints an order as text, with the refund that the call has made due.
 pub(crate) fn show(order: &OrderInfo) -> Result<(), Failure> {
-    with_refunds(order, order.refund.as_deref().map(std::slice::from_ref).unwrap_or_default())
+    with_refunds(order, order.refund.as_deref().map_or_default(std::slice::from_ref))
 }
 
 pub(super) fn with_refunds(order: &OrderInfo, refunds: &[RefundRecord]) -> Result<(), Failure> {

@@ -24,7 +24,7 @@ fn choose(url: &Uri, proxy: &str, exceptions: &str) -> Result<Option<Intercept>,
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
     // Never proxy a loopback address: the proxy would connect to itself.
     let is_local = host.eq_ignore_ascii_case("localhost") || host.parse().is_ok_and(|address: IpAddr| address.is_loopback());
-    let through = |proxy: &str| Matcher::builder().https(proxy).no(exceptions).build().intercept(url);
+    let through = |proxy: &str| Matcher::builder().https(proxy).no(exceptions).build_lossy().intercept(url);
     // `through` returns `None` both if `url` needs no proxy and if the proxy's address is invalid. To tell these cases apart, first call it
     // with a dummy address that is valid.
     if is_local || through("http://proxy").is_none() {

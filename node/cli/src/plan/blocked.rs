@@ -47,7 +47,7 @@ impl Blocked {
     /// The suggestion to use `--blocked`, for the end of the note about omitted seats.
     pub(super) fn advice(&self) -> String {
         let advice = |status: &String| format!(" If those with {} are sold or kept back, add --blocked {}.", shown(status), word(status));
-        self.other_status.as_ref().filter(|_| !self.is_left_out).map(advice).unwrap_or_default()
+        self.other_status.as_ref().filter(|_| !self.is_left_out).map_or_default(advice)
     }
 
     /// Assigns the blocked seats to their categories, and returns a note about them. Fails if a value of `--blocked` matches no seat: it is

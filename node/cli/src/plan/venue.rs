@@ -165,8 +165,8 @@ impl Fault {
 
 impl Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let location = self.location.map(|location| format!("{location}: ")).unwrap_or_default();
-        let first = self.first.map(|location| format!(", first in {location}")).unwrap_or_default();
+        let location = self.location.map_or_default(|location| format!("{location}: "));
+        let first = self.first.map_or_default(|location| format!(", first in {location}"));
         write!(f, "{location}{}{first}", self.reason)
     }
 }

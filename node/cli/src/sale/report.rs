@@ -104,14 +104,14 @@ fn outcomes(SaleReport { total, rush, holds, payment, channels, line, .. }: &Sal
             "import" => "imported",
             _ => "public sale",
         };
-        let which = channel.presale.as_ref().map(|name| format!(" ({name})")).unwrap_or_default();
+        let which = channel.presale.as_ref().map_or_default(|name| format!(" ({name})"));
         fields.push((name, format!("{} in {}{which}", counted(channel.units, "unit"), counted(channel.orders, "order"))));
     }
     if total.returned > 0 || total.changed != 0 {
         fields.push(("afterwards", format!("{} returned, {:+} by changes of orders", counted(total.returned, "unit"), total.changed)));
     }
     if let Some(line) = line {
-        let drawn = line.drawn.map(|drawn| format!(", {drawn} in the draw")).unwrap_or_default();
+        let drawn = line.drawn.map_or_default(|drawn| format!(", {drawn} in the draw"));
         let ends = format!("{} paid, {} expired, {} released", line.paid, line.expired, line.released);
         fields.push(("line", format!("{} joined{drawn}, {} waiting, {} served: {ends}", line.joined, line.waiting, line.served)));
     }

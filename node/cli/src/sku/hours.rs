@@ -9,7 +9,7 @@ use crate::output::{self, or_dash, word};
 /// Prints each time on a line that begins with `label`.
 pub(super) fn note(label: &str, times: &[MovedTime]) {
     for time in times {
-        let presale = time.presale.as_ref().map(|name| format!("the presale {name} of ")).unwrap_or_default();
+        let presale = time.presale.as_ref().map_or_default(|name| format!("the presale {name} of "));
         let verb = if is_opening(time) { "opens" } else { "closes" };
         output::warning(&format!("{label}: {presale}{} {verb} at {} (before: {})", time.sku, time.after, or_dash(time.before)));
     }

@@ -89,7 +89,7 @@ fn drawn(plan: &Plan, map: &SeatMap) -> Vec<String> {
     let lines: Vec<_> = rows.into_iter().map(line).collect();
     let count = |wanted: State| states.iter().filter(|state| **state == wanted).count();
     let [free, taken, blocked] = [State::Free, State::Taken, State::Blocked].map(count);
-    let journey = map.from.as_ref().zip(map.to.as_ref()).map(|(from, to)| format!(" from {from} to {to}")).unwrap_or_default();
+    let journey = map.from.as_ref().zip(map.to.as_ref()).map_or_default(|(from, to)| format!(" from {from} to {to}"));
     let mut lines = output::table_lines(["ROW", "SEATS", "MAP"], &lines);
     lines.push(format!("{}{journey}: {free} free (.), {taken} held or sold (x), {blocked} blocked (#)", counted(map.seats.into(), "seat")));
     lines

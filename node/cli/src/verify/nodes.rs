@@ -206,7 +206,7 @@ impl Reports {
         let units = format!("every unit of {} SKUs is accounted for on {}, {agreement}", skus.len(), named(ids));
         let replaced = orders.filter(|orders| orders.replaced > 0);
         let replaced =
-            replaced.map(|orders| format!("; {} of them were replaced, and each names its successor", orders.replaced)).unwrap_or_default();
+            replaced.map_or_default(|orders| format!("; {} of them were replaced, and each names its successor", orders.replaced));
         Ok(Report {
             checked: format!("{} {checked}", named(ids)),
             first: None,
@@ -225,7 +225,7 @@ impl Reports {
                     format!("sound: {units}, and on their newest {} orders{replaced}", orders.total())
                 }
                 Some(orders) => {
-                    let begins = orders.begin.map(|begin| format!("; history begins at {begin}")).unwrap_or_default();
+                    let begins = orders.begin.map_or_default(|begin| format!("; history begins at {begin}"));
                     format!("sound: {units}, and on all {}{replaced}{begins}", counted(orders.total(), "order"))
                 }
                 None => {

@@ -27,12 +27,12 @@ impl Aside {
     }
 
     fn append(&self, line: &str) -> io::Result<()> {
-        let (mut file, mut last) = (self.file()?, [b'\n']);
+        let (mut file, mut last) = (self.file()?, *b"\n");
         // Start a new line if a full disk has truncated the last one.
         if let Some(end) = file.metadata()?.len().checked_sub(1) {
             file.read_exact_at(&mut last, end)?;
         }
-        file.write_all(format!("{}{line}\n", if last == [b'\n'] { "" } else { "\n" }).as_bytes())?;
+        file.write_all(format!("{}{line}\n", if last == *b"\n" { "" } else { "\n" }).as_bytes())?;
         file.sync_all()?;
         sync_folder(folder_of(&self.0))
     }

@@ -73,7 +73,7 @@ pub(super) fn read_url(text: &str) -> Result<Uri, BadUrl> {
     let url = text.trim().parse::<Uri>().ok().filter(|url| matches!(url.scheme_str(), Some("http" | "https")));
     // Refuse a URL with a password or an invalid port, because the HTTP client would silently ignore them.
     let is_plain = |url: &Uri| {
-        let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
+        let port = url.port().map_or_default(|port| format!(":{port}"));
         url.authority().is_some_and(|all| !all.host().is_empty() && all.as_str() == format!("{}{port}", all.host()))
     };
     url.filter(is_plain).ok_or(BadUrl)

@@ -130,7 +130,8 @@ async fn a_proxy_is_asked_for_a_tunnel_with_its_password() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     // The URL is plain http, so that the test needs no certificate. The fake proxy refuses the tunnel, so the host need not exist.
     let url = "http://receiver.invalid:8443/secret-path";
-    let proxy = Matcher::builder().all(format!("http://a:b@{}", listener.local_addr().unwrap())).build().intercept(&url.parse().unwrap());
+    let proxy =
+        Matcher::builder().all(format!("http://a:b@{}", listener.local_addr().unwrap())).build_lossy().intercept(&url.parse().unwrap());
     let event = holdfast_api::FeedEvent::from_json(feed(1, &["a"]).trim_start_matches("data:").as_bytes()).unwrap();
     let asked = async {
         let (mut lines, mut head) = (BufReader::new(listener.accept().await.unwrap().0).lines(), Vec::new());

@@ -58,5 +58,5 @@ async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value
 
 async fn changes<P: Port>(app: &App<P>) -> Vec<MemberChange> {
     let records = timeout(OVERVIEW_CHANGES_WITHIN, app.port.member_records()).await;
-    records.map(|records| records.pending.iter().map(members::change).collect()).unwrap_or_default()
+    records.map_or_default(|records| records.pending.iter().map(members::change).collect())
 }

@@ -328,7 +328,7 @@ fn write_order(
 async fn collected(response: Response) -> Kind {
     let (head, content) = response.into_parts();
     // Reading from memory cannot fail.
-    let body = content.collect().await.map(http_body_util::Collected::to_bytes).unwrap_or_default();
+    let body = content.collect().await.map_or_default(http_body_util::Collected::to_bytes);
     Kind::Other(Box::new(head), body)
 }
 

@@ -180,7 +180,7 @@ pub(super) fn reported<P: Port>(
 /// The record of the cancel at `at`, which follows it in the same entry. None if it names another buyer's payment: buyers read this event.
 fn refund_of<P: Port>(app: &App<P>, order: &core::Order, at: LogPosition) -> io::Result<Option<StoredRefund>> {
     let log = app.port.orders();
-    let refunds = log.order_history(order.at)?.map(|history| history.refunds).unwrap_or_default();
+    let refunds = log.order_history(order.at)?.map_or_default(|history| history.refunds);
     let Some(stored) = refunds.into_iter().find(|stored| stored.log_position.0 == at.0 && stored.log_position > at) else {
         return Ok(None);
     };

@@ -39,7 +39,7 @@ impl<P: Port> Caller<P> {
                 Reply::malformed_at("/max_hold_ttl_ms", detail).with(|problem| problem.limit = Some(now.0))
             }
             UpkeepRefusal::BuyerActive { order } => {
-                let id = self.id_codec().map(|id_codec| id_codec.order_id(order)).unwrap_or_default();
+                let id = self.id_codec().map_or_default(|id_codec| id_codec.order_id(order));
                 let detail = match key_gone_by(&self.port.inventory(), order) {
                     Some(Stamp(at)) => format!(
                         "The idempotency key of the buyer's order {id} is still remembered. Repeat the request at {} or later.",

@@ -32,7 +32,7 @@ pub(super) async fn is_listed<P: Port>(caller: &Caller<P>, order: OrderRef, paym
     let is_unnamed = payment.is_none() || !chain.has_any_payment(caller);
     let Some(last) = chain.newest().filter(|last| is_unnamed && last.status == Status::Cancelled) else { return Ok(false) };
     let (app, at) = (Arc::clone(caller), last.order.at);
-    let events = find::blocking(move || app.port.orders().order_history(at)).await?.map(|history| history.events).unwrap_or_default();
+    let events = find::blocking(move || app.port.orders().order_history(at)).await?.map_or_default(|history| history.events);
     let Some(cancel) = events.iter().find(|event| event.change == OrderChange::Status(Status::Cancelled)) else { return Ok(false) };
     Ok(match Ending::of(Status::Cancelled, &cancel.options) {
         Some(Ending::Cancelled) => covers(&caller.port.inventory(), &last.order.lines, cancel.log_position.0),

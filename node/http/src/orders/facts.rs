@@ -42,7 +42,7 @@ pub(super) fn of<P: Port>(
         note(&mut facts, status, Time(since.0));
         return Ok(facts);
     }
-    let events = app.port.orders().order_history(order.at)?.map(|order_history| order_history.events).unwrap_or_default();
+    let events = app.port.orders().order_history(order.at)?.map_or_default(|order_history| order_history.events);
     let mut last = status;
     for event in events.iter().filter(|event| event.log_position.0 <= index) {
         match event.change {

@@ -172,7 +172,7 @@ fn put_seats(out: &mut impl BufMut, seated: &Seated, seating: &Seating) {
 }
 
 fn put_options(out: &mut impl BufMut, view: &OrderView<'_>) {
-    let id = |order: &OrderRef| view.id_codec.map(|id_codec| id_codec.order_id(*order)).unwrap_or_default();
+    let id = |order: &OrderRef| view.id_codec.map_or_default(|id_codec| id_codec.order_id(*order));
     for option in view.options.iter() {
         match option {
             OrderOption::Reference(text) => put_text(out, b",\"reference\":\"", text),

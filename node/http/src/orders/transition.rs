@@ -339,7 +339,7 @@ pub(super) async fn settled<P: Port>(
         }
         other => other,
     };
-    let named = returned.map(|back| back.named).unwrap_or_default();
+    let named = returned.map_or_default(|back| back.named);
     Err(deadline.explain(seat_preferences::explain(&named, &answer, create::refused(caller, &answer))))
 }
 

@@ -34,7 +34,7 @@ impl FailureLog {
             Some(..FAILURES_LOGGED_A_SECOND) => Some(word + 1),
             _ => Some(none + 1),
         };
-        self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next).is_ok()
+        self.0.try_update(Ordering::Relaxed, Ordering::Relaxed, next).is_ok()
     }
 }
 

@@ -30,7 +30,7 @@ pub(super) fn read_on<P: Port>(app: &App<P>, job: &mut Job) -> io::Result<()> {
         if job.next == end || events.peek().is_none() && count > 1 {
             return Ok(());
         }
-        let annotation = || events.peek().map(|(_, _, next)| next.kind.annotation()).unwrap_or_default();
+        let annotation = || events.peek().map_or_default(|(_, _, next)| next.kind.annotation());
         job.count(app, stamp, event.kind, annotation)?;
     }
     job.next = match missing.iter().find(|range| range.through >= job.next.0) {

@@ -79,7 +79,7 @@ fn find<P: Port>(app: &App<P>, ids: impl Iterator<Item = SkuId>, query: &SkuQuer
 
 /// The `Link` header of the next page: the same query with the next cursor.
 fn next_link(query: &SkuQuery, limit: usize, cursor: &str) -> String {
-    let sale = query.sale.as_deref().map(|sale| format!("sale={}&", paths::encode(sale))).unwrap_or_default();
-    let kind = query.kind.map(|kind| format!("kind={kind}&")).unwrap_or_default();
+    let sale = query.sale.as_deref().map_or_default(|sale| format!("sale={}&", paths::encode(sale)));
+    let kind = query.kind.map_or_default(|kind| format!("kind={kind}&"));
     format!("<{}?{sale}{kind}limit={limit}&cursor={cursor}>; rel=\"next\"", paths::SKUS)
 }

@@ -21,7 +21,7 @@ pub(crate) fn page(topics: &[(&str, &[&Call])]) -> String {
 fn row(call: &Call) -> String {
     let Call { method, path, summary, status, .. } = call;
     let listener = if call.listener == Listener::Both { "api" } else { "admin" };
-    let body = call.request().map(|schema| format!("`{}`", (schema.name)())).unwrap_or_default();
+    let body = call.request().map_or_default(|schema| format!("`{}`", (schema.name)()));
     let answer = match call.answer {
         Answer::Nothing => String::new(),
         Answer::Json(schema) => format!(" `{}`", (schema.name)()),

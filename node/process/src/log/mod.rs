@@ -133,7 +133,7 @@ mod tests {
         let of_part: Vec<bool> = all.iter().map(|source| !source.starts_with(part)).collect();
         assert_eq!(is_down(&format!("info,{part}=debug")), of_part);
         // A source in the filter keeps the level given there.
-        assert!(without_needless(&format!("info,{last}=warn")).matches(last).count() == 1);
+        assert_eq!(without_needless(&format!("info,{last}=warn")).matches(last).count(), 1);
     }
 
     #[test]

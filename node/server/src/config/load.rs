@@ -93,6 +93,6 @@ fn syntax(text: &str, error: &toml::de::Error) -> Flaw {
     let (number, begin) = (before.matches('\n').count() + 1, before.rfind('\n').map_or(0, |end| end + 1));
     let hint = text.get(begin..).and_then(|rest| text::lookalike(rest.lines().next()?));
     let reason = error.message().replace('\n', ", ");
-    let reason = format!("{reason} (line {number}){}", hint.map(|hint| format!(": {hint}")).unwrap_or_default());
+    let reason = format!("{reason} (line {number}){}", hint.map_or_default(|hint| format!(": {hint}")));
     Flaw::new(if key.is_empty() { "the file".into() } else { key }, reason)
 }

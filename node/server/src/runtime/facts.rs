@@ -45,7 +45,7 @@ impl Runtime {
 
     /// A sentence for each replaced key that is still in use here, and that has ended or has not.
     pub(super) fn replaced_keys(&self, has_ended: bool) -> Vec<String> {
-        let keys = self.gate.get().and_then(Weak::upgrade).map(|gate| gate.replaced_keys()).unwrap_or_default();
+        let keys = self.gate.get().and_then(Weak::upgrade).map_or_default(|gate| gate.replaced_keys());
         keys.iter().filter(|key| key.has_ended == has_ended).map(ToString::to_string).collect()
     }
 

@@ -69,7 +69,7 @@ impl Runtime {
             let more = if set_aside.len() > 1 { format!(" and {} more", set_aside.len() - 1) } else { String::new() };
             let (data, name) = (self.config.data.clone(), first.clone());
             let why = holdfast_raft::blocking(move || why_set_aside(&data, &name)).await.ok().flatten();
-            let why = why.map(|why| format!(" ({why})")).unwrap_or_default();
+            let why = why.map_or_default(|why| format!(" ({why})"));
             let (missing, accepted) = (raft.orders().missing(), read(raft.inventory()).accepted_gaps().clone());
             let advice = if missing.is_empty() {
                 "No history is missing, so you can delete that from the data directory"

@@ -37,7 +37,7 @@ impl Runtime {
         let (nodes, release) = (self.config.nodes_on_machine, self.config.release_memory);
         let mut has_warned = false;
         loop {
-            let size = self.state().map(|state| StateSize::of(&state)).unwrap_or_default();
+            let size = self.state().map_or_default(|state| StateSize::of(&state));
             let was_short = locked(&self.memory).is_short;
             let measure = move || {
                 let room = MemoryRoom::measure(size, nodes)?;

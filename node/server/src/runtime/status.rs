@@ -121,7 +121,7 @@ impl Runtime {
 
 /// The status of a joining member that has a member record but is not in Raft's membership yet.
 fn joining_view(record: &MemberRecord) -> MemberView {
-    let [api, admin, peer] = record.addresses.clone().map(|to| [to.api, to.admin, to.peer].map(String::from)).unwrap_or_default();
+    let [api, admin, peer] = record.addresses.clone().map_or_default(|to| [to.api, to.admin, to.peer].map(String::from));
     MemberView {
         node: record.node,
         is_voter: false,

@@ -237,7 +237,10 @@ impl Packs for Volume {
     fn packs(&self, from: &[u8], to: &[u8]) -> impl DoubleEndedIterator<Item = io::Result<(Slice, Slice)>> {
         // Look again after each read: the pack may have become a hole meanwhile.
         let hidden = || self.hidden.load(Ordering::SeqCst);
-        (self.row_of(from).max(hidden())..self.row_of(to)).filter_map(move |at| Some(self.pack(at)).filter(|_| at >= hidden()))
+        (self.row_of(from).max(hidden())..self.row_of(to)).filter_map(move |at| {
+            let pack = self.pack(at);
+            (at >= hidden()).then_some(pack)
+        })
     }
 }
 

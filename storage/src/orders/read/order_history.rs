@@ -81,7 +81,7 @@ impl OrderCore {
         for log_position in log_positions {
             let Some((stamp, kind)) = self.event(log_position, &mut recent)? else { continue };
             let next = self.event(after(log_position), &mut recent)?.map(|(_, next)| next);
-            let annotation = next.as_ref().map(EventKind::annotation).unwrap_or_default();
+            let annotation = next.as_ref().map_or_default(EventKind::annotation);
             let next =
                 if annotation.is_empty() { next } else { self.event(after(after(log_position)), &mut recent)?.map(|(_, next)| next) };
             let (change, lines, options) = match kind {

@@ -91,7 +91,7 @@ pub(super) fn dropped_history_is_neither_fetched_nor_sent() {
         rig.log().install(&block).unwrap();
     }
     while rig.fetch(&peer) {}
-    assert!(story.reads(&rig.log(), ENTRIES) == reads_without(&story, 20));
+    assert_eq!(story.reads(&rig.log(), ENTRIES), reads_without(&story, 20));
     assert_eq!(rig.core.first_in(b"E", b"F").unwrap().unwrap().0, page_key((LogIndex(20), 0)));
     // A peer must refuse a request for history that it has dropped. If it sent an empty block, a node that has not applied the drop would
     // conclude that those entries have no orders.

@@ -266,7 +266,7 @@ fn open_closed(folder: &Folder<'_>, named: &ClosedV1, owner: Option<Owner>) -> i
         (Some(Err(error)), None | Some(Err(_))) | (None, Some(Err(error))) => return Err(error),
         (journal, items) => (journal.and_then(Result::ok), items.and_then(Result::ok)),
     };
-    let health = items.as_ref().map(|items| Arc::clone(&items.health)).unwrap_or_default();
+    let health = items.as_ref().map_or_default(|items| Arc::clone(&items.health));
     if let Some((error, lost)) = damage {
         health.mark(&damaged(&error));
         for range in lost {

@@ -303,7 +303,7 @@ mod tests {
         let events: Vec<Event> = (0..).zip(events).map(|(position, kind)| Event { position, kind }).collect();
         let items = |index: u64| puts_of(LogIndex(index), Stamp(7), &events).items();
         checked(3, |put| put.extend(items(0))).unwrap();
-        for tag in [b'P', b'N', b'R', b'O', b'Q'] {
+        for tag in *b"PNROQ" {
             assert!(checked(3, |put| put.extend(items(0).into_iter().filter(|(key, _)| key[0] != tag))).is_err());
             assert!(checked(3, |put| put.extend(items(0).into_iter().filter(|(key, _)| key[0] == tag))).is_err());
         }

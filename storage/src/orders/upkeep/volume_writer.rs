@@ -94,7 +94,7 @@ impl<'a> VolumeWriter<'a> {
         }
         self.cutter.cut();
         self.take_packs()?;
-        let label = self.core.form.owner().map(|owner| Label { owner, span: span.clone() }.bytes()).unwrap_or_default();
+        let label = self.core.form.owner().map_or_default(|owner| Label { owner, span: span.clone() }.bytes());
         for part in [&self.table[..], filter.bytes(), &label, &trailer_of(self.number, &self.table, filter.bytes(), &label)] {
             self.unwritten.extend_from_slice(part);
         }

@@ -58,7 +58,7 @@ impl Extra {
             Verdict::Undecided => "TOO NOISY",
             Verdict::Missed | Verdict::Violated => "FAILS",
         };
-        let ends = ends.map(|[low, high]| format!(", interval {low:.3}–{high:.3}")).unwrap_or_default();
+        let ends = ends.map_or_default(|[low, high]| format!(", interval {low:.3}–{high:.3}"));
         (self.if_missed != Verdict::Held).then(|| format!("{word}{ends}"))
     }
 }

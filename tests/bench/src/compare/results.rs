@@ -53,7 +53,7 @@ fn figures(row: &Extra) -> Option<String> {
     let met = |target| format!("{target}  {}", row.judgement().as_deref().unwrap_or(aim(target)));
     // A bound such as 0.97 needs a third digit.
     let digits = if matches!(row.target, Some(Target::AtLeast(0.95..1.0))) { 3 } else { 2 };
-    Some(format!("{:<24}{}", format!("{spread:.digits$}"), row.target.map(met).unwrap_or_default()))
+    Some(format!("{:<24}{}", format!("{spread:.digits$}"), row.target.map_or_default(met)))
 }
 
 #[cfg(test)]

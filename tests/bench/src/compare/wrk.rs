@@ -89,7 +89,7 @@ fn script(name: &str) -> PathBuf {
 fn read(text: &str) -> Option<Told> {
     let line = text.lines().find(|line| line.starts_with("requests "))?;
     let words: Vec<&str> = line.split_whitespace().collect();
-    let told: BTreeMap<&str, &str> = words.chunks_exact(2).map(|pair| (pair[0], pair[1])).collect();
+    let told: BTreeMap<&str, &str> = words.as_chunks::<2>().0.iter().map(|pair| (pair[0], pair[1])).collect();
     let count = |name| told.get(name)?.parse::<u64>().ok();
     let number = |name| told.get(name)?.parse::<f64>().ok();
     let (requests, expected) = (count("requests")?, count("expected")?);

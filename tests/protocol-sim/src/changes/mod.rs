@@ -124,11 +124,8 @@ impl World {
     }
 
     fn sell_house(&mut self) {
-        let lines = if self.random.chance(600) {
-            OrderLines::from_slice(&[OrderLine { sku: self.any_goods(), units: 1 }])
-        } else {
-            self.some_lines()
-        };
+        let lines =
+            if self.random.chance(600) { OrderLines::from([OrderLine { sku: self.any_goods(), units: 1 }]) } else { self.some_lines() };
         let mut options = OrderOptions::from(OrderOption::House);
         options.set_seat_preferences(if self.random.chance(850) {
             self.named_seat_preferences(&lines, None, true)

@@ -154,7 +154,7 @@ fn wrong_seat_preference(random: &mut Random, line: OrderLine) -> SeatPreference
         1 => wish.seats = (1..line.units).map(Seat).chain([NO_SEAT]).collect(),
         2 => wish.seats = (0..=line.units).map(Seat).collect(),
         3 => (wish.seats, wish.apart) = ((0..line.units).map(Seat).collect(), true),
-        _ => wish.seats = SeatList::from_elem(Seat(random.one([0, 1, 2])), line.units as usize),
+        _ => wish.seats = std::iter::repeat_n(Seat(random.one([0, 1, 2])), line.units as usize).collect(),
     }
     wish
 }

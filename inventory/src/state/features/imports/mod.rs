@@ -34,7 +34,7 @@ pub(in crate::state) struct Imports {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::state) struct Imported {
     order: Packed,
-    skus: SmallVec<[SkuId; 4]>,
+    skus: SmallVec<SkuId, 4>,
 }
 
 impl Imports {

@@ -20,7 +20,7 @@ impl Inventory {
         by: &Author,
     ) -> Result<Outcome, Refusal> {
         let place = request.place;
-        let had = self.lines.get(place.sku).zip(self.claim(place)).map(|(line, (_, claim))| line.goods(claim.picks)).unwrap_or_default();
+        let had = self.lines.get(place.sku).zip(self.claim(place)).map_or_default(|(line, (_, claim))| line.goods(claim.picks));
         // A retry may find the place served with its new choice.
         if *had == *goods && !goods.is_empty() {
             return Ok(Outcome::Placed { place, changed: false });

@@ -139,7 +139,7 @@ impl Inventory {
 
     /// Creates the order for a place whose turn has come. The waiting line has already validated it.
     fn order_for_place(&mut self, cx: &mut EntryContext, place: PlaceRef, name: &str, units: OrderLine, hold: Option<Millis>) -> OrderRef {
-        let (hashes, lines) = (Hashes::new(*self.secret()), OrderLines::from_slice(&[units]));
+        let (hashes, lines) = (Hashes::new(*self.secret()), OrderLines::from([units]));
         let buyer = hashes.buyer(name);
         let previous = self.buyers.get(buyer).map(|buyer| buyer.latest.order());
         let (mut key, fingerprint) = (hashes.place_key(place), hashes.fingerprint(name, &lines, hold.is_none()));

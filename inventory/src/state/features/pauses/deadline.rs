@@ -66,7 +66,7 @@ impl Inventory {
     }
 
     /// The pauses and postponements of these lines since the order was accepted.
-    fn stops_of(&self, order: &Order, lines: &[OrderLine]) -> SmallVec<[(Pause, Stop); 4]> {
+    fn stops_of(&self, order: &Order, lines: &[OrderLine]) -> SmallVec<(Pause, Stop), 4> {
         let mut stops = SmallVec::new();
         if self.pauses.by_sku.is_empty() && self.pauses.postponed.is_empty() {
             return stops;

@@ -158,8 +158,8 @@ impl Map {
     }
 
     /// Converts seats to bit masks. Each pair has the index of a 64-bit word of the plan, and the bits of the given seats in that word.
-    fn masks(&self, seats: &[Seat]) -> SmallVec<[(usize, u64); 4]> {
-        let mut masks = SmallVec::<[(usize, u64); 4]>::new();
+    fn masks(&self, seats: &[Seat]) -> SmallVec<(usize, u64), 4> {
+        let mut masks = SmallVec::<(usize, u64), 4>::new();
         for (word, bit) in seats.iter().filter_map(|seat| self.plan.bit(*seat)) {
             match masks.last_mut() {
                 Some((last, mask)) if *last == word => *mask |= bit,

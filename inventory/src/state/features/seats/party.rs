@@ -30,7 +30,7 @@ pub(crate) struct SeatParty {
     pub(super) chosen: SeatList,
 }
 
-type Parties = SmallVec<[SeatParty; 1]>;
+type Parties = SmallVec<SeatParty, 1>;
 
 impl Inventory {
     /// Validates and picks an order's seats. `by_lines` is the result of validating the order's lines.
@@ -162,7 +162,7 @@ impl Inventory {
         lines: &[OrderLine],
         preferences: &[SeatPreference],
         parties: &[SeatParty],
-        mut seats: SmallVec<[SeatList; 1]>,
+        mut seats: SmallVec<SeatList, 1>,
     ) -> Seats {
         let seated = lines.iter().filter_map(|&OrderLine { sku, units }| {
             let map = self.with_plan(sku)?.id;
@@ -173,7 +173,7 @@ impl Inventory {
             };
             Some(Seated { sku, map, journey: party.journey, seats })
         });
-        seated.collect::<SmallVec<[Seated; 2]>>().into_iter().collect()
+        seated.collect::<SmallVec<Seated, 2>>().into_iter().collect()
     }
 }
 
@@ -197,7 +197,7 @@ impl SeatParty {
             return Err(SeatRefusal::PartyDiffers);
         }
         self.units = self.units.saturating_add(other.units);
-        self.chosen.extend_from_slice(&other.chosen);
+        self.chosen.extend(&other.chosen);
         Ok(())
     }
 

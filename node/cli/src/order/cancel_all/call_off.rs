@@ -233,7 +233,7 @@ impl Summary<'_> {
             (has_work && !self.applied).then(|| format!("{work}. Nothing was changed: repeat with --apply.")),
         ];
         let refused = self.refused.iter().map(|Refused { order, note }| format!("{order} cannot be cancelled: {note}"));
-        let items = self.items.filter(|items| !self.applied && has_work || items.spares_any()).map(Items::table).unwrap_or_default();
+        let items = self.items.filter(|items| !self.applied && has_work || items.spares_any()).map_or_default(Items::table);
         items.into_iter().chain(refused).chain(remarks.into_iter().flatten()).collect()
     }
 }

@@ -173,7 +173,7 @@ impl Report {
         ];
         let (cancel, release) = (counted(self.count(Action::Cancel), "order"), self.count(Action::Release));
         let refused = Some(self.count(Action::Refused)).filter(|refused| *refused > 0);
-        let refused = refused.map(|refused| format!(", {refused} refused")).unwrap_or_default();
+        let refused = refused.map_or_default(|refused| format!(", {refused} refused"));
         let last = format!("{cancel} to cancel, {release} to release{refused}. Nothing was changed: repeat with --apply.");
         remarks.into_iter().flatten().chain([last]).collect()
     }

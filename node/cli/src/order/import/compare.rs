@@ -66,7 +66,7 @@ fn of_fields(entry: &Entry, first: &OrderInfo, last: &OrderInfo) -> Vec<Differen
     };
     let is_made_up =
         entry.buyer.starts_with(ERASED) || entry.buyer.strip_prefix(GUEST) == Some(&*entry.id) && last.buyer.starts_with(GUEST);
-    compare("buyer", Some(entry.buyer.clone()).filter(|_| !is_made_up), |order| Some(order.buyer.clone()));
+    compare("buyer", (!is_made_up).then_some(entry.buyer.clone()), |order| Some(order.buyer.clone()));
     compare("payment", entry.payment.clone(), |order| order.payment.clone());
     compare("date", entry.placed_at.map(|at| at.to_string()), |order| Some(order.placed_at.unwrap_or(order.created_at).to_string()));
     compare("reference", entry.own_reference().cloned(), |order| order.reference.clone());

@@ -137,7 +137,7 @@ impl ImportArgs {
         } else {
             let (planned, outcome) = (plan.new, enter::all(&client, (source, stock), plan, &mut report).await);
             let after = if report.count(Action::Entered) == planned { sku::all(&client).await.ok() } else { None };
-            (after.map(|after| ledger.balances(Some(&after))).unwrap_or_default(), outcome)
+            (after.map_or_default(|after| ledger.balances(Some(&after))), outcome)
         };
         remarks.extend((adds_units && report.count(Action::Exists) > 0).then(|| LEFT_AGAIN.to_owned()));
         let fault = self.fault(&report, sheet.header.is_own);

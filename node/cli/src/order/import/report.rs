@@ -91,7 +91,7 @@ impl<'a> Report<'a> {
     fn remarks(&self) -> Vec<String> {
         let notes = self.notes.iter().map(|(note, count)| format!("Note on {}: {note}.", counted(*count as u64, "order")));
         let kinds: Vec<String> = self.differences.iter().map(|(kind, count)| format!("{kind} {count}")).collect();
-        let sale = self.sale.as_ref().map(|sale| format!(" --sale {}", output::word(sale))).unwrap_or_default();
+        let sale = self.sale.as_ref().map_or_default(|sale| format!(" --sale {}", output::word(sale)));
         let undo = |(first, last): (Time, Time)| {
             format!("To undo this run: holdfast order take-back{sale} --since {first} --until {}", Time(last.0 + 1))
         };

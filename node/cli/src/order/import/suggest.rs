@@ -166,7 +166,7 @@ impl<'a> Suggestion<'a> {
     fn choose(&mut self, part: Part, columns: &[usize], otherwise: &str) {
         let headings: Vec<&String> = columns.iter().take(1 + SHOWN_RIVALS).map(|at| &self.header.headings[*at]).collect();
         let named: Vec<_> = headings.iter().map(|heading| word(heading)).collect();
-        *self.hints.columns()[part as usize] = Some(headings.first().map(|heading| (*heading).clone()).unwrap_or_default());
+        *self.hints.columns()[part as usize] = Some(headings.first().map_or_default(|heading| (*heading).clone()));
         self.options.push(if named.is_empty() { otherwise.to_owned() } else { format!("{} {}", part.option(), named.join(" or ")) });
     }
 

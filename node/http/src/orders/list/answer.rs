@@ -59,7 +59,7 @@ pub(super) fn answer<P: Port>(
     }
     if let Some(Searched { orders, back_to }) = page.searched {
         body.put_slice(format!(r#","searched":{orders}"#).as_bytes());
-        body.put_slice(back_to.map(|stamp| format!(r#","searched_back_to":"{}""#, Time(stamp.0))).unwrap_or_default().as_bytes());
+        body.put_slice(back_to.map_or_default(|stamp| format!(r#","searched_back_to":"{}""#, Time(stamp.0))).as_bytes());
     }
     if !facts.is_empty() {
         body.put_slice(b",\"facts\":");

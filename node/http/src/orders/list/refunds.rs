@@ -122,7 +122,7 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: 
     if row.sufficient.is_some() {
         return Ok(Vec::new());
     }
-    let (events, records) = app.port.orders().order_history(row.order.at)?.map(|it| (it.events, it.refunds)).unwrap_or_default();
+    let (events, records) = app.port.orders().order_history(row.order.at)?.map_or_default(|it| (it.events, it.refunds));
     let mut found = Vec::new();
     let mut add = |lines: &[OrderLine], seats: &[Seated], event: Option<&OrderEvent>| {
         let (inventory, index) = (app.port.inventory(), event.map(|event| event.log_position.0));

@@ -151,7 +151,7 @@ fn for_returns(notice: Notice<'_>, returns: &[&RefundDue]) -> Option<RefundDue> 
     }
     for seated in returns.iter().flat_map(|refund| refund.seats.iter()) {
         match seats.iter_mut().find(|known| known.sku == seated.sku) {
-            Some(known) => known.seats.extend_from_slice(&seated.seats),
+            Some(known) => known.seats.extend(&seated.seats),
             None => seats.push(seated.clone()),
         }
     }

@@ -111,7 +111,7 @@ fn hostile_values(size: usize) -> Vec<String> {
 
 /// The fields of a call's body, from its published schema.
 fn fields(schemas: &serde_json::Value, call: &Call) -> Vec<String> {
-    let Some(fields) = schemas[&*call.request().map(|schema| (schema.name)()).unwrap_or_default()]["properties"].as_object() else {
+    let Some(fields) = schemas[&*call.request().map_or_default(|schema| (schema.name)())]["properties"].as_object() else {
         assert!(!call.has_body(), "{} has no schema", call.id);
         return Vec::new();
     };

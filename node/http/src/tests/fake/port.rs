@@ -39,7 +39,7 @@ impl Port for Arc<Fake> {
         self.reached.fetch_add(1, Ordering::Relaxed);
         self.available()?;
         self.commands_left
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
+            .try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1))
             .map_err(|_| Unavailable::NoLeader)?;
         Ok(self.command(command))
     }
@@ -50,7 +50,7 @@ impl Port for Arc<Fake> {
     }
 
     async fn await_applied(&self, index: LogIndex) -> bool {
-        let waits = self.publishes_at_wait.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |waits| waits.checked_sub(1));
+        let waits = self.publishes_at_wait.try_update(Ordering::Relaxed, Ordering::Relaxed, |waits| waits.checked_sub(1));
         if waits == Ok(1) {
             self.publish();
         }

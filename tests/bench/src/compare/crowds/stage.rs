@@ -44,7 +44,7 @@ pub(super) async fn set(holdfast: &Holdfast, key: &str) -> Result<(Crowd, Vec<Cr
         let answered = if http::open(api, &first).await.is_ok() { 200 } else { http::call(api, &first).await?.status };
         ensure!(answered == status, "the readers of {name} get status {answered}");
         let request = |number: u32| {
-            let authorization = bearer(number as usize).map(|bearer| format!("Authorization: {bearer}\r\n")).unwrap_or_default();
+            let authorization = bearer(number as usize).map_or_default(|bearer| format!("Authorization: {bearer}\r\n"));
             Some(format!("GET {} HTTP/1.1\r\nHost: 127.0.0.1\r\n{authorization}X-Number: \x0c\r\n\r\n\x0c", path(number as usize)))
         };
         Ok(Crowd { name, requests: prepare(request)? })

@@ -63,7 +63,7 @@ impl<const REPLICAS: usize, const IS_DURABLE: bool> Peer for JoinedRedis<REPLICA
 }
 
 async fn has_waitaof() -> bool {
-    let told = Command::new("redis-server").arg("--version").output().await.map(|told| told.stdout).unwrap_or_default();
+    let told = Command::new("redis-server").arg("--version").output().await.map_or_default(|told| told.stdout);
     let told = String::from_utf8_lossy(&told);
     let version = told.split_once("v=").map_or("", |(_, version)| version);
     version.split('.').take(2).map(|part| part.parse().unwrap_or(0)).collect::<Vec<u32>>() >= vec![7, 2]

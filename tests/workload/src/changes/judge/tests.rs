@@ -72,7 +72,7 @@ fn judged(story: &Value) -> String {
     let calls: Vec<Call> = story["calls"].as_object().unwrap().values().map(call).collect();
     let feed: Vec<_> = story["feed"].as_array().unwrap().iter().filter(|event| !event.is_null()).map(event).collect();
     let (stocks, chains_from) = ([("42", 5), ("43", 5), ("hall", 0)].into(), story["chains_from"].as_u64().unwrap_or(0));
-    judge(&calls, &feed, &stocks, chains_from).err().map(|wrong| wrong.root_cause().to_string()).unwrap_or_default()
+    judge(&calls, &feed, &stocks, chains_from).err().map_or_default(|wrong| wrong.root_cause().to_string())
 }
 
 /// Each lie replaces the values at some pointers, and must be found with these words.

@@ -36,6 +36,7 @@ impl Node {
         Arc::new(Self { together: Barrier::new(together), refuses, created: Mutex::default() })
     }
 
+    #[allow(clippy::result_large_err, reason = "axum takes it as a response")]
     async fn create(self: Arc<Self>, sku: NewSku) -> Result<String, (StatusCode, Json<Problem>)> {
         self.together.wait().await;
         let (number, mut created) = (sku.sku[1..].parse().unwrap(), self.created.lock().unwrap());
