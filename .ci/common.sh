@@ -4,7 +4,8 @@ set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-readonly JAVASCRIPT_TOOLS=(typescript@7.1.2 @biomejs/biome@2.6.11 @types/node@20.19.43 axe-core@4.14.1 esbuild@0.28.2 terser@5.51.4)
+readonly NODE=26
+readonly JAVASCRIPT_TOOLS=(typescript@7.1.2 @biomejs/biome@2.6.13 @types/node@26.6.13 axe-core@4.14.2 esbuild@0.28.2 terser@5.51.4)
 # shellcheck disable=SC2034 # `book` and `long` use it.
 readonly MDBOOK=mdbook=0.5.2
 
@@ -94,7 +95,8 @@ make_python_tools() {
 }
 
 install_javascript_tools() {
-    install_debian node=nodejs npm
+    # Debian's is too old.
+    is_node_current || install_conda nodejs=$NODE
     in_turn javascript fetch_javascript_tools
 }
 
@@ -118,14 +120,12 @@ conda_into() {
     PATH=$1/bin:$PATH
 }
 
-# The TypeScript SDK needs Node 20.
-has_node() {
-    has node npm tsc && [ "$(node --print 'parseInt(process.versions.node)')" -ge 20 ]
+is_node_current() {
+    has node npm && [ "$(node --print 'parseInt(process.versions.node)')" -ge $NODE ]
 }
 
-# Vendure requires ES modules, which Node does from 20.19 and 22.12 on.
-has_node_for_vendure() {
-    has_node && [ "$(node --print process.features.require_module)" = true ]
+has_node() {
+    is_node_current && has tsc
 }
 
 print_list() {

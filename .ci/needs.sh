@@ -151,7 +151,7 @@ needs_sdks() {
     needs_commit HEAD
     needs_python
     install_javascript_tools
-    has_node || cannot "it needs npm and Node 20 or later"
+    has_node || cannot "it needs npm and Node $NODE or later"
     needs_program
 }
 

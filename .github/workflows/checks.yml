@@ -32,6 +32,9 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run
 
   deny:

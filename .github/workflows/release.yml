@@ -49,7 +49,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
+          node-version: 26
       - uses: azure/setup-helm@v4
       - run: deploy/package/release.sh ${TAG:+--tag "$TAG"} --repository "${IMAGE,,}" --out files libraries chart
       - uses: actions/upload-artifact@v4

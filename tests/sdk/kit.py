@@ -15,7 +15,7 @@ from every_field import send_every_field
 from harness import TOP, Checks, Site, arguments, http, until
 from install import Installed
 
-RUNNERS = "jest@30.5.2 vitest@3.2.4"
+RUNNERS = "jest@30.5.2 vitest@5.1.2"
 MOST_LINES_OF_SET_UP = 10
 CLOCK_IN_SCRIPT = """
 test("tomorrow's opening, with a draw", async () => {

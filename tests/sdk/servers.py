@@ -20,7 +20,7 @@ from install import Installed
 
 BURST = 2000
 BUYERS = 32
-PACKAGES = "gevent gunicorn==27.0.1 packaging tornado==6.6.2 uvicorn==0.58.0 uvloop==0.24.0"
+PACKAGES = "gevent gunicorn==27.0.1 packaging tornado==6.6.3 uvicorn==0.59.1 uvloop==0.24.0"
 # The number of workers, and the arguments.
 SERVERS = {
     "gunicorn": (4, "--preload --workers 4 --threads 8 --bind {host}:{port} web_shop:wsgi"),

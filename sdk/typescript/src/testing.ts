@@ -202,6 +202,6 @@ function firstLine(child: Child): Promise<string> {
 
 function ofNode<Name extends keyof Modules>(name: Name): Modules[Name] {
   const found = builtIn<Modules[Name]>(name);
-  if (!found) throw new UsageError("DevCluster needs Node 20.16 or later.");
+  if (!found) throw new UsageError("DevCluster needs Node 26 or later.");
   return found;
 }

@@ -31,7 +31,7 @@ function create(charge: Omit<Charge, "status">): Charge {
 const read = (id: string): Charge => JSON.parse(readFileSync(`charges/${id}.json`, "utf8"));
 const refund = (id: string, cents: number) => appendFileSync(`charges/${id}.refunds`, `${cents}\n`);
 const centsOf = ({ amount }: MollieRequest) => Math.round(100 * Number(amount.value));
-const mollieId = (path: string) => path.match(/tr_\w+/)?.[0] ?? "";
+const mollieId = ({ url }: Request) => url.match(/tr_\w+/)?.[0] ?? "";
 
 function molliePayment({ id, code, cents, status, metadata }: Charge) {
   const amount = { currency: "USD", value: (cents / 100).toFixed(2) };
@@ -51,33 +51,36 @@ export function mockProviders(): void {
   nock("https://api.stripe.com")
     .persist()
     .post("/v1/payment_intents")
-    .reply(200, function (_, body) {
-      const form = new URLSearchParams(String(body));
+    .reply(200, async (request: Request) => {
+      const form = new URLSearchParams(await request.text());
       const fields = [...form].filter(([name]) => name.startsWith("metadata["));
       const metadata = Object.fromEntries(fields.map(([name, value]) => [name.slice("metadata[".length, -1), value]));
-      const id = `pi_${createHash("sha256").update(String(this.req.headers["idempotency-key"])).digest("hex").slice(0, 24)}`;
+      const id = `pi_${createHash("sha256").update(String(request.headers.get("idempotency-key"))).digest("hex").slice(0, 24)}`;
       create({ id, code: metadata.orderCode ?? "", cents: Number(form.get("amount")), metadata });
       return { id, client_secret: `${id}_secret` };
     })
     .post("/v1/refunds")
-    .reply(200, (_, body) => {
-      const form = new URLSearchParams(String(body));
+    .reply(200, async (request: Request) => {
+      const form = new URLSearchParams(await request.text());
       refund(form.get("payment_intent") ?? "", Number(form.get("amount")));
       return { id: "re_1", status: "succeeded" };
     });
   nock("https://api.mollie.com")
     .persist()
     .post("/v2/payments")
-    .reply(201, (_, body) => {
-      const request = body as MollieRequest;
-      const { description: code, metadata, webhookUrl } = request;
-      return molliePayment(create({ id: `tr_${randomBytes(8).toString("hex")}`, code, cents: centsOf(request), metadata, webhookUrl }));
+    .reply(201, async (request: Request) => {
+      const body = (await request.json()) as MollieRequest;
+      const { description: code, metadata, webhookUrl } = body;
+      return molliePayment(create({ id: `tr_${randomBytes(8).toString("hex")}`, code, cents: centsOf(body), metadata, webhookUrl }));
     })
     .get(/^\/v2\/payments\/tr_\w+$/)
-    .reply((path) => (existsSync(`charges/${mollieId(path)}.json`) ? [200, molliePayment(read(mollieId(path)))] : [404, { status: 404 }]))
+    .reply((request: Request) => {
+      const id = mollieId(request);
+      return existsSync(`charges/${id}.json`) ? [200, molliePayment(read(id))] : [404, { status: 404 }];
+    })
     .post(/^\/v2\/payments\/tr_\w+\/refunds$/)
-    .reply(201, (path, body) => {
-      refund(mollieId(path), centsOf(body as MollieRequest));
+    .reply(201, async (request: Request) => {
+      refund(mollieId(request), centsOf((await request.json()) as MollieRequest));
       return { resource: "refund", id: "re_1", status: "pending", _links: {} };
     });
 }
