@@ -37,6 +37,7 @@
 //! | `role`, `caller` | the roles of keys; who asks, and what a buyer has |
 //! | `order_limits` | how much callers may order |
 //! | `alarms` | the alarms that `holdfast status` and the console share; not part of the contract |
+//! | `json_parts` | splits a batch's JSON, for the node and the client; not part of the contract |
 //! | `fuzz` | fuzz targets; not part of the product |
 
 mod access;
@@ -69,6 +70,8 @@ pub mod headers;
 mod health;
 pub mod hex;
 mod idempotency_key;
+#[doc(hidden)]
+pub mod json_parts;
 pub mod limits;
 mod line;
 mod line_notice;

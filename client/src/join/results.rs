@@ -3,8 +3,9 @@
 //! A *plain* result is an order without seats or escapes, with its fields in the order in which nodes write them. It is parsed by hand in one
 //! pass, because serde's two passes were the largest cost of a call. Everything else is left to serde.
 
-use holdfast_api::{LineInfo, OrderInfo, OrderStatus, Time, parse_metadata};
+use holdfast_api::{LineInfo, OrderInfo, OrderStatus, Time, json_parts, parse_metadata};
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 
 use crate::limits::{MAX_JOINED_CALLS, USUAL_ITEM_BYTES};
@@ -46,7 +47,31 @@ impl<'a> From<RawResult<'a>> for OneResult<'a> {
 /// Splits a response body into one result for each call; `None` if `body` is not a list of results.
 pub(super) fn split(body: &[u8]) -> Option<Vec<OneResult<'_>>> {
     let by_hand = str::from_utf8(body).ok().and_then(|rest| Reader { rest, times: [None; 2] }.results());
-    by_hand.or_else(|| Some(serde_json::from_slice::<Results<'_>>(body).ok()?.results))
+    by_hand.or_else(|| Some(serde_json::from_slice::<Results<'_>>(body).ok()?.results)).or_else(|| without_raw_values(body))
+}
+
+/// The slowest way, for metadata that `RawValue` refuses: see [`json_parts`].
+fn without_raw_values(body: &[u8]) -> Option<Vec<OneResult<'_>>> {
+    #[derive(Deserialize)]
+    struct Outline {
+        order: Option<IgnoredAny>,
+        problem: Option<IgnoredAny>,
+        #[serde(default)]
+        replayed: bool,
+    }
+    #[derive(Deserialize)]
+    struct Outlines {
+        results: Vec<Outline>,
+    }
+    let body = str::from_utf8(body).ok()?;
+    let outlines = serde_json::from_str::<Outlines>(body).ok()?.results;
+    let results = json_parts::items(json_parts::field(body, "results")?).zip(outlines).map(|(text, outline)| OneResult {
+        order: outline.order.and_then(|_| json_parts::field(text, "order")),
+        plain: None,
+        problem: outline.problem.and_then(|_| json_parts::field(text, "problem")),
+        replayed: outline.replayed,
+    });
+    Some(results.collect())
 }
 
 /// The fast parser for results. Each method consumes the start of `rest`, and returns `None` if the text lacks the exact expected form.
@@ -188,6 +213,17 @@ mod tests {
     fn usual_orders_are_plain_also_beside_other_results() {
         let are_plain: Vec<_> = split(BODY.as_bytes()).unwrap().iter().map(|result| result.plain.is_some()).collect();
         assert_eq!(are_plain, [true, false, false, true]);
+    }
+
+    #[test]
+    fn no_key_in_the_metadata_of_one_order_fails_the_others() {
+        let odd = r#"{"id":"b","metadata":{"$serde_json::private::RawValue":"["}}"#;
+        let body = BODY.replace(r#"{"id":"b"}"#, odd);
+        let parts =
+            |body| -> Vec<_> { split(body).unwrap().iter().map(|result| (result.order, result.problem, result.replayed)).collect() };
+        let mut expected = parts(BODY.as_bytes());
+        expected[2].0 = Some(odd);
+        assert_eq!(parts(body.as_bytes()), expected);
     }
 
     #[test]

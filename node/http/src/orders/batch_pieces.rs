@@ -5,9 +5,9 @@ use std::fmt;
 
 use bytes::BufMut;
 use holdfast_api::limits::MAX_BATCH_ORDERS;
-use holdfast_api::{NewLine, check_key};
+use holdfast_api::{NewLine, check_key, json_parts};
 use holdfast_inventory::{OrderLines, SkuId};
-use serde::de::{SeqAccess, Visitor};
+use serde::de::{IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
@@ -49,22 +49,32 @@ pub(super) struct Checked<'a> {
     pub(super) terms: Terms,
 }
 
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Batch<Orders> {
+    #[serde(default)]
+    joined: bool,
+    orders: Orders,
+}
+
 /// The unparsed orders of a body, as slices of it. Fails if the body itself is malformed.
 pub(super) fn cut(body: &[u8]) -> Result<(Form, Vec<&[u8]>), Reply> {
-    #[derive(Deserialize)]
-    #[serde(deny_unknown_fields)]
-    struct Batch<'a> {
-        #[serde(default)]
-        joined: bool,
-        #[serde(borrow)]
-        orders: Pieces<'a>,
-    }
-    let plain = plain_list(body).and_then(|(joined, list)| Some(Batch { joined, orders: serde_json::from_slice(list).ok()? }));
-    let Batch { joined, orders: Pieces { kept, count } } = plain.map_or_else(|| json::parse(body), Ok)?;
+    let plain = plain_list(body).and_then(|(joined, list)| Some(Batch { joined, orders: Pieces::of(list)? }));
+    let Batch { joined, orders: Pieces { kept, count } } = plain.map_or_else(|| any_batch(body), Ok)?;
     if (1..=MAX_BATCH_ORDERS).contains(&count) {
         return Ok((if joined { Form::Joined } else { Form::Listed }, kept));
     }
     Err(Reply::malformed_at("/orders", format!("A batch must have 1 to {MAX_BATCH_ORDERS} orders, and this one has {count}.")))
+}
+
+/// The slow way to find the orders, which also says what is wrong with a body.
+fn any_batch(body: &[u8]) -> Result<Batch<Pieces<'_>>, Reply> {
+    json::parse(body).or_else(|refusal| {
+        let Ok(text) = str::from_utf8(body) else { return Err(refusal) };
+        let Batch { joined, .. } = json::parse::<Batch<Vec<IgnoredAny>>>(body)?;
+        let orders = json_parts::field(text, "orders").and_then(|list| Pieces::of(list.as_bytes()));
+        Ok(Batch { joined, orders: orders.ok_or(refusal)? })
+    })
 }
 
 /// The fast way to find the orders in a body of the form `{"orders":[…]}` or `{"joined":true,"orders":[…]}`. Returns whether `joined` is
@@ -130,14 +140,34 @@ fn pointer(index: usize, room: &mut [u8; POINTER_BYTES]) -> &str {
 }
 
 /// The raw items of a JSON array. Items beyond the batch limit are counted, but not kept.
+#[derive(Default)]
 struct Pieces<'a> {
     kept: Vec<&'a [u8]>,
     count: usize,
 }
 
+impl<'a> Pieces<'a> {
+    /// `None` if `list` is no JSON array. [`json_parts`] says why there are two ways.
+    fn of(list: &'a [u8]) -> Option<Self> {
+        serde_json::from_slice(list).ok().or_else(|| {
+            let list = str::from_utf8(list).ok()?;
+            serde_json::from_str::<Vec<IgnoredAny>>(list).ok()?;
+            Some(json_parts::items(list).fold(Self::default(), Self::with))
+        })
+    }
+
+    fn with(mut self, piece: &'a str) -> Self {
+        self.count += 1;
+        if self.count <= MAX_BATCH_ORDERS {
+            self.kept.push(piece.as_bytes());
+        }
+        self
+    }
+}
+
 impl<'de: 'a, 'a> Deserialize<'de> for Pieces<'a> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_seq(Self { kept: Vec::new(), count: 0 })
+        deserializer.deserialize_seq(Self::default())
     }
 }
 
@@ -150,10 +180,7 @@ impl<'de: 'a, 'a> Visitor<'de> for Pieces<'a> {
 
     fn visit_seq<A: SeqAccess<'de>>(mut self, mut list: A) -> Result<Self, A::Error> {
         while let Some(piece) = list.next_element::<&'de RawValue>()? {
-            self.count += 1;
-            if self.count <= MAX_BATCH_ORDERS {
-                self.kept.push(piece.get().as_bytes());
-            }
+            self = self.with(piece.get());
         }
         Ok(self)
     }
@@ -169,6 +196,16 @@ mod tests {
         let list = format!("[{order},{order}]");
         assert_eq!(plain_list(format!(r#"{{"joined":true,"orders":{list}}}"#).as_bytes()), Some((true, list.as_bytes())));
         assert!(plain_order::assert_agrees(order.as_bytes()));
+    }
+
+    #[test]
+    fn no_key_in_one_order_fails_the_batch() {
+        for odd in [r#"{"$serde_json::private::RawValue":1}"#, r#"{"metadata":{"\u0024serde_json::private::RawValue":"["}}"#] {
+            for body in [format!(r#"{{"joined":true,"orders":[0,{odd}]}}"#), format!(r#"{{"orders":[0, {odd} ],"joined":true}}"#)] {
+                assert_eq!(cut(body.as_bytes()).unwrap(), (Form::Joined, vec![&b"0"[..], odd.as_bytes()]));
+            }
+            assert!(cut(format!(r#"{{"orders":[{odd},]}}"#).as_bytes()).is_err());
+        }
     }
 
     #[test]
