@@ -47,7 +47,12 @@ function molliePayment({ id, code, cents, status, metadata }: Charge) {
 }
 
 export function mockProviders(): void {
-  nock.disableNetConnect();
+  // The providers' clients use `node:https`. The SDK must keep Node's own `fetch`, as in a shop.
+  nock.restore();
+  const { fetch } = globalThis;
+  nock.activate();
+  globalThis.fetch = fetch;
+  nock.enableNetConnect(/^127\.0\.0\.1:/);
   nock("https://api.stripe.com")
     .persist()
     .post("/v1/payment_intents")
