@@ -116,7 +116,9 @@ class Rush:
         shop.that(kept == PAIRS, f"{BUYERS} buyers, {PAIRS} pairs: {kept} paid and not refunded, {len(paid) - kept} refunded")
         shop.that(not list(shop.faults.iterdir()) and shop.server.kills == 4, f"every hook threw; {shop.server.kills} kills of Vendure")
         shop.that(self.unsold_at_kill > 0, f"the leader was killed with {self.unsold_at_kill} pairs unsold")
-        shop.that(Session(shop.server).add(DROP) == "holdfast-sold-out", "a cart takes no further pair")
+        time.sleep(AVAILABILITY_KEPT_SECONDS)
+        refusal = Session(shop.server).add(DROP)
+        shop.that(refusal == "holdfast-sold-out", f"a cart takes no further pair: {refusal}")
         shop.cluster.serve(*set(NODES) - set(shop.cluster.up()))
 
 
