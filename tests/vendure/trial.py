@@ -34,6 +34,8 @@ FAULTS = {
 KILL_LEADER_AT_ACCEPTED = 8
 # Payments begin this far apart, so that the faults fall between them.
 PAYMENT_GAP_SECONDS = 0.7
+# The plugin reuses a reading this long, and a cart counts a pair that was still held then.
+AVAILABILITY_KEPT_SECONDS = 1
 
 
 class Rush:
