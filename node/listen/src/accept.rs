@@ -53,6 +53,7 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
         give_way: GiveWay::new(),
         newcomers: Newcomers::new(),
         pace: Pace::new(config.tls.is_some()),
+        displaced: 0,
         warned: None,
         tasks: TaskTracker::new(),
         finish: Signal::default(),
@@ -83,6 +84,7 @@ pub async fn serve<S: Ordinary, F: FastPath>(listener: TcpListener, router: S, f
             accepted
         };
         let accepted = if is_anybody_waiting { budget.charge(work) } else { work() };
+        budget.charge_retries(std::mem::take(&mut acceptor.displaced));
         if let Err(error) = accepted {
             pause_after(&error).await;
         }
@@ -110,6 +112,8 @@ struct Acceptor<S, F> {
     give_way: Arc<GiveWay>,
     newcomers: Newcomers,
     pace: Pace,
+    /// Plain connections that this round has refused to make room for new ones.
+    displaced: u32,
     /// When the log last said that the listener is full.
     warned: Option<Instant>,
     tasks: TaskTracker,
@@ -145,7 +149,7 @@ impl<S: Ordinary, F: FastPath> Acceptor<S, F> {
         let mut spare = Arc::clone(&self.refusals).try_acquire_owned().ok();
         let has_room = spare.as_mut().is_some_and(|spare| self.room.make(spare));
         if !has_room && let Some(waiting) = self.newcomers.dispensable() {
-            self.shed(&waiting);
+            self.displaced += u32::from(self.shed(&waiting));
             return Some(Newcomer { stream, address, arrived, ..waiting });
         }
         Some(Newcomer { stream, address, arrived, permit: spare?, is_above_limit: !has_room })
@@ -222,10 +226,10 @@ impl<S: Ordinary, F: FastPath> Acceptor<S, F> {
         });
     }
 
-    /// Refuses a connection that will not get its turn.
-    fn shed(&self, newcomer: &Newcomer) {
-        refusal::shed(&newcomer.stream);
+    /// Refuses a connection that will not get its turn. Returns whether it is a plain one.
+    fn shed(&self, newcomer: &Newcomer) -> bool {
         self.count_shed();
+        refusal::shed(&newcomer.stream)
     }
 
     fn count_shed(&self) {

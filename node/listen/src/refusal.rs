@@ -34,12 +34,16 @@ pub(crate) async fn turn_away(stream: std::net::TcpStream, takes_tls: bool) {
 }
 
 /// Refuses a connection that has waited in vain, without a task. Its request has arrived by now, so closing needs no lingering.
-pub(crate) fn shed(mut stream: &std::net::TcpStream) {
+///
+/// Returns whether the client has sent plain HTTP. Only such a client gets a response.
+pub(crate) fn shed(mut stream: &std::net::TcpStream) -> bool {
     let mut request = [0; SMALL_REQUEST_BYTES];
-    if stream.read(&mut request).is_ok_and(|length| length > 0 && request[0] != software::HANDSHAKE) {
+    let is_plain = stream.read(&mut request).is_ok_and(|length| length > 0 && request[0] != software::HANDSHAKE);
+    if is_plain {
         // The client may have left.
         drop(stream.write(answer(Refusal::TooBusy).as_bytes()));
     }
+    is_plain
 }
 
 /// Answers with a problem and closes the connection, within [`CLOSE_LINGER`].

@@ -3,6 +3,10 @@
 //! That work is cheap beside a TLS handshake, but costs almost as much as a plain order. A crowd that exceeds the budget stays in the
 //! kernel's backlog. It then delays a shop's new connections too, but not its open ones.
 //!
+//! A full listener refuses a waiting connection for each new one. That client retries sooner than if it had waited, and the retry costs more
+//! than the refusal. So the budget pays for the retry too, unless the client uses TLS. Sales then cost so much more that the listener can
+//! afford to look for a shop behind the crowd.
+//!
 //! The budget follows processor time, because a node on a busy machine gets only a part of the passing time.
 
 use std::time::Duration;
@@ -10,7 +14,7 @@ use std::time::Duration;
 use rustix::time::{ClockId, clock_gettime};
 use tokio::time::Instant;
 
-use crate::limits::{ACCEPTING_BURST, ACCEPTING_FLOOR_PART, ACCEPTING_PART};
+use crate::limits::{ACCEPTING_BURST, ACCEPTING_FLOOR_PART, ACCEPTING_PART, RETRY_COST};
 
 /// The budget of one listener.
 pub(crate) struct Budget {
@@ -34,6 +38,11 @@ impl Budget {
         let result = work();
         self.spent += read(ClockId::ThreadCPUTime).saturating_sub(before);
         result
+    }
+
+    /// Charges the retries of plain connections that were refused to make room.
+    pub(crate) fn charge_retries(&mut self, refused: u32) {
+        self.spent += RETRY_COST * refused;
     }
 
     fn has_rest_at(&mut self, processor_time: Duration, passed: Duration) -> bool {
@@ -68,5 +77,14 @@ mod tests {
         assert_eq!(steps(calm, calm), 50);
         assert_eq!(steps(calm + 10 * ACCEPTING_PART * STEP, calm), 10);
         assert_eq!(steps(calm + 10 * ACCEPTING_PART * STEP, calm + 3 * ACCEPTING_FLOOR_PART * STEP), 3);
+    }
+
+    #[test]
+    fn retries_use_up_the_budget_until_the_node_has_worked_for_them() {
+        let mut budget = Budget::new();
+        let mut refusals = |processor_time| {
+            std::iter::from_fn(|| budget.has_rest_at(processor_time, Duration::ZERO).then(|| budget.charge_retries(1))).take(1_000).count()
+        };
+        assert_eq!([refusals(Duration::ZERO), refusals(10 * STEP)], [200, 10]);
     }
 }

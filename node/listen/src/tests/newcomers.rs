@@ -9,11 +9,14 @@ use axum::routing::get;
 use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::task::yield_now;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::badly::{Server, answer, connect, start};
-use super::{SOON, bounds, rest};
-use crate::limits::{LONG_NEWCOMER_QUEUE, MAX_BACKLOG, NEWCOMER_WAIT};
+use super::{SOON, bounds, rest, tls};
+use crate::limits::{
+    ACCEPTING_BURST, ACCEPTING_FLOOR_PART, ACCEPTING_PART, ACCEPTS_A_ROUND, LONG_NEWCOMER_QUEUE, MAX_BACKLOG, NEWCOMER_WAIT, RETRY_COST,
+};
+use crate::newcomers::processor_time;
 use crate::{ListenConfig, NewcomerCounts, Queued, join_backlog, note_shop};
 
 const CROWD: usize = 100;
@@ -59,9 +62,9 @@ impl Busy {
         self.paths.lock().unwrap().iter().position(|name| name == "later").unwrap()
     }
 
-    async fn until_waiting(&self, least: usize) {
+    async fn until(&self, holds: impl Fn(&NewcomerCounts) -> bool) {
         let waiting = async {
-            while self.counts.waiting() < least {
+            while !holds(&self.counts) {
                 yield_now().await;
             }
         };
@@ -136,10 +139,24 @@ async fn a_full_listener_refuses_the_longest_waiting_of_a_crowd_to_look_at_a_new
 }
 
 #[tokio::test]
+async fn a_full_listener_refuses_only_as_many_of_a_plain_crowd_as_its_budget_has_retries() {
+    const REFUSED: u32 = 400;
+    for tls in [None, tls::optional()] {
+        let busy = Busy::start(ListenConfig { max_connections: CROWD, grace: 6 * SOON, tls, ..bounds() }, BROWSER).await;
+        let _crowd = [(); 6].map(|()| busy.crowd(BROWSER));
+        let (began, worked) = (Instant::now(), processor_time());
+        busy.until(|counts| counts.shed() >= REFUSED.into()).await;
+        let earned = processor_time().saturating_sub(worked) / ACCEPTING_PART + began.elapsed() / ACCEPTING_FLOOR_PART;
+        let last_round = RETRY_COST * u32::try_from(ACCEPTS_A_ROUND).unwrap();
+        assert!(RETRY_COST * REFUSED <= ACCEPTING_BURST + earned + last_round, "{earned:?}");
+    }
+}
+
+#[tokio::test]
 async fn a_wait_ends_with_a_refusal() {
     let busy = Busy::start(bounds(), BROWSER).await;
     let mut crowd = busy.crowd(BROWSER);
-    busy.until_waiting(CROWD / 2).await;
+    busy.until(|counts| counts.waiting() >= CROWD / 2).await;
     tokio::time::pause();
     tokio::time::advance(NEWCOMER_WAIT).await;
     tokio::time::resume();
@@ -151,7 +168,7 @@ async fn a_listener_that_leaves_serves_those_that_wait() {
     let config = bounds();
     let busy = Busy::start(config.clone(), BROWSER).await;
     let mut crowd = busy.crowd(BROWSER);
-    busy.until_waiting(CROWD / 2).await;
+    busy.until(|counts| counts.waiting() >= CROWD / 2).await;
     config.leaving.cancel();
     let response = rest(&mut crowd[CROWD / 2 - 1]).await;
     assert!(response.contains("connection: close") && response.ends_with("done"), "{response}");

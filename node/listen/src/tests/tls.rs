@@ -26,6 +26,11 @@ use crate::{ListenConfig, Tls};
 
 const HELLO: &[u8] = b"GET /hello HTTP/1.1\r\nHost: x\r\n\r\n";
 
+/// For a listener that takes plain HTTP too.
+pub(super) fn optional() -> Option<Arc<Tls>> {
+    Tls::open(&Site::new().section(false)).unwrap()
+}
+
 /// An authority, and the files of a node.
 struct Site {
     dir: TempDir,
