@@ -57,7 +57,7 @@ pub const ACCEPTING_PART: u32 = 4;
 pub const ACCEPTING_BURST: Duration = Duration::from_millis(50);
 /// And it always gets one part in this many of the passing time, because a node that waits for its disk uses no processor.
 pub const ACCEPTING_FLOOR_PART: u32 = 64;
-/// Counts towards that time for each plain connection that is refused to make room: the work of its client's retry.
+/// Time charged for each plain connection that is refused to make room. A page's retry is two requests, which cost about this much.
 pub const RETRY_COST: Duration = Duration::from_micros(250);
 /// New connections that start before other tasks get a turn, per worker.
 pub const NEWCOMERS_A_ROUND: usize = 4;

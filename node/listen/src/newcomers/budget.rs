@@ -4,8 +4,8 @@
 //! kernel's backlog. It then delays a shop's new connections too, but not its open ones.
 //!
 //! A full listener refuses a waiting connection for each new one. That client retries sooner than if it had waited, and the retry costs more
-//! than the refusal. So the budget pays for the retry too, unless the client uses TLS. Sales then cost so much more that the listener can
-//! afford to look for a shop behind the crowd.
+//! than the refusal. So the budget pays for the retry too. A TLS connection is not charged: refusals are cheap beside handshakes, so the
+//! listener keeps accepting, and finds a shop's connection sooner.
 //!
 //! The budget follows processor time, because a node on a busy machine gets only a part of the passing time.
 

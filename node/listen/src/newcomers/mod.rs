@@ -2,7 +2,7 @@
 //!
 //! A handshake and a refusal cost as much as a sale. A node that started every connection at once would spend twice its capacity on
 //! refusals alone. The kernel's backlog could hold the crowd for free, but a shop and a health check would wait there too. So the listener
-//! accepts everybody, and looks at the first bytes. Until its turn a connection is a bare socket, without a task or a timer.
+//! accepts all within its budget, and looks at the first bytes. Until its turn a connection is a bare socket, without a task or a timer.
 //!
 //! | module | holds |
 //! |---|---|

@@ -17,7 +17,8 @@ use crate::limits::{
     ACCEPTING_BURST, ACCEPTING_FLOOR_PART, ACCEPTING_PART, ACCEPTS_A_ROUND, LONG_NEWCOMER_QUEUE, MAX_BACKLOG, NEWCOMER_WAIT, RETRY_COST,
 };
 use crate::newcomers::processor_time;
-use crate::{ListenConfig, NewcomerCounts, Queued, join_backlog, note_shop};
+use crate::software::HANDSHAKE;
+use crate::{ListenConfig, NewcomerCounts, Queued, join_backlog, note_shop, refusal};
 
 const CROWD: usize = 100;
 const BROWSER: &str = "User-Agent: Mozilla/5.0";
@@ -139,17 +140,30 @@ async fn a_full_listener_refuses_the_longest_waiting_of_a_crowd_to_look_at_a_new
 }
 
 #[tokio::test]
+#[cfg_attr(not(target_os = "linux"), ignore = "the crowd does not fit into the kernel's backlog")]
 async fn a_full_listener_refuses_only_as_many_of_a_plain_crowd_as_its_budget_has_retries() {
     const REFUSED: u32 = 400;
     for tls in [None, tls::optional()] {
         let busy = Busy::start(ListenConfig { max_connections: CROWD, grace: 6 * SOON, tls, ..bounds() }, BROWSER).await;
-        let _crowd = [(); 6].map(|()| busy.crowd(BROWSER));
+        // Closed at once, to spare open files. Their requests can still be read.
+        (0..2 * REFUSED).for_each(|_| drop(send(&busy.server, "crowd", BROWSER)));
         let (began, worked) = (Instant::now(), processor_time());
         busy.until(|counts| counts.shed() >= REFUSED.into()).await;
         let earned = processor_time().saturating_sub(worked) / ACCEPTING_PART + began.elapsed() / ACCEPTING_FLOOR_PART;
         let last_round = RETRY_COST * u32::try_from(ACCEPTS_A_ROUND).unwrap();
         assert!(RETRY_COST * REFUSED <= ACCEPTING_BURST + earned + last_round, "{earned:?}");
+        busy.server.shutdown.cancel();
     }
+}
+
+#[test]
+fn only_a_request_without_tls_counts_as_plain() {
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let is_plain = |first_bytes: &[u8]| {
+        std::net::TcpStream::connect(listener.local_addr().unwrap()).unwrap().write_all(first_bytes).unwrap();
+        refusal::shed(&listener.accept().unwrap().0)
+    };
+    assert_eq!([is_plain(b"GET /"), is_plain(&[HANDSHAKE, 3, 1]), is_plain(&[])], [true, false, false]);
 }
 
 #[tokio::test]
