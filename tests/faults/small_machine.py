@@ -23,10 +23,12 @@ HOLDS = 256
 # Sales resume for moments while buffers empty. The memory is full when nothing was sold for this long.
 FULL_SECONDS = 5
 FILL_SECONDS = 600
-# They take more than 2 MiB of log.
-MISSED_BATCHES = 128
-# They take about 0.6 MiB: enough to make a snapshot due, and less than the log that is kept.
-LAST_BATCHES = 16
+# A snapshot is due after a third of this. A node knows the size of its log only to within 1 MiB.
+KEPT_LOG_BYTES = 3 * MIB
+# They take about 3 MiB of log, so node 3 misses more than is kept.
+MISSED_BATCHES = 80
+# They take about 2.4 MiB: enough to make a snapshot due wherever the last one was, and less than the log that is kept.
+LAST_BATCHES = 64
 
 
 class Small(Cluster):
@@ -119,7 +121,7 @@ def fall_behind(site: Small, checks: Checks) -> None:
     # The others keep only a short log. Orders for a longer one would not fit into node 3.
     config = site.dir / "cluster.toml"
     usual = config.read_text()
-    config.write_text(f"{usual}log_keep_bytes = {MIB}\n")
+    config.write_text(f"{usual}log_keep_bytes = {KEPT_LOG_BYTES}\n")
     site.serve(1, 2)
     config.write_text(usual)
     sell(MISSED_BATCHES)
