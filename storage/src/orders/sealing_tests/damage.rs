@@ -113,6 +113,9 @@ fn damage_in_the_open_database_is_an_alarm_and_from_level_12_on_it_is_sealed_aro
     assert!(rig.log().alarms()[0].starts_with("orders/db is damaged"));
     rig.seal_all();
     assert_right_or_refused(&rig, &plain, &story);
+    // A read in sled may split a node, and a split also moves some other page. If that is the damaged one, the read of a sound page fails
+    // once. Its entry is then missing too, until the node has read it again.
+    rig.run_a_minute();
     let missing = rig.log().missing();
     assert!(matches!(missing[..], [lost] if lost.from > (LogIndex(1), 0) && lost.through < LogIndex(ENTRIES)), "{missing:?}");
     let rig = assert_refilled(rig, &plain, &story);

@@ -195,6 +195,14 @@ impl Rig {
         while self.seal() {}
     }
 
+    /// Takes the steps that a node takes by itself in a minute, among them the passes that read lost ranges again.
+    pub(super) fn run_a_minute(&self) {
+        for _ in 0..60 {
+            self.core.patrol();
+            self.seal_all();
+        }
+    }
+
     /// Fetches one small block of the first missing range. Returns false if there is none.
     pub(super) fn fetch(&self, peer: &Rig) -> bool {
         let Some(gap) = self.log().missing().first().copied() else { return false };

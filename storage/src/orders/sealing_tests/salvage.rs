@@ -13,13 +13,6 @@ use crate::orders::format::log_position::FIRST;
 use crate::orders::packing_tests::story::{ENTRIES, Story};
 use crate::{BuyerChain, Query};
 
-fn run_a_minute(rig: &Rig) {
-    for _ in 0..60 {
-        rig.core.patrol();
-        rig.seal_all();
-    }
-}
-
 #[test]
 fn a_file_that_can_be_read_again_gives_its_history_back() {
     let story = Story::new(31);
@@ -33,10 +26,10 @@ fn a_file_that_can_be_read_again_gives_its_history_back() {
         let rig = Rig::journaled(root, OWNER);
         spoil(!is_at_start);
         rig.log().append(LogIndex(ENTRIES + 1), Stamp(0), &[]).unwrap();
-        run_a_minute(&rig);
+        rig.run_a_minute();
         assert_ne!(missing_entries(&rig), [], "{name}");
         fs::write(rig.root.path().join("orders.damaged-1").join(name), &sound).unwrap();
-        run_a_minute(&rig);
+        rig.run_a_minute();
         assert_reads_all(&Rig::journaled(rig.closed(), OWNER), &story, &plain);
     }
 }
@@ -50,7 +43,7 @@ fn a_flipped_bit_in_the_end_of_a_volume_loses_nothing() {
         flip(&volume_in(root.path()), volume_in(root.path()).metadata().unwrap().len() - from_end);
         let rig = Rig::journaled(root, OWNER);
         assert_eq!(missing_entries(&rig), [(0, 5)]);
-        run_a_minute(&rig);
+        rig.run_a_minute();
         assert_reads_all(&rig, &story, &plain);
     }
 }
@@ -62,7 +55,7 @@ fn a_volume_of_a_peer_gives_its_missing_part_and_one_of_another_cluster_nothing(
         let (own, theirs) = (sealed_through(&story, 5, Some(OWNER)), sealed_through(&story, 7, Some(Owner { cluster, disk: DiskId(2) })));
         fs::copy(volume_in(theirs.path()), volume_in(own.path())).unwrap();
         let rig = Rig::journaled(own, OWNER);
-        run_a_minute(&rig);
+        rig.run_a_minute();
         assert_eq!(missing_entries(&rig), missing);
     }
 }
@@ -73,7 +66,7 @@ fn a_lasting_gap_blocks_no_new_buyer_and_blocks_that_overlap_it_fill_it() {
     let (plain, root) = (Rig::plain(&story), sealed_through(&story, 5, Some(OWNER)));
     flip(&volume_in(root.path()), 600);
     let rig = Rig::journaled(root, OWNER);
-    run_a_minute(&rig);
+    rig.run_a_minute();
     let of_new = Query { buyer: Some(BuyerChain { hash: BuyerHash(777), name: "new".into(), head: None }), ..Query::default() };
     assert!(!rig.log().missing().is_empty() && rig.log().list(&of_new).unwrap().is_some_and(|page| page.orders.is_empty()));
 
