@@ -1,21 +1,33 @@
 #!/usr/bin/env python3
 """Makes the packages, installs them outside the checkout, and buys from their `holdfast dev`. Needs root, buildah, dpkg-dev and man."""
 
-import socket
+import os
+import select
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
-from harness import HOST, TOP, Site, arguments, run, until
+from harness import TOP, Site, arguments, run, until
 
 
-def is_listening(port: int) -> bool:
-    with socket.socket() as probe:
-        return probe.connect_ex((HOST, port)) == 0
+def descendants(pid: int) -> list[int]:
+    children: list[int] = []
+    for task in Path(f"/proc/{pid}/task").iterdir():
+        # A thread may end meanwhile.
+        with suppress(FileNotFoundError, ProcessLookupError):
+            children += map(int, (task / "children").read_text().split())
+    return children + [later for child in children for later in descendants(child)]
+
+
+def wait_for_exit(pidfd: int) -> None:
+    until("the end of the nodes", lambda: bool(select.select([pidfd], [], [], 0)[0]))
+    os.close(pidfd)
 
 
 def sells(site: Site, *program: object) -> None:
-    # `buildah run` ends before the nodes in it do, and the next site takes their ports.
-    site.callback(until, "the end of the nodes", lambda: not any(map(is_listening, range(site.base_port, site.base_port + 40))))
-    site.dev(*program)
+    # `buildah run` ends before the nodes in it do. Until they end, they hold their ports and write into the container.
+    at_end = site.enter_context(ExitStack())
+    for pid in descendants(site.dev(*program).pid):
+        at_end.callback(wait_for_exit, os.pidfd_open(pid))
     assert site.ask("buy", "demo", "--buyer", "ann", "--confirm")["status"] == "confirmed"
 
 
