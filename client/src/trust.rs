@@ -47,8 +47,7 @@ impl Trust {
     /// The settings of TLS connections.
     pub(crate) fn settings(&self) -> Result<Arc<rustls::ClientConfig>, ClientError> {
         // Do not use the process-wide crypto provider: choosing that is up to the program that uses this library.
-        #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
         let builder = rustls::ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .map_err(|error| ClientError::Usage { detail: format!("TLS is not available: {error}") })?;

@@ -11,8 +11,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 spec:
   podSelector:
     matchLabels: { app.kubernetes.io/name: holdfast }
@@ -38,8 +38,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 spec:
   maxUnavailable: 1
   selector:
@@ -56,8 +56,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast-job
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 ---
 # Source: holdfast/templates/config.yaml
 apiVersion: v1
@@ -70,8 +70,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 data:
   # The options of each pod.
   holdfast-1: "--node 1"
@@ -124,8 +124,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast-job
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 rules:
   # Kubernetes cannot limit `create` to names.
   - { apiGroups: [""], resources: [secrets], verbs: [create] }
@@ -147,8 +147,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast-job
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: holdfast-job }
 subjects:
   - { kind: ServiceAccount, name: holdfast-job }
@@ -165,8 +165,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 spec:
   clusterIP: None
   # A node is ready only after it has found the others.
@@ -188,8 +188,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 spec:
   selector: { app.kubernetes.io/name: holdfast }
   ports:
@@ -207,8 +207,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast-backup
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 spec:
   serviceName: holdfast-backup
   replicas: 1
@@ -231,7 +231,7 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: holdfast
-          image: registry.example/holdfast:0.8.0
+          image: registry.example/holdfast:0.9.0
           workingDir: /var/lib/holdfast
           command: [holdfast]
           args: ["backup","--follow","backups","--name","holdfast-backup"]
@@ -275,8 +275,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 spec:
   serviceName: holdfast-nodes
   replicas: 3
@@ -321,7 +321,7 @@ spec:
       terminationGracePeriodSeconds: 100
       containers:
         - name: holdfast
-          image: registry.example/holdfast:0.8.0
+          image: registry.example/holdfast:0.9.0
           workingDir: /etc/holdfast
           command:
             - sh
@@ -411,8 +411,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast-job
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 spec:
   # The program has waited and repeated already. A pod that was evicted or lost is replaced.
   podFailurePolicy:
@@ -437,7 +437,7 @@ spec:
       terminationGracePeriodSeconds: 1
       containers:
         - name: holdfast
-          image: registry.example/holdfast:0.8.0
+          image: registry.example/holdfast:0.9.0
           command:
             - sh
             - -ec
@@ -503,8 +503,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast-upkeep
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
 spec:
   schedule: "*/5 * * * *"
   # A run that cannot start must not block the corrected one.
@@ -537,7 +537,7 @@ spec:
           terminationGracePeriodSeconds: 1
           containers:
             - name: holdfast
-              image: registry.example/holdfast:0.8.0
+              image: registry.example/holdfast:0.9.0
               command:
                 - sh
                 - -ec
@@ -605,8 +605,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: holdfast-check
     app.kubernetes.io/part-of: holdfast
-    app.kubernetes.io/version: 0.8.0
-    helm.sh/chart: holdfast-0.8.0
+    app.kubernetes.io/version: 0.9.0
+    helm.sh/chart: holdfast-0.9.0
   annotations:
     helm.sh/hook: pre-upgrade,pre-rollback
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -631,7 +631,7 @@ spec:
       restartPolicy: Never
       containers:
         - name: holdfast
-          image: registry.example/holdfast:0.8.0
+          image: registry.example/holdfast:0.9.0
           command:
             - sh
             - -ec

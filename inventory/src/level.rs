@@ -119,8 +119,14 @@ impl Level {
     /// A waiting buyer can [change her choices](crate::PlaceChange::Choose). An entered order takes only its own units from her place.
     pub const L15_PAYMENTS: Self = Self(15);
 
+    /// The leader raises the level by itself, and the audit log records each raise.
+    pub const L16_DEFAULTS: Self = Self(16);
+
     /// The newest level that this build knows.
-    pub const NEWEST: Self = Self::L15_PAYMENTS;
+    pub const NEWEST: Self = Self::L16_DEFAULTS;
+
+    /// The level of the previous release, at which a cluster serves while an upgrade lasts. No node serves at a lower one.
+    pub const PREVIOUS: Self = Self::L15_PAYMENTS;
 
     /// Whether this build can apply entries and read snapshots of this level.
     pub fn is_known(self) -> bool {

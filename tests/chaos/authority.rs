@@ -39,8 +39,7 @@ impl Authority {
         std::fs::write(dir.join(KEY_FILE), key.serialize_pem())?;
         let mut roots = RootCertStore::empty();
         roots.add(issuer.der().clone())?;
-        #[allow(deprecated, reason = "the provider of the nodes")]
-        let trust = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+        let trust = ClientConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into());
         let mut trust = trust.with_safe_default_protocol_versions()?.with_root_certificates(roots).with_no_client_auth();
         // A resumed session would show the certificate of its first connection.
         trust.resumption = rustls::client::Resumption::disabled();

@@ -93,8 +93,7 @@ fn is_trusted(top: &Path, node: u64, name: &str, days: u64) -> bool {
     let read = |file: &str| CertificateDer::from_pem_slice(&fs::read(top.join(file)).unwrap()).unwrap();
     let mut roots = RootCertStore::empty();
     roots.add(read("ca.pem")).unwrap();
-    #[allow(deprecated, reason = "as in the listeners")]
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build().unwrap();
     let at = UnixTime::since_unix_epoch(UNIX_EPOCH.elapsed().unwrap() + Duration::from_hours(24 * days));
     verifier.verify_server_cert(&read(&format!("node-{node}/cert.pem")), &[], &ServerName::try_from(name).unwrap(), &[], at).is_ok()

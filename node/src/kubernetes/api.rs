@@ -52,8 +52,7 @@ impl Api {
         let host = if host.parse::<IpAddr>().is_ok_and(|ip| ip.is_ipv6()) { format!("[{host}]") } else { host };
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(CertificateDer::pem_slice_iter(of_account("ca.crt")?.as_bytes()).flatten());
-        #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
-        let tls = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+        let tls = ClientConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into());
         let tls = tls.with_safe_default_protocol_versions().map_err(|error| Failure::Failed(error.to_string()))?;
         let connector = HttpsConnectorBuilder::new().with_tls_config(tls.with_root_certificates(roots).with_no_client_auth());
         let client = Client::builder(TokioExecutor::new()).build(connector.https_only().enable_http1().build());

@@ -4,15 +4,16 @@
 //! (RFC 9266) into every HMAC of the hello. A relay that terminates TLS has a different value towards each side, so the HMACs fail. So the
 //! cluster secret is the only credential, and no certificate expires.
 //!
-//! There is one cipher suite, one key exchange group and one signature scheme, and no session resumption. Every message of the TLS
-//! handshake then has a fixed length, so a simulation test repeats the same order of events although the bytes are random.
+//! There is one cipher suite and one signature scheme, and no session resumption. The key exchange is the post-quantum `X25519MLKEM768`,
+//! or X25519 with a node of 0.8.0, which knows no other. Every message of the TLS handshake then has a fixed length, so a simulation test
+//! repeats the same order of events although the bytes are random.
 
 use std::io;
 use std::sync::Arc;
 
 use rustls::client::Resumption;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, ring, verify_tls13_signature_with_raw_key};
+use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms, aws_lc_rs, verify_tls13_signature_with_raw_key};
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, ServerName, SubjectPublicKeyInfoDer, UnixTime};
 use rustls::server::AlwaysResolvesServerRawPublicKeys;
 use rustls::sign::CertifiedKey;
@@ -49,14 +50,13 @@ impl std::fmt::Debug for Tls {
 impl Tls {
     /// Generates a new key, and configures both sides with it.
     pub(crate) fn new() -> Result<Self, Error> {
-        #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
         let provider = Arc::new(CryptoProvider {
-            cipher_suites: vec![ring::cipher_suite::TLS13_AES_128_GCM_SHA256],
-            kx_groups: vec![ring::kx_group::X25519],
-            ..ring::default_provider()
+            cipher_suites: vec![aws_lc_rs::cipher_suite::TLS13_AES_128_GCM_SHA256],
+            kx_groups: vec![aws_lc_rs::kx_group::X25519MLKEM768, aws_lc_rs::kx_group::X25519],
+            ..aws_lc_rs::default_provider()
         });
         let seed: [u8; 32] = chance::random();
-        let key = ring::sign::any_eddsa_type(&PrivatePkcs8KeyDer::from([&KEY_HEAD[..], &seed[..]].concat()))?;
+        let key = aws_lc_rs::sign::any_eddsa_type(&PrivatePkcs8KeyDer::from([&KEY_HEAD[..], &seed[..]].concat()))?;
         let public = key.public_key().ok_or_else(|| Error::General("the key has no public part".into()))?.to_vec();
         let presented = AlwaysResolvesServerRawPublicKeys::new(Arc::new(CertifiedKey::new(vec![public.into()], key)));
         let mut server = ServerConfig::builder_with_provider(Arc::clone(&provider))

@@ -46,8 +46,7 @@ impl Connections {
             (_, None) => RootCertStore::empty(),
             (_, Some(_)) => return Err(TlsError::AuthorityWithoutHttps),
         };
-        #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
-        let tls = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
+        let tls = ClientConfig::builder_with_provider(rustls::crypto::aws_lc_rs::default_provider().into());
         let tls = tls.with_safe_default_protocol_versions()?;
         let tls = tls.with_root_certificates(roots).with_no_client_auth();
         let mut tcp = HttpConnector::new();

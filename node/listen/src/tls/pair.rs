@@ -76,7 +76,7 @@ impl Files {
             .map_err(|error| self.explained(&error))?;
         settings.alpn_protocols = vec![b"http/1.1".to_vec(), b"http/1.0".to_vec()];
         // A ticket costs the node no memory, so any number of clients can resume. Its key exists only in memory, and changes every 6 hours.
-        settings.ticketer = rustls::crypto::ring::Ticketer::new().map_err(|error| self.bad_key(format!("cannot be used: {error}")))?;
+        settings.ticketer = rustls::crypto::aws_lc_rs::Ticketer::new().map_err(|error| self.bad_key(format!("cannot be used: {error}")))?;
         // Each resumption brings the next ticket.
         settings.send_tls13_tickets = 1;
         Ok(Pair { settings: Arc::new(settings), validity, chain, digest: texts.digest() })
@@ -113,7 +113,6 @@ impl Files {
 }
 
 /// The algorithms of TLS.
-#[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds without cmake")]
 pub(crate) fn provider() -> Arc<rustls::crypto::CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
+    Arc::new(rustls::crypto::aws_lc_rs::default_provider())
 }
