@@ -404,7 +404,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: holdfast-job-09fc1316
+  name: holdfast-job-4a7d9fc2
   labels:
     app.kubernetes.io/component: job
     app.kubernetes.io/instance: holdfast
@@ -478,7 +478,6 @@ spec:
             - { name: FOUNDED_ALONE, valueFrom: { secretKeyRef: { name: holdfast-founding, key: cluster, optional: true } } }
             - { name: FOUNDED_IN_PARENT, valueFrom: { secretKeyRef: { name: holdfast-holdfast-founding, key: cluster, optional: true } } }
             - { name: FOUNDED_AS, valueFrom: { secretKeyRef: { name: holdfast-holdfast-name, key: name, optional: true } } }
-            # These are no arguments, because the image may be that of 0.6.0.
             - { name: HOLDFAST_JOB_CERTIFICATE_LIFE, value: 730d }
             - { name: HOLDFAST_JOB_LABELS, value: "{\"app.kubernetes.io/component\":\"node\",\"app.kubernetes.io/name\":\"holdfast\",\"app.kubernetes.io/part-of\":\"holdfast\"}" }
           resources: {"requests":{"cpu":"10m","memory":"64Mi"}}
@@ -542,7 +541,6 @@ spec:
                 - sh
                 - -ec
                 - |
-                  holdfast kubernetes-job --upkeep --help > /dev/null 2>&1 || { echo "the image of 0.6.0 has no upkeep"; exit 0; }
                   [ -z "$FOUNDED_ALONE$FOUNDED_IN_PARENT" ] || FOUNDED_AS=holdfast${FOUNDED_IN_PARENT:+-holdfast}
                   if [ -z "$FOUNDED" ] && [ -n "$FOUNDED_AS" ] && [ "$FOUNDED_AS" != holdfast ]; then
                     echo "this release has a cluster under another name: set fullnameOverride to $FOUNDED_AS, or furtherCluster"
@@ -580,7 +578,6 @@ spec:
                 - { name: FOUNDED_ALONE, valueFrom: { secretKeyRef: { name: holdfast-founding, key: cluster, optional: true } } }
                 - { name: FOUNDED_IN_PARENT, valueFrom: { secretKeyRef: { name: holdfast-holdfast-founding, key: cluster, optional: true } } }
                 - { name: FOUNDED_AS, valueFrom: { secretKeyRef: { name: holdfast-holdfast-name, key: name, optional: true } } }
-                # These are no arguments, because the image may be that of 0.6.0.
                 - { name: HOLDFAST_JOB_CERTIFICATE_LIFE, value: 730d }
                 - { name: HOLDFAST_JOB_LABELS, value: "{\"app.kubernetes.io/component\":\"node\",\"app.kubernetes.io/name\":\"holdfast\",\"app.kubernetes.io/part-of\":\"holdfast\"}" }
               resources: {"requests":{"cpu":"10m","memory":"64Mi"}}
@@ -598,7 +595,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: holdfast-check-09fc1316
+  name: holdfast-check-4a7d9fc2
   labels:
     app.kubernetes.io/component: check
     app.kubernetes.io/instance: holdfast

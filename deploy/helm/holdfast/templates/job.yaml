@@ -26,9 +26,6 @@ template:
           - sh
           - -ec
           - |
-            {{- if $isUpkeep }}
-            holdfast kubernetes-job --upkeep --help > /dev/null 2>&1 || { echo "the image of 0.6.0 has no upkeep"; exit 0; }
-            {{- end }}
             {{- if .Values.closed }}
             echo "warning: the value 'closed' keeps all buyers away"
             {{- end }}
@@ -62,7 +59,6 @@ template:
           # It keeps copies of the secrets there, in memory.
           - { name: TMPDIR, value: /dev/shm }
           {{- include "holdfast.foundings" . | nindent 10 }}
-          # These are no arguments, because the image may be that of 0.6.0.
           - { name: HOLDFAST_JOB_CERTIFICATE_LIFE, value: {{ .Values.tls.lifetime | default "730d" }} }
           {{- if not (has $name (list .Release.Name (printf "%s-holdfast" .Release.Name))) }}
           - { name: HOLDFAST_JOB_NAME_RECORD, value: {{ .Release.Name }}-holdfast-name }

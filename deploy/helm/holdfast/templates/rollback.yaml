@@ -40,12 +40,7 @@ spec:
       containers:
         - name: holdfast
           image: {{ include "holdfast.image" . }}
-          command:
-            - sh
-            - -ec
-            - |
-              holdfast kubernetes-job --delete={{ $job }} --help > /dev/null 2>&1 || { echo "the image of 0.6.0 deletes no Job"; exit 0; }
-              exec holdfast kubernetes-job --delete={{ $job }} --name={{ $name }} --patience=1m
+          command: [holdfast, kubernetes-job, --delete={{ $job }}, --name={{ $name }}, --patience=1m]
           {{- include "holdfast.container" $pod | nindent 10 }}
 {{- end }}
 
