@@ -7,10 +7,9 @@ source "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 shared=$scratch kept=$target/long part=''
 mkdir -p "$kept"
 
-# Every release as VERSION=COMMIT, oldest first.
-readonly RELEASES=(0.1.0=6df38a6 0.2.0=d2a2593 0.3.0=5fd77aa 0.4.0=c2ccf60 0.5.0=c5c77d5 0.6.0=d247f4d 0.7.0=207d49d)
-readonly NEWEST_RELEASE=${RELEASES[-1]%=*}
-[ "${LONG_FROM:-}" != newest ] || LONG_FROM=$NEWEST_RELEASE
+# Every release as VERSION=COMMIT, oldest first. Only the last one's program is built: fixtures have the data of the others.
+readonly RELEASES=(0.1.0=6df38a6 0.2.0=d2a2593 0.3.0=5fd77aa 0.4.0=c2ccf60 0.5.0=c5c77d5 0.6.0=d247f4d 0.7.0=207d49d 0.8.0=f3c44ea)
+readonly PREVIOUS_VERSION=${RELEASES[-1]%=*} PREVIOUS_COMMIT=${RELEASES[-1]#*=}
 # LONG_PROFILE=optimized is for development: it builds again incrementally. `programs` is the folder of the build.
 programs=$target/${LONG_PROFILE:-release}
 case ${LONG_PROFILE:-release} in
@@ -98,35 +97,23 @@ commit_of() {
     printf '%s\n' "${RELEASES[@]}" | sed -n "s/^$1=//p" | grep .
 }
 
-# releases_from VERSION: prints that version and the later ones. With LONG_FROM, prints only the one that it names.
-releases_from() {
-    printf '%s\n' "${RELEASES[@]%=*}" | sed -n "/^$1\$/,\$p" | sed -n "/^${LONG_FROM:-.*}\$/p"
-}
-
-# needs_release VERSION: sets `released` to its program, which is built once.
+# Sets `released` to the program of the previous release, which is built once.
 needs_release() {
-    released=$(realpath -m "${LONG_RELEASES:-$kept}/$(commit_of "$1")")
-    in_turn releases build_release "$1"
+    released=$(realpath -m "${LONG_RELEASES:-$kept}/$PREVIOUS_COMMIT")
+    in_turn releases build_release
 }
 
-# Only the newest release is optimized, because only its speed is compared. The others would take several times as long to build.
 build_release() {
-    local commit=${released##*/} tree=$scratch/release folder=$kept/releases
+    local tree=$scratch/release
     [ ! -x "$released" ] || return 0
-    needs_commit "$commit"
-    unpack "$commit" "$tree"
-    if [ "$1" = "$NEWEST_RELEASE" ]; then
-        # Most dependencies are those of this tree.
-        mkdir "$tree/target"
-        [ ! -d "$target/release" ] || flock "$target/release/.cargo-lock" cp -a "$target/release" "$tree/target"
-        step env -C "$tree" cargo build --locked --release --config profile.release.debug=false --target-dir target
-        install -D "$tree/target/release/holdfast" "$released"
-    else
-        # A profile of its own, so that all releases share their dependencies.
-        step env -C "$tree" cargo build --locked --profile plain --target-dir "$folder" --config 'profile.plain.inherits="release"' \
-            --config profile.plain.opt-level=0 --config profile.plain.debug=false --config profile.plain.lto=false
-        install -D "$folder/plain/holdfast" "$released"
-    fi
+    needs_commit "$PREVIOUS_COMMIT"
+    echo "Building release $PREVIOUS_VERSION."
+    unpack "$PREVIOUS_COMMIT" "$tree"
+    # Most dependencies are those of this tree.
+    mkdir "$tree/target"
+    [ ! -d "$target/release" ] || flock "$target/release/.cargo-lock" cp -a "$target/release" "$tree/target"
+    step env -C "$tree" cargo build --locked --release --config profile.release.debug=false --target-dir target
+    install -D "$tree/target/release/holdfast" "$released"
     rm -rf "$tree"
 }
 
@@ -164,5 +151,5 @@ changes_of_members() {
 # Sets `released` to the program that speeds are divided by.
 needs_other_build() {
     released=${LONG_AGAINST:-}
-    [ -n "$released" ] || needs_release "$NEWEST_RELEASE"
+    [ -n "$released" ] || needs_release
 }

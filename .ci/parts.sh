@@ -2,7 +2,7 @@
 # Runs the parts of `long` or `measure`, and keeps their results.
 #
 # A part is a function `part_NAME` below a heading "## NAME (GROUP, 5 min): what it shows". It runs in a subshell. The minutes are estimated for
-# two fast cores, with its own builds but without those that all parts share. Ordinary parts run in LANES at once, each with its own ports.
+# two cores, without builds. Ordinary parts run in LANES at once, each with its own ports. Without arguments, the first group runs.
 #
 #   (GROUP, 5 min, aside)   It only computes, and installs no Debian package. It runs at the lowest priority beside the ordinary parts.
 #   (GROUP, 5 min, quiet)   It judges times, or needs all builds done. It runs alone, after all others.
@@ -72,10 +72,15 @@ result_in() {
     if [ -s "$1/undecided" ]; then echo undecided; elif [ -d "$1" ]; then echo passed; else echo open; fi
 }
 
+# minutes_of GROUP: only ordinary parts overlap. One that runs aside is counted in full, because the lanes may leave it no core.
+minutes_of() {
+    list "$1" | awk -F '|' -v lanes="$LANES" '{ sum += $3 ? $2 : $2 / lanes } END { printf "%d\n", sum + 0.99 }'
+}
+
 print_parts() {
     local group name minutes kind text folder
     for group in "${PART_GROUPS[@]}"; do
-        echo "$group"
+        echo "$group: about $(minutes_of "$group") minutes after the builds"
         list "$group" | while IFS='|' read -r name minutes kind text; do
             folder=''
             ! compgen -G "$kept/results/$name-*" >/dev/null || folder=$(result_folder "$name")
@@ -178,20 +183,18 @@ run_together() {
 
 # run_parts [--list | GROUP or PART...]
 run_parts() {
-    local chosen=() ordinary=() aside=() quiet=() word name file verdict="These hold: $*."
+    local chosen=() ordinary=() aside=() quiet=() word name file
     local -A results=()
     ensure_headings
     has_results || [ -z "${KEEPS_RESULTS-yes}" ] ||
         echo "No result is kept or used: files differ from the commit, or a variable LONG_… is set." >&2
     if [ "${1:-}" = --list ]; then
         print_parts
+        [ -z "${MOST_MINUTES:-}" ] || [ "$(minutes_of "${PART_GROUPS[0]}")" -le "$MOST_MINUTES" ] ||
+            { echo "error: the group ${PART_GROUPS[0]} exceeds $MOST_MINUTES minutes. Move a part to another group." >&2 && exit 2; }
         return
     fi
-    [ -z "${LONG_FROM:-}" ] || commit_of "$LONG_FROM" >/dev/null || { echo "error: there is no release $LONG_FROM" >&2 && exit 2; }
-    if [ $# = 0 ]; then
-        mapfile -t chosen < <(names_in "${PART_GROUPS[@]}")
-        verdict="All holds."
-    fi
+    [ $# != 0 ] || set -- "${PART_GROUPS[0]}"
     for word in "$@"; do
         if is_group "$word"; then
             mapfile -t -O ${#chosen[@]} chosen < <(names_in "$word")
@@ -226,5 +229,5 @@ run_parts() {
     done
     print_list "Minutes:" "$shared/times"
     printf '\nThis run took %d minutes.\n' $((SECONDS / 60))
-    conclude "$verdict"
+    conclude "These hold: $*."
 }

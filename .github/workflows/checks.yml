@@ -11,9 +11,9 @@ on:
   workflow_dispatch:
     inputs:
       parts:
-        description: Groups (faults, compat, deploy, speed) or parts of .ci/long, separated by spaces. Those that --list marks as quiet need a quiet machine.
+        description: Groups (release, weekly) or parts of .ci/long, separated by spaces. Those that --list marks as quiet need a quiet machine.
         required: true
-        default: simulation protocol chaos semver
+        default: release
 
 permissions:
   contents: read

@@ -1,6 +1,6 @@
 # A tag such as v0.6.0 makes the files of a release with deploy/package/release.sh. If the checks pass, it attaches them to a release of this
 # repository, and pushes the image to this repository's place in GitHub's registry. A run by hand makes the files and publishes nothing.
-# It has never run on GitHub; `.ci/long workflow` lints it, and `.ci/long release` runs the script.
+# It has never run on GitHub; `.ci/long workflow` lints it, and `.ci/long release-files` runs the script.
 name: release
 
 on:

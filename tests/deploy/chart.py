@@ -17,7 +17,7 @@ CHART = TOP / RENDER[-1]
 MANIFEST = "deploy/kubernetes/holdfast.yaml"
 OLDEST_KUBERNETES = "1.31"
 # The releases that have a chart: 0.6.0 and later.
-RELEASED = ("d247f4d", "207d49d")
+RELEASED = ("d247f4d", "207d49d", "f3c44ea")
 VALUES_OF_0_6_0 = """
 image: { tag: other, pullSecrets: [registry] }
 members: { 2: { id: 4, options: --join --replace 2 }, 4: { id: 5, options: --join } }

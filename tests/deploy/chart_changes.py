@@ -87,7 +87,6 @@ def a_released_chart_upgrades_in_place(it: Installation) -> None:
     it.type(it.upgrade)
     assert not before & it.uids() and it.type("hf --version") != version
     assert "--no-restart" in it.type("kubectl get cronjob holdfast-upkeep -o yaml"), "a failed upgrade would go on by itself"
-    it.type("hf level raise")
     it.passes_doctor()
     print(f"ok: the installation of {version.strip()} has kept its keys and certificate; doctor passes")
 
@@ -223,10 +222,10 @@ def an_older_dependency_keeps_its_name(it: Installation) -> None:
 def main() -> None:
     parser = arguments(__doc__)
     parser.add_argument("scenario", choices=["upgrade", "template", "dependency"])
-    parser.add_argument("--released", type=Path, help="for upgrade: the program of a release, from 0.6.0 on")
+    parser.add_argument("--released", type=Path, help="for upgrade: the program of the previous release")
     parser.add_argument("--chart", metavar="COMMIT", help="the commit of that release")
     args = parser.parse_args()
-    with prepared(args, "store-holdfast" if args.scenario == "dependency" else "holdfast") as it:
+    with prepared(args, "store-holdfast" if args.scenario == "dependency" else "holdfast", args.released) as it:
         for zone in "abc":
             it.plane.add_machine(zone, zone)
         if args.scenario == "upgrade":

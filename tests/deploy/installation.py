@@ -12,6 +12,7 @@ import uuid
 from argparse import Namespace
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
+from pathlib import Path
 from typing import Any
 
 from control_plane import ControlPlane
@@ -110,12 +111,12 @@ class Installation:
 
 
 @contextmanager
-def prepared(args: Namespace, name: str = "holdfast") -> Iterator[Installation]:
+def prepared(args: Namespace, name: str = "holdfast", released: Path | None = None) -> Iterator[Installation]:
     """A control plane without machines, in a network of its own. The names of the chart's objects will begin with `name`."""
     isolate()
     # Pods have sessions of their own, and would outlive this process.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with Site(args.holdfast, args.base_port) as site:
         plane = ControlPlane(site)
-        with closing(Kubelet(site, plane, args.released, name)) as kubelet:
+        with closing(Kubelet(site, plane, released, name)) as kubelet:
             yield Installation(site, plane, kubelet)

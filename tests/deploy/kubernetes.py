@@ -2,7 +2,7 @@
 """Types the commands of docs/operating/kubernetes.md, against a real control plane and real nodes. kubelet.py stands in for the rest.
 
 Needs root, ip, openssl, nginx, helm, etcd, kubectl, kube-apiserver, kube-controller-manager and kube-scheduler. It runs in a network of
-its own. With --released it moves an installation of 0.5.0 to the chart instead, and then applies the plain manifest.
+its own. At the end it applies the plain manifest.
 """
 
 import http.client
@@ -13,14 +13,12 @@ from collections import Counter, deque
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from pathlib import Path
 from threading import Thread
 
 from control_plane import BRIDGE
-from harness import TOP, arguments, blocks, run, until
+from harness import TOP, arguments, blocks, until
 from installation import PAGE, PROXY_LAG_SECONDS, Installation, prepared
 
-RELEASE_0_5_0 = "c5c77d5"
 LOSE_A_VOLUME = "kubectl delete pvc/data-holdfast-2 pod/holdfast-2"
 # Added to the manual's values.
 VALUES = f"""
@@ -197,22 +195,6 @@ def it_starts_anew(it: Installation) -> None:
     print("ok: after the manual's deletions, an installation founds a new cluster with new keys")
 
 
-def the_manifest_of_0_5_0_moves_to_the_chart(it: Installation) -> None:
-    for zone in "abc":
-        it.plane.add_machine(zone, zone)
-    (it.dir / "holdfast.yaml").write_text(run("git", "show", f"{RELEASE_0_5_0}:deploy/kubernetes/holdfast.yaml", cwd=TOP))
-    (it.dir / "page.md").write_text(run("git", "show", f"{RELEASE_0_5_0}:{PAGE}", cwd=TOP))
-    it.type(*blocks(str(it.dir / "page.md"), "Install"), "hf sku create tee --stock 100000 --per-buyer-limit 1000\n", it.values)
-    order = it.order(it.serving(3)[0])
-    (move,) = blocks("docs/reference/levels.md", "From the manifest of 0.5.0")
-    refuses_no_connection(it, move.replace("--force-conflicts", "") if it.type("helm version --short").startswith("v3") else move)
-    for address in it.serving(3):
-        it.has(address, order)
-    assert it.plane.all("secrets")["holdfast-founding"]["data"].keys() == {"cluster"}
-    it.passes_doctor()
-    print("ok: the installation of 0.5.0 has kept its orders, keys and certificate; doctor passes")
-
-
 def the_plain_manifest_founds_only_with_permission(it: Installation) -> None:
     it.type("helm uninstall holdfast --wait; kubectl delete pvc --all; kubectl delete secret holdfast-{founding,tls,keys}")
     it.type(f"kubectl apply -f {TOP}/deploy/kubernetes/holdfast.yaml")
@@ -225,13 +207,7 @@ def the_plain_manifest_founds_only_with_permission(it: Installation) -> None:
 
 
 def main() -> None:
-    parser = arguments(__doc__)
-    parser.add_argument("--released", type=Path, help="the program of a release")
-    args = parser.parse_args()
-    with prepared(args) as it:
-        if args.released:
-            the_manifest_of_0_5_0_moves_to_the_chart(it)
-            return the_plain_manifest_founds_only_with_permission(it)
+    with prepared(arguments(__doc__).parse_args()) as it:
         bodies = receiver()
         order = one_command_gives_keys_tls_and_a_backup(it)
         the_shop_page_and_the_webhooks_work(it, order, bodies)
@@ -243,6 +219,7 @@ def main() -> None:
         lost_volumes_found_no_cluster_and_are_restored(it, order, bodies)
         a_replacement_is_replaced(it)
         it_starts_anew(it)
+        the_plain_manifest_founds_only_with_permission(it)
 
 
 if __name__ == "__main__":

@@ -217,10 +217,12 @@ def certificates(year: Year) -> None:
 def released_folder(year: Year) -> None:
     year.begin(1)
     year.types(f"{year.released} setup 10.0.0.1\ncluster/holdfast key create web --role shop >cluster/web.key\ncp -a cluster old")
+    # Without its record the copy is like one of release 0.6.0.
+    year.types("rm old/founded")
     order = year.sells_out()
     until("its monitor", lambda: "machine-" in year.types("cluster/holdfast monitor list"))
-    year.mends("a cluster that release 0.6.0 has set up", "holdfast setup")
-    year.that(year.machines[1].types("systemctl is-active holdfast-renew") == "active", "it now renews its certificate")
+    year.mends("a cluster that the previous release has set up", "holdfast setup")
+    year.that(year.machines[1].types("systemctl is-active holdfast-renew") == "active", "it renews its certificate")
     year.copy_backup(1, order)
     year.machines[1].types("systemctl disable --now holdfast@1 holdfast-backup")
     year.refuses("holdfast setup 10.0.0.1 --dir old", "is disabled")
@@ -240,7 +242,7 @@ def released_folder(year: Year) -> None:
 def main() -> None:
     cases = {case.__name__: case for case in (one_machine, three_machines, host_names, certificates, released_folder)}
     parser, checks = arguments(__doc__), Checks()
-    parser.add_argument("--released", type=Path, default=Path("holdfast-0.6.0"), help="the program of that release, for released_folder")
+    parser.add_argument("--released", type=Path, default=Path("holdfast-previous"), help="the program of the previous release, for released_folder")
     parser.add_argument("--only", choices=cases, nargs="+", default=cases)
     args = parser.parse_args()
     isolate()

@@ -98,9 +98,8 @@ def upgrade_and_restore(checks: Checks, args: argparse.Namespace) -> None:
         holds = Holds(checks, cluster, args.holds)
         cluster.upgrade(args.holdfast)
         holds.check("a rolling upgrade")
-        cluster.run("level", "raise")
         cluster.upgrade(args.holdfast)
-        holds.check("a rolling restart at the newest level")
+        holds.check("a rolling restart")
         holds.restore("a restore")
         holds.have_outage()
         holds.restore("a restore after that outage")
@@ -108,7 +107,7 @@ def upgrade_and_restore(checks: Checks, args: argparse.Namespace) -> None:
 
 def main() -> None:
     parser, checks = arguments(__doc__), Checks()
-    parser.add_argument("older", type=Path, help="the program to upgrade from")
+    parser.add_argument("older", type=Path, help="the program of the previous release")
     parser.add_argument("--holds", type=int, default=1000, help="and as many offers")
     parser.add_argument("--failovers", type=int, default=50)
     parser.add_argument("--sync-ms", type=int, default=100, help="what each sync of a slow disk takes")

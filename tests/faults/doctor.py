@@ -84,14 +84,14 @@ def from_careless_to_sound(doctor: Doctor) -> None:
     cluster.run("init", HOST, "--days", 29)
     cluster.run("access", "init")
     cluster.configure('[access]\nsecret_file = "access.secret"')
-    restart(cluster, *NODES, flag="--founding-level=8")
+    cluster.serve(*NODES)
     doctor.types(f"sku create {SKU} --stock 1000 --hold-ttl-ms 0")
-    doctor.finds("an upgraded cluster that nobody has secured", "access traffic level tokens", "backup")
+    doctor.finds("a cluster that nobody has secured", CARELESS)
     cluster.become_operator()
-    doctor.obey("access", "level", "tokens")
+    doctor.obey("access", "tokens")
     # It can change nothing.
     doctor.key = doctor.types("key create board --role viewer")
-    doctor.finds("with keys, the newest level and a limit", "traffic backup tokens")
+    doctor.finds("with keys and a limit", "traffic backup tokens")
     doctor.obey("backup", "tokens")
     for file in ("cert.pem", "key.pem"):
         shutil.copy(cluster.dir / "cluster/node-1" / file, cluster.dir)
@@ -169,20 +169,6 @@ def no_secret(doctor: Doctor) -> None:
     doctor.checks.that(is_named and "peers:       plain\n" in doctor.types("status"), "  doctor and status say that the peers are plain")
 
 
-def older_nodes(doctor: Doctor) -> None:
-    cluster, older = doctor.cluster, doctor.cluster.program
-    cluster.configure("")
-    cluster.open()
-    unchecked = "certificates sync round-trips cap memory disk settings backup"
-    doctor.finds("nodes of an older release", "access traffic level tokens", unchecked)
-    cluster.program = doctor.program
-    cluster.serve(1)
-    cluster.program = older
-    until("an older leader", lambda: cluster.leader() != 1 or not doctor.types("leader transfer 2"))
-    doctor.finds("one node is upgraded", "access traffic level tokens", unchecked.replace(" cap", ""))
-    doctor.checks.that("peers:       plain with" in doctor.types("status"), "  status says that some peers are plain")
-
-
 def slow_nodes(checks: Checks, args: argparse.Namespace) -> None:
     for slowness, fault in ((Slowness(0, 80), "sync"), (Slowness(80, 0), "round-trips")):
         with slow_cluster(args, slowness) as cluster:
@@ -190,15 +176,9 @@ def slow_nodes(checks: Checks, args: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    parser = arguments(__doc__)
-    parser.add_argument("older", type=Path, help="path of the program of release 0.2.0")
-    args, checks = parser.parse_args(), Checks()
-    for program, steps in (
-        (args.holdfast, [from_careless_to_sound, faults_of_nodes, too_little_room, an_erased_buyer]),
-        (args.holdfast, [no_secret]),
-        (args.older, [older_nodes]),
-    ):
-        with Cluster(program, args.base_port) as cluster:
+    args, checks = arguments(__doc__).parse_args(), Checks()
+    for steps in ([from_careless_to_sound, faults_of_nodes, too_little_room, an_erased_buyer], [no_secret]):
+        with Cluster(args.holdfast, args.base_port) as cluster:
             doctor = Doctor(checks, cluster, args.holdfast)
             for step in steps:
                 step(doctor)

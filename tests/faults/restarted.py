@@ -113,7 +113,6 @@ async def main(checks: Checks) -> None:
         key = cluster.ask_for_keys()
         # A root key would expire when the clocks jump.
         cluster.operator_key = cluster.run("key", "create", "staff", "--role", "operator")
-        cluster.run("level", "raise")
         cluster.kill(DOWN)
         async with AsyncHoldfast(cluster.url(RESTARTED), admin=cluster.url(RESTARTED, "admin"), key=key) as client:
             shop = Shop(cluster, client, checks)

@@ -62,7 +62,6 @@ def sell_batch(stage: Stage, numbers: range) -> dict[int, str]:
 
 def set_up(stage: Stage) -> None:
     (stage.dir / "hall.csv").write_text(HALL)
-    stage.run("level", "raise")
     stage.run("sale", "create", "gala", "--title", "Winter gala")
     stage.run("plan", "import", "hall.csv", "--sale", "gala", "--apply")
     stage.run("sku", "create", "gala-floor", "--sale", "gala", "--title", "Floor", "--stock", 3 * ORDERS, "--hold-ttl-ms", "1h")

@@ -286,7 +286,6 @@ def a_shops_own_words_outrank_tickets(stage: Stage) -> None:
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
-        running.run("level", "raise")
         start_nginx(running)
         running.play(
             a_party_of_three_takes_a_pair,

@@ -223,7 +223,6 @@ def a_change_after_the_freeze_shows_even_if_it_is_set_back(stage: Stage) -> None
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
-        running.run("level", "raise")
         start_nginx(running)
         running.kill(3)
         running.play(

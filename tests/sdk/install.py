@@ -22,10 +22,6 @@ class Installed:
         run("git", "clone", "--quiet", TOP, clone)
         if commit:
             run("git", "switch", "--quiet", "--detach", commit, cwd=clone)
-            # In 0.3.0 these are links out of the package's folder, which the newest flit refuses.
-            for licence in clone.glob("LICENSE-*"):
-                (clone / "sdk/python" / licence.name).unlink()
-                shutil.copy(licence, clone / "sdk/python")
         run(sys.executable, "-m", "venv", folder / "venv")
         (folder / "package.json").write_text('{"type": "module"}')
         from_clone, from_url = blocks("docs/shops.md", "Install the SDK")

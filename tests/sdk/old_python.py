@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Programs for the Python SDK of each release pass `mypy --strict` with today's SDK.
+"""Programs for the Python SDK of a release pass `mypy --strict` with today's SDK.
 
 The programs are the release's own in this folder, and one that is made from its source. That one reads and writes each field of `params`,
 reads and builds each class of `models`, and calls each method of both clients, always with the types of the release.

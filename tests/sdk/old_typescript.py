@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Programs written against the TypeScript SDK of each release pass `tsc --strict` with today's.
+"""Programs written against the TypeScript SDK of a release pass `tsc --strict` with today's.
 
 They are the release's own programs, and one that is made from its declarations: it passes each type to today's SDK and takes it from there.
 """

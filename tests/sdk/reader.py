@@ -45,7 +45,6 @@ def purchase(number: int) -> list[object]:
 with ThreadPoolExecutor(CROWD) as threads:
     crowd = list(threads.map(purchase, range(CROWD)))
 
-# Release 0.3.0 has no types for these fields, and passes them on.
 same: dict[str, Any] = {"buyer": "ann", "lines": [{"sku": "hall", "quantity": 1, "seats": ["1-C"]}], "confirm": True}
 again: dict[str, Any] = same | {"replaces": ids[1]}
 write_off: dict[str, Any] = same | {"replaces": ids[2], "restock": False}

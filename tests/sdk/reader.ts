@@ -36,7 +36,6 @@ const crowd = await Promise.all(
   }),
 );
 
-// Release 0.3.0 has no types for these fields, and passes them on.
 const same = { buyer: "ann", lines: [{ sku: "hall", quantity: 1, seats: ["1-C"] }], confirm: true };
 const [again, writeOff] = [{ ...same, replaces: paid }, { ...same, replaces: upgraded, restock: false }];
 const stale = { stock: 9, if_stock: 8, reason: "count" };

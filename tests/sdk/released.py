@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
-"""The SDKs of a release read replaced orders and house orders, get the problems of replacements as refusals, and buy
-concurrently, which joins their calls from 0.5.0 on.
+"""The SDKs of the previous release read replaced orders and house orders, get the problems of replacements as refusals, and join calls.
 
-With --upgrade it is the other way round: today's SDKs buy at the nodes of a release, and while those are upgraded one by one.
+With --upgrade it is the other way round: today's SDKs buy at the nodes of that release, and while those are upgraded one by one.
 """
 
 import argparse
@@ -30,8 +29,6 @@ REFUSALS = [["order-replaced", False], ["order-replaced", False], ["order-state"
 BUYERS = 64
 # The purchases that a reader makes at once.
 CROWD = 20
-# Longer than a client sends its calls alone after an old node has refused a joined request.
-UPGRADED_SECONDS = 12
 
 
 def change_orders(site: Site) -> list[str]:
@@ -82,14 +79,12 @@ async def upgrade(cluster: Cluster, commands: dict[str, list[str]], args: argpar
                 tasks.create_task(crowd.make(itertools.takewhile(lambda _: not is_over, itertools.count())))
             await more_purchases()
             refused = [malformed_requests(cluster, node) for node in NODES]
-            is_due = not any(refused) if "--joined" in cluster.run("bench", "purchase", "--help") else all(refused)
-            checks.that(is_due, f"the old nodes have sold, and only those before 0.5.0 have refused joined requests: {refused}")
+            checks.that(not any(refused), f"the old nodes have sold, and refused no joined request: {refused}")
             cluster.program = args.holdfast
             leader = cluster.leader()
             for node in sorted(NODES, key=lambda node: node == leader):
                 await asyncio.to_thread(cluster.serve, node)
                 await more_purchases()
-            await asyncio.gather(asyncio.sleep(UPGRADED_SECONDS), more_purchases())
             is_over = True
     return crowds
 
@@ -105,12 +100,8 @@ def at_old_nodes(args: argparse.Namespace, checks: Checks) -> None:
 
 
 def with_old_sdks(args: argparse.Namespace, checks: Checks) -> None:
-    has_links = args.release != "0.3.0"
     with Site(args.holdfast, args.base_port) as site:
         installed = Installed(site.dir / "installed", commit=args.commit, programs=("reader.py", "reader.ts"))
-        sources = [installed.dir / "node_modules/holdfast-sdk/dist/contract.js", *installed.dir.glob("venv/**/holdfast/_contract.py")]
-        knows = ["order-replaced" in source.read_text() for source in sources]
-        checks.that(knows == [has_links] * 2, f"whether the SDKs know replacements: {knows}")
         versions = [json.loads((installed.dir / "node_modules/holdfast-sdk/package.json").read_text())["version"]]
         versions += [info.stem.rpartition("-")[2] for info in installed.dir.glob("venv/**/holdfast*.dist-info")]
         checks.that(versions == [args.release] * 2, f"the SDKs have the versions {versions}")
@@ -120,8 +111,7 @@ def with_old_sdks(args: argparse.Namespace, checks: Checks) -> None:
         events = {order_id: types for order_id, (*_, types) in zip(ids, ORDERS, strict=True)}
         expected = {"orders": states, "list": states, "histories": events, "feed": events, "release": "released", "refusals": REFUSALS}
         expected["crowd"] = [["confirmed", f"fan-{number}", f"pay-{number}"] for number in range(CROWD)]
-        if has_links:
-            expected["links"] = [[None, ids[1]], [ids[0], ids[2]], [ids[1], None], [None, None]]
+        expected["links"] = [[None, ids[1]], [ids[0], ids[2]], [ids[1], None], [None, None]]
         for name, command in installed.commands("reader").items():
             seen = json.loads(run(*command, *ids, env=os.environ | site.environment(), seconds=2 * PATIENCE_SECONDS))
             for part, value in expected.items():

@@ -202,7 +202,7 @@ def sell(cluster: Cluster, winners: Winners, kill_after: int) -> list[FeedEvent]
 
 def main() -> None:
     parser, checks = arguments(__doc__), Checks()
-    parser.add_argument("released", type=Path, nargs="*", help="programs of earlier releases, whose verifiers must accept the draw")
+    parser.add_argument("released", type=Path, help="the program of the previous release, whose verifier must accept the draw")
     parser.add_argument("--seats", type=int, default=5000, help=f"{BUYERS_PER_SEAT} buyers come for each")
     parser.add_argument("--seconds", type=int, default=20, help="until the list of the draw freezes; later buyers wait behind it")
     args = parser.parse_args()
@@ -226,7 +226,7 @@ def main() -> None:
         checks.that(goods == winners.paid and sold == rows * ROW_SEATS, f"{len(winners.paid):,} payments have their {sold:,} seats")
         places = ((order.id, shop.places.get(replay.places[buyer].id).order) for buyer, order in replay.newest.items())
         checks.that(all(shown and shown.id == newest for newest, shown in places), "each place shows its newest order")
-        for program in (args.holdfast, *args.released):
+        for program in (args.holdfast, args.released):
             command = [str(program), "line", "verify", SHOW, f"--frozen={cluster.dir}/frozen.json", f"--api={cluster.urls('api')}"]
             said = subprocess.check_output(command, env={}, stderr=subprocess.STDOUT, text=True)
             warnings = [line for line in said.splitlines() if "warning" in line.lower()]

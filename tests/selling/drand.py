@@ -112,38 +112,17 @@ def true_round_only(cluster: Cluster, checks: Checks, relay: str) -> None:
     expect(cluster, checks, "verify cap --frozen late.json", "already public", succeeds=True)
 
 
-def unchecked_draws(cluster: Cluster, checks: Checks, program: Path) -> None:
-    """Nodes of an earlier release take any round and any number, and count no changes."""
-    cluster.program = program
-    set_up(cluster, "forged", "drand")
-    set_up(cluster, "early", f"drand:quicknet:{OTHER_ROUND}")
-    set_up(cluster, "shrunk", "drand")
-    freeze(cluster, "forged", "early", "shrunk")
-    cluster.run("sku", "set", "shrunk", "--stock", 1)
-    for sku, number in (("forged", WRONG), ("early", OTHER_SIGNATURE), ("shrunk", SIGNATURE)):
-        cluster.run("line", "draw", sku, "--beacon", number)
-    expect(cluster, checks, "verify forged", "is not the signature")
-    expect(cluster, checks, "verify early", "before joining ended")
-    for text in ("1 unit left the sale", "has not counted"):
-        expect(cluster, checks, "verify shrunk --frozen shrunk.json", text, succeeds=True)
-
-
 def main() -> None:
     parser, checks = arguments(__doc__), Checks()
-    parser.add_argument("released", type=lambda path: Path(path).resolve(), nargs="*", help="programs of releases 0.3.0 to 0.6.0")
+    parser.add_argument("released", type=lambda path: Path(path).resolve(), help="the program of the previous release")
     args = parser.parse_args()
     relay = HTTPServer((HOST, args.base_port), Relay)
     threading.Thread(target=relay.serve_forever, daemon=True).start()
     with Cluster(args.holdfast, args.base_port) as cluster:
         start(cluster)
         true_round_only(cluster, checks, f"http://{HOST}:{args.base_port}")
-        for program in args.released:
-            cluster.program = program
-            expect(cluster, checks, "verify cap --frozen cap.json", "verified", succeeds=True)
-    for program in args.released[-1:]:
-        with Cluster(program, args.base_port) as cluster:
-            start(cluster)
-            unchecked_draws(cluster, checks, args.holdfast)
+        cluster.program = args.released
+        expect(cluster, checks, "verify cap --frozen cap.json", "verified", succeeds=True)
     checks.end()
 
 

@@ -134,7 +134,7 @@ def main() -> None:
     provider, warehouse, random = Provider(), Warehouse(), Random(args.seed)
     with running(args.holdfast, args.base_port, access_secret=True) as cluster, ThreadPoolExecutor(RACERS) as racers:
         shop = Shop(cluster, cluster.ask_for_keys(), provider)
-        print(f"seed {args.seed}, {cluster.run('level', 'raise')}")
+        print(f"seed {args.seed}")
         operator = Holdfast(admin=cluster.urls("admin"), key=cluster.operator_key, attempt_timeout=PATIENCE_SECONDS)
         put_on_sale(cluster.enter_context(operator))
         send_webhooks(cluster, shop, warehouse, Random(args.seed))

@@ -55,7 +55,6 @@ def main() -> None:
     args = parser.parse_args()
     with running(args.holdfast, args.base_port, access_secret=True) as cluster, Cluster(args.holdfast, args.base_port + 50) as restored:
         key, ttl = cluster.ask_for_keys(), f"--hold-ttl-ms={args.seconds * 1000}"
-        cluster.run("level", "raise")
         cluster.run("sale", "create", "drop", "--stock", args.each)
         cluster.run("sku", "create", "cap", "--stock", args.each, "--sale=drop", ttl)
         cluster.run("sku", "create", "raffle", "--stock", args.each, ttl)

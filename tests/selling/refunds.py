@@ -4,8 +4,8 @@ Notices come late and repeated. Buyers pay twice, too late or for other units, e
 and call a sale off. Afterwards responses, feed, webhooks, list and export must show the same records, at each node and after a restore.
 
   records   the shop refunds each record once, by its id, and has no other rule
-  older     the shop follows the guide of release 0.7.0, and fares no worse than with the older program
-  switch    the shop switches to records in the middle, just after the cluster's upgrade from the older program
+  older     the shop follows the guide of release 0.7.0, which has no refund records
+  switch    the shop switches to records in the middle
   restore   as `records`; then a restore undoes later cancels, and the shop repeats them
 """
 
@@ -138,8 +138,7 @@ class Run:
         self.restart(self.cluster.leader())
 
     def switch_rules(self) -> None:
-        """By the guide: the cluster is upgraded, and the shop's new code runs before the time of the switch."""
-        self.cluster.upgrade(self.args.holdfast)
+        """By the guide: the shop's new code runs before the time of the switch."""
         self.stop_shop()
         self.start_shop(time.time() + SWITCH_AFTER_SECONDS)
         time.sleep(SWITCH_AFTER_SECONDS)
@@ -281,16 +280,15 @@ def money_lines() -> int:
     return sum(bool(line.strip()) for line in text.splitlines())
 
 
-def show(checks: Checks, args: argparse.Namespace, mode: str, program: Path) -> int:
-    """Returns the number of buyers whose money the shop has kept."""
+def show(checks: Checks, args: argparse.Namespace, mode: str) -> None:
     # With its key, an expired hold loses its late confirm, which the repeated payments need.
-    with running(program, args.base_port, "" if mode == "restore" else SETTINGS, access_secret=True) as cluster:
+    with running(args.holdfast, args.base_port, "" if mode == "restore" else SETTINGS, access_secret=True) as cluster:
         run = Run(cluster, args, 0 if mode in ("records", "restore") else NEVER)
         webhooks = follow_webhooks(cluster) if mode == "records" else None
         run.sell(is_switching=mode == "switch")
         if mode == "restore":
             environment = map("=".join, cluster.environment().items())
-            backup = cluster.start("backup", "env", "-i", *environment, program, "backup", "--follow=backups", "--every=1s")
+            backup = cluster.start("backup", "env", "-i", *environment, args.holdfast, "backup", "--follow=backups", "--every=1s")
             until("the first base", lambda: list(cluster.dir.glob("backups/base-*")))
             run.undo_and_repeat(checks, backup)
         else:
@@ -313,13 +311,11 @@ def show(checks: Checks, args: argparse.Namespace, mode: str, program: Path) -> 
             checks.that(0 < by_records < len(run.provider.keys), f"switch: {by_records:,} of those refunds were made by records")
         if mode == "records":
             run.compare_views(checks, webhooks)
-        return len(owed)
 
 
 def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
-    parser.add_argument("older", type=Path, help="the program of release 0.7.0")
     parser.add_argument("--buyers", type=int, default=10_000)
     parser.add_argument("--kills", type=int, default=12, help="of nodes; the shop dies with two in three")
     parser.add_argument("--seed", type=int, default=0)
@@ -327,10 +323,7 @@ def main() -> None:
     args = parser.parse_args()
     checks.that(money_lines() <= MOST_MONEY_LINES, f"the shop's code for money has {money_lines()} lines")
     for mode in args.only:
-        owed = show(checks, args, mode, args.older if mode == "switch" else args.holdfast)
-        if mode == "older":
-            before = show(checks, args, "older, with the older program", args.older)
-            checks.that(owed <= before, f"older: {owed} buyers are owed money, and {before} with the older program")
+        show(checks, args, mode)
     checks.end()
 
 

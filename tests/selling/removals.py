@@ -15,7 +15,7 @@ LINE = "/v1/skus/raffle/line"
 
 def main() -> None:
     parser, checks = arguments(__doc__), Checks()
-    parser.add_argument("released", type=Path, nargs="*", help="programs of earlier releases, whose verifiers must accept the draw")
+    parser.add_argument("released", type=Path, help="the program of the previous release, whose verifier must accept the draw")
     parser.add_argument("--buyers", type=int, default=300_000)
     parser.add_argument("--seconds", type=int, default=180, help="until the draw; all joins must come before")
     args = parser.parse_args()
@@ -23,7 +23,6 @@ def main() -> None:
     bots, units = buyers[::3], args.buyers // 30
     with running(args.holdfast, args.base_port, access_secret=True) as cluster:
         key, closes = cluster.ask_for_keys(), time.time() + args.seconds
-        cluster.run("level", "raise")
         cluster.run("sku", "create", "raffle", "--stock", units)
         cluster.run("line", "set", "raffle", "--draw-at", datetime.fromtimestamp(closes, UTC).isoformat(timespec="seconds"))
         joined = post_all(cluster, LINE, ({"buyer": buyer, "confirm": True} for buyer in buyers), key)
@@ -49,7 +48,7 @@ def main() -> None:
             results = Counter((row["buyer"][:3], row["result"]) for row in csv.DictReader(file))
         expected = {("fan", "won"): units, ("fan", "lost"): args.buyers - len(bots) - units, ("bot", "left"): len(bots)}
         checks.that(results == expected, f"results: {dict(results)}")
-        for program in (args.holdfast, *args.released):
+        for program in (args.holdfast, args.released):
             said = run(program, "line", "verify", "raffle", f"--api={cluster.url(cluster.leader())}", env={})
             checks.that(said.startswith("verified") and "removed" in said, f"{run(program, '--version')}: {said.splitlines()[0]}")
     checks.end()

@@ -1,7 +1,7 @@
 """Runs the same frozen draws twice from one copy of the disks: left alone, and with random calls by a merchant's key.
 
 Whenever the winners differ, `line verify --frozen` must warn. Left alone, it must be silent, although buyers append choices and
-winners change their offers. The verifier of an older program must accept those honest draws too.
+winners change their offers. The verifier of the previous release must accept those honest draws too.
 """
 
 import json
@@ -225,7 +225,7 @@ def main() -> None:
     parser.add_argument("--draws", type=int, default=500)
     parser.add_argument("--seconds", type=int, default=15, help="until each freeze; its joins must come before")
     parser.add_argument("--seed", type=int, default=1, help="fixes buyers and calls, but not the ranks")
-    parser.add_argument("--older", type=Path, help="the program of an earlier release")
+    parser.add_argument("--older", type=Path, help="the program of the previous release")
     args = parser.parse_args()
     with running(args.holdfast, args.base_port, access_secret=True) as cluster, ThreadPoolExecutor(4) as pool:
         shop = cluster.ask_for_keys()

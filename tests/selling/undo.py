@@ -122,7 +122,6 @@ def main() -> None:
     args = parser.parse_args()
     with running(args.holdfast, args.base_port, access_secret=True) as old, Cluster(args.holdfast, args.base_port + 50) as new:
         key, folder = old.ask_for_keys(), old.dir / "backups"
-        old.run("level", "raise")
         rows = [{"name": f"R{row}", "seats": [str(seat) for seat in range(1, 41)]} for row in range(args.purchases // 10)]
         plan = call(f"{old.url(1, 'admin')}/v1/plans", {"rows": rows}, credential=old.operator_key)["id"]
         old.run("sku", "create", "hall", "--plan", plan)

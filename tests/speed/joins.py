@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Joins a second, and the memory for a place without a tag, ÷ another build. Both clusters have their newest level, and take turns. Needs wrk."""
+"""Joins a second, and the memory for a place without a tag, ÷ another build. The clusters take turns. Needs wrk."""
 
 import re
 import statistics
@@ -15,7 +15,6 @@ class Line:
         self.cluster = cluster
         self.rates: list[float] = []
         self.places = 0
-        cluster.run("level", "raise")
         cluster.run("sku", "create", "drop", "--stock", 0)
         cluster.run("line", "set", "drop", "--max-places", 50_000_000)
 

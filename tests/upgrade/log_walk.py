@@ -54,6 +54,8 @@ class Walk:
             (13, 3, self.enter),
             (13, 1, self.bar),
             (14, 2, self.take_back),
+            (15, 2, self.honour),
+            (15, 1, self.choose),
         ]
         return [move for level, weight, move in table if level <= self.c.level for _ in range(weight)]
 
@@ -130,7 +132,8 @@ class Walk:
 
     def confirm(self) -> Answer:
         payment = self.sometimes(6, 0.7, payment=f"pay-{self.random.randrange(3)}")
-        return self.note(self.c.step(self.some_order()["id"], "confirm", **payment))
+        conditions = self.sometimes(15, 0.4, if_units=self.random.choice([1, 2, 3])) | self.sometimes(15, 0.3, reseat=True)
+        return self.note(self.c.step(self.some_order()["id"], "confirm", **payment, **conditions))
 
     def part_of(self, order: dict[str, Any]) -> dict[str, Any]:
         return self.sometimes(1, 0.4, lines=lines_of({line["sku"]: 1 for line in order["lines"][:1]}))
@@ -145,7 +148,7 @@ class Walk:
         return self.c.step(order["id"], "cancel", self.author(), **fields)
 
     def extend(self) -> Answer:
-        return self.c.step(self.some_order()["id"], "extend")
+        return self.c.step(self.some_order()["id"], "extend", **self.sometimes(15, 0.5, until=self.c.after(self.random.choice([2, 900]))))
 
     def adjust(self) -> Answer:
         change = self.sometimes(11, 0.3, stock=self.random.randrange(2, 16), close_if_short=True)
@@ -156,7 +159,7 @@ class Walk:
 
     def open(self) -> Answer:
         stopped = [sku for sku in (self.top, *self.goods) if self.c.read(f"skus/{sku}")["state"] == "closed"]
-        return self.c.post(f"skus/{self.random.choice(stopped or self.goods)}/open")
+        return self.c.post(f"skus/{self.random.choice(stopped or self.goods)}/open", **self.sometimes(15, 0.3, only_close=True))
 
     def change_settings(self) -> Answer:
         # A later opening revives the sale's presale, and a line beside that would raise the level to 12.
@@ -204,6 +207,7 @@ class Walk:
 
     def enter(self) -> Answer:
         entered = {"pass": self.random.sample(RULES, self.random.randrange(5))} | self.sometimes(13, 0.5, payment="cash")
+        entered |= self.sometimes(15, 0.3, settle_place=True)
         if is_import := self.random.random() < 0.5:
             entered |= self.c.imported(self.results.total() // 5, add_units=self.random.random() < 0.5)
         answer = self.note(self.c.order(self.random.choice(BUYERS), self.basket(), "merchant", confirm=True, entered=entered))
@@ -216,3 +220,15 @@ class Walk:
 
     def take_back(self) -> Answer:
         return self.c.step(self.recent(self.imports, "none"), "take-back", "merchant", cancelled_too=self.random.random() < 0.5)
+
+    def honour(self) -> Answer:
+        """Of the orders that were last seen as held, many have expired by now."""
+        order = self.recent([order for order in self.orders if order["status"] == "held"], {"id": "none"})
+        fields: dict[str, Any] = {"payment": f"cash-{self.results.total()}", "pass": self.random.sample(RULES, self.random.choice([1, 4]))}
+        fields |= self.sometimes(15, 0.5, reseat=True) | self.sometimes(15, 0.7, not_refunded=True)
+        return self.note(self.c.step(order["id"], "honour", "merchant", **fields))
+
+    def choose(self) -> Answer:
+        place = self.recent(self.places, "none")
+        chosen = self.c.send("GET", f"places/{place}").body.get("choices", [])
+        return self.c.post(f"places/{place}/choices", "shop", choices=list(dict.fromkeys([*chosen, self.random.choice(self.goods[:-1])])))

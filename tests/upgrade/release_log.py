@@ -1,4 +1,4 @@
-"""A release writes one log with the features of its level, for checks that let two builds read the same data.
+"""The previous release writes one log that passes through the levels, for checks that let two builds read the same data.
 
     with writing(released, base_port, checks) as log:
         for stage in log.stages():
@@ -14,16 +14,21 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
+from builds import PREVIOUS
+from features import HALL, Features, outcome
 from harness import NODES, SKU, Checks, Cluster, Refused, order_of, until
 from log_calls import Calls, expect
+from log_payments import outage
 from log_remedies import Aging, across_the_raise
 from log_scenes import SCENES
 from log_walk import Walk
-from upgrade import CHAINS, HALL, SIZES, Upgrade, knows, raise_level
 
 SETTINGS = "[raft]\nsnapshot_every_entries = 100\nlog_keep_entries = 1000000\n[orders]\nstate_hash_every = 1"
 # Longer than the cancel window.
 LATER_MS = 40 * 86_400_000
+SALE = {"sku": "drop", "kind": "sale", "stock": 3, "per_buyer_limit": 2}
+SIZES = ("size-41", "size-42")
+PLAN = {"rows": [{"name": "1", "seats": ["A", "B", "C"]}]}
 JOINED = 600
 NEWCOMER = 4
 # Its length lets `same_replay.py` alter it without changing a checksum.
@@ -40,18 +45,16 @@ def units(sku: str, quantity: int = 1) -> list[dict[str, object]]:
     return [{"sku": sku, "quantity": quantity}]
 
 
-class Log(Upgrade):
+class Log(Features):
     """Adds the remaining features to those of a rolling upgrade. Only the release runs nodes."""
 
     def __init__(self, cluster: Cluster, checks: Checks) -> None:
-        super().__init__(cluster, cluster.program, CHAINS, checks)
-        self.uses_chains = True
+        super().__init__(cluster, checks)
+        self.level = 0
         self.data = cluster.dir / "node-1"
         self.paid: list[str] = []
         self.has_dropped = False
         self.keys: dict[str, str] = {}
-        # Releases before 0.7.0 answer some calls of the scenes differently, so they write only the steps of this file.
-        self.has_scenes = knows(cluster.program, "order", "take-back")
         self.walk = Walk(self.calls("walk"))
         self.aging = Aging(self.calls("aging"))
 
@@ -113,6 +116,9 @@ class Log(Upgrade):
         self.make_key("door")
         after_the_raise()
         self.play(14)
+        expect(c.step(c.hold("cy", {sku: 1}), "confirm", if_units=1), "confirmed")
+        self.play(PREVIOUS)
+        outage(self.calls("outage"))
         self.walk.go(self.level, MORE_WALK_CALLS)
         self.aging.begin()
         self.report_work()
@@ -137,6 +143,43 @@ class Log(Upgrade):
             self.ask("monitors?name=hooks", "DELETE"),
         ]
         assert all(change["changed"] for change in changes), changes
+
+    def skus_enter_a_sale(self) -> None:
+        created = self.send(1, "admin", "POST", "/v1/skus", SALE)
+        self.cluster.run("sale", "add", "drop", *SIZES)
+        entered = [self.send(2, "admin", "GET", f"/v1/skus/{size}").body.get("sale") for size in SIZES]
+        self.checks.that(created.status == 201 and entered == ["drop", "drop"], f"existing SKUs enter a new sale: {entered}")
+        try:
+            told = self.cluster.run("sale", "add", "drop", SKU)
+        except RuntimeError as refusal:
+            told = str(refusal).strip().splitlines()[-1]
+        self.checks.that("cannot move" in told, f"one that has sold does not: {told}")
+        # The first two orders reach ann's limit, and bob's takes the last unit.
+        wanted = [("ann", "held"), ("ann", "held"), ("ann", "buyer-limit drop"), ("bob", "held"), ("cy", "sold-out drop")]
+        for number, (buyer, due) in enumerate(wanted):
+            node, size = NODES[number % len(NODES)], SIZES[number % len(SIZES)]
+            answer = self.send(node, "api", "POST", "/v1/orders", {"buyer": buyer, "lines": [{"sku": size, "quantity": 1}]})
+            self.checks.that(outcome(answer) == due, f"{buyer} orders {size} at node {node}: {outcome(answer)}")
+        audit = self.send(1, "admin", "GET", "/v1/skus/drop/audit").body
+        held = [sku["held"] for sku in audit["skus"]]
+        self.checks.that(audit["conserved"] and audit["held"] == 3 and held == [1, 2], f"the sale holds the sum of {held}")
+
+    def train_sells_seats(self) -> None:
+        plan = self.send(1, "admin", "POST", "/v1/plans", PLAN).body.get("id")
+        created = self.send(2, "admin", "POST", "/v1/skus", {"sku": "train", "plan": plan, "stops": ["X", "Y", "Z"]})
+        self.checks.that(created.status == 201, f"a train is created with the plan {plan}")
+        wanted: list[tuple[dict[str, object], object]] = [
+            ({"quantity": 1, "seats": ["1-C"], "to": "Y"}, ["1-C"]),
+            ({"quantity": 1, "seats": ["1-C"]}, "seat-taken train"),
+            ({"quantity": 2, "to": "Y"}, ["1-A", "1-B"]),
+            ({"quantity": 3, "from": "Y"}, ["1-A", "1-B", "1-C"]),
+            ({"quantity": 1}, "sold-out train"),
+        ]
+        for number, (wish, due) in enumerate(wanted):
+            node = NODES[number % len(NODES)]
+            answer = self.send(node, "api", "POST", "/v1/orders", {"buyer": f"rider-{number}", "lines": [{"sku": "train", **wish}]})
+            got = answer.body["lines"][0].get("seats") if "lines" in answer.body else outcome(answer)
+            self.checks.that(got == due, f"{wish} at node {node}: {got}")
 
     def steps_of_orders(self) -> None:
         self.ask("skus", sku="mug", stock=50, per_buyer_limit=9, late_confirm="reacquire", max_hold_ttl_ms=3_600_000)
@@ -208,25 +251,21 @@ class Log(Upgrade):
         self.cluster.run("backup", "--out", "saved")
 
     def sell(self) -> None:
-        """With the scenes, the log begins at level 0 and passes through each level that changes a rule."""
+        """The log begins at level 0 and passes through each level that changes a rule."""
         self.cluster.run("bench", "mix", "--skus=4", "--connections=6", "--rate=500", "--seconds=1")
-        if self.has_scenes:
-            self.play_without_keys()
+        self.play_without_keys()
         self.shop_key = self.cluster.ask_for_keys()
         # A root key would expire when the clocks jump.
         self.cluster.operator_key = self.cluster.run("key", "create", "staff", "--role", "operator")
-        if self.has_scenes:
-            self.play_with_keys()
+        self.play_with_keys()
         self.ask("orders", **order_of("first"), confirm=True)
         self.steps_of_orders()
         for size in SIZES:
             self.ask("skus", sku=size, stock=1_000)
-        self.old_skus_enter_a_sale()
+        self.skus_enter_a_sale()
         self.train_sells_seats()
-        self.level = raise_level(self.cluster)
         self.open_concert()
-        self.concert_sells()
-        self.orders_change()
+        self.use("the release")
         self.joined_purchases()
         self.lines_and_presale()
         self.operate()
@@ -248,9 +287,8 @@ class Log(Upgrade):
         self.ask(f"orders/{self.paid[0]}/confirm", payment=f"pay-{self.paid[0]}")
         self.ask(f"orders/{self.paid[11]}/cancel")
         self.ask("skus/boots/line", "DELETE")
-        if self.has_scenes:
-            self.aging.erase()
-            self.walk.go(self.level, WALK_CALLS)
+        self.aging.erase()
+        self.walk.go(self.level, WALK_CALLS)
 
     def change_forgotten_orders(self) -> None:
         self.resume(LATER_MS)
@@ -259,9 +297,8 @@ class Log(Upgrade):
             self.ask(f"orders/{order}/cancel", any_age=True)
         self.ask("orders", **order_of("heir"), replaces=self.paid[13], confirm=True, any_age=True)
         self.erase(15)
-        if self.has_scenes:
-            self.aging.end()
-            self.walk.go(self.level, WALK_CALLS)
+        self.aging.end()
+        self.walk.go(self.level, WALK_CALLS)
         self.ask("cluster/history/drop", before=self.tickets[0]["created_at"], all_skus=True)
         self.has_dropped = True
 
@@ -270,7 +307,7 @@ class Log(Upgrade):
 def writing(released: Path, base_port: int, checks: Checks) -> Iterator[Log]:
     with Cluster(released, base_port) as cluster:
         log = Log(cluster, checks)
-        cluster.node_options = ["--founding-level=0"] if log.has_scenes else []
+        cluster.node_options = ["--founding-level=0"]
         cluster.run("access", "init")
         cluster.configure(f'{SETTINGS}\n[access]\nsecret_file = "access.secret"')
         cluster.open()

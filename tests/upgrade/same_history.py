@@ -1,12 +1,10 @@
-"""A release writes a history with all its features. Both programs must then say the same about it.
+"""The previous release writes a history with all its features. Both programs must then say the same about it.
 
 Node 1 runs the release and node 2 the new program. Both get the same requests: the feed, orders with their histories, reports, refunds,
 exports, take-backs on trial, and payments for orders that have ended. Both programs also write the lists of what a restore leaves out.
-Responses and the list of orders must agree byte for byte, and the other lists cell for cell.
+Responses and lists must agree byte for byte. The old nodes keep the cluster at their level.
 """
 
-import csv
-import io
 import json
 import re
 import shutil
@@ -33,36 +31,10 @@ OF_THE_NODE = re.compile(
     r'^retry: \d+|"request_id":"\w+"|(?<="turned_away":\{)"node":\d,"since":"[^"]+"'
     r'|[-:.T\d]{23}Z(?=\\",\\"requests)|(?<=requests to node )\d'
 )
-# Since 0.8.0 this column ends the export of a call-off's refunds.
-NEW_COLUMN = r',\"refund_id\"\n'
 # The cases that each comparison must have met.
 IN_RESPONSES = ["taken_back", "replaced_by", '"imported":true', '"in_call_off":true', '"partial":true', '"erased":true', "written_off"]
 IN_RESPONSES += ["order-amended", "box_office", '"refund_required":true', '"refund_required":false']
 IN_LISTS = ['"paid"', '"reduced"', '"released"', '"cancelled"', '"taken-back"', '"units-added"', '"written-off"', '"earlier-payment"']
-
-
-def without_refund_ids(page: str) -> str:
-    """Takes the new column out of a page's JSON. It must be empty, because the release has written no refund records."""
-    return page.replace(r',\"\"\n', r"\n").replace(NEW_COLUMN, r"\n")
-
-
-def rows_of(text: str) -> list[list[str]]:
-    return list(csv.reader(io.StringIO(text, newline="")))
-
-
-def text_of(rows: list[list[str]]) -> str:
-    return "\n".join(json.dumps(row) for row in rows)
-
-
-def changes_by_order(rows: list[list[str]]) -> list[list[str]]:
-    """Since 0.8.0 the changes are in their sequence, and a payment that was named after its confirm has a `paid` row of its own."""
-    paid: dict[str, list[str]] = {}
-    for row in rows:
-        if row[1] == "paid":
-            first = paid.setdefault(row[0], row)
-            assert first is row or not first[3], f"{first} and {row} both name a payment"
-            first[3] = row[3]
-    return sorted([*paid.values(), *(row for row in rows if row[1] != "paid")], key=lambda row: row[0])
 
 
 def where_they_part(old: str, new: str) -> str:
@@ -122,8 +94,7 @@ class Responses(Comparison):
     def compared(answer: Answer, is_logged: bool) -> str:
         """A request that goes through the log gets an entry and a time of its own."""
         if not is_logged:
-            text = without_refund_ids(answer.text) if NEW_COLUMN in answer.text else answer.text
-            return f"{answer.status} {OF_THE_NODE.sub('', text)}"
+            return f"{answer.status} {OF_THE_NODE.sub('', answer.text)}"
         fields = {name: value for name, value in answer.body.items() if name not in ("index", "stamp_ms", "server_time", "request_id")}
         return f"{answer.status} {json.dumps(fields, separators=(',', ':'))}"
 
@@ -225,15 +196,6 @@ def lists_of(program: Path, log: Log, *command: object) -> dict[str, str]:
         printed = json.loads(run(program, *command, "--out", "out", "--json", cwd=Path(folder), env={}, seconds=2 * PATIENCE_SECONDS))
         lists = {file.name: file.read_bytes().decode() for file in Path(folder).glob("out*/*.csv")}
     assert len(lists) == 3, printed
-    headings, *changes = rows_of(lists["later-changes.csv"])
-    figures = printed.get("lists") or printed["left_out"]["lists"]
-    assert figures.pop("changes") == len(changes), printed
-    lists["later-changes.csv"] = text_of([headings, *changes_by_order(changes)])
-    refunds = rows_of(lists["left-out-refunds.csv"])
-    if refunds[0][-1] == "refund_id":
-        ids = {row.pop() for row in refunds}
-        assert ids <= {"refund_id", ""}, f"the release has written no refund records, but the list has {ids}"
-    lists["left-out-refunds.csv"] = text_of(refunds)
     return lists | {"printed": json.dumps([printed.get("left_out"), printed.get("lists"), printed.get("backup", {}).get("folder")])}
 
 
@@ -250,7 +212,7 @@ def compare_lists(log: Log, newer: Path, points: list[int], data: Path) -> None:
 
 def main() -> None:
     parser = arguments(__doc__)
-    parser.add_argument("released", type=Path, help="path of the program of release 0.7.0 or later")
+    parser.add_argument("released", type=Path, help="path of the program of the previous release")
     args, checks = parser.parse_args(), Checks()
     with writing(args.released, args.base_port, checks) as log:
         cluster, folder = log.cluster, log.cluster.dir / "followed"

@@ -1,4 +1,4 @@
-"""A release writes one log with the features of its level. Both programs replay it, and must produce the same bytes.
+"""The previous release writes one log with the features of its level. Both programs replay it, and must produce the same bytes.
 
 `backup --data` replays a stopped node's log, and writes the digest, the snapshot and the pages of history into one file. In a copy of the
 directory without snapshots and order log, it must compute all three from the first entry on.
@@ -67,7 +67,7 @@ def notices_another_payment(log: Log, newer: Path, due: Parts) -> None:
 
 def main() -> None:
     parser = arguments(__doc__)
-    parser.add_argument("released", type=Path, help="path of the program of release 0.5.0 or later")
+    parser.add_argument("released", type=Path, help="path of the program of the previous release")
     args, checks = parser.parse_args(), Checks()
     with writing(args.released, args.base_port, checks) as log:
         for stage in log.stages():

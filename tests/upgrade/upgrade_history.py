@@ -1,4 +1,4 @@
-"""Volumes and a continuous backup during the rolling upgrade of upgrade.py, from a release that has both."""
+"""Volumes and a continuous backup during the rolling upgrade of upgrade.py."""
 
 import secrets
 import shutil
@@ -7,13 +7,6 @@ from pathlib import Path
 from typing import Any
 
 from harness import NODES, PATIENCE_SECONDS, SKU, Checks, Cluster, call, order_of, until
-
-# From this level on, nodes seal history into volumes, and a continuous backup has log files.
-VOLUMES = 12
-# From this level on, the order log has journals.
-JOURNALS = 13
-# Each erasure is scrubbed at once.
-SETTINGS = "[raft]\nclean_every_ms = 1000"
 
 
 class History:
@@ -36,14 +29,6 @@ class History:
         until("a new volume on each node", lambda: all(self.files(node, "volume") - before[node] for node in NODES))
         statuses = {self.ask(node, f"/v1/orders/{order}")["status"] for node in NODES for order in self.sealed}
         self.checks.that(statuses == {"confirmed"}, f"{what}: each node has sealed a volume, and has the orders from before it")
-
-    def check_journals(self, level: int) -> None:
-        """The older build would write past a journal, so none may exist while it can still start."""
-        if level >= JOURNALS:
-            until("a journal on each node", lambda: all(self.files(node, "journal") for node in NODES))
-        else:
-            journals = [path.name for node in NODES for path in self.files(node, "journal")]
-            self.checks.that(not journals, f"at level {level} the nodes have no journals: {journals}")
 
     def follow(self, program: Path) -> None:
         """Lets this program continue the backup."""
