@@ -20,7 +20,6 @@ from holdfast import (
     OutcomeUnknownError,
     ProtocolError,
     RefusedError,
-    ShortHoldError,
     UnavailableError,
     UsageError,
     blocked_seats,
@@ -253,8 +252,6 @@ def outcome(result: Any) -> dict[str, Any]:
         case RefusedError():
             refund = result.refund and result.refund.id
             return {"error": "refused", "code": result.code, "refund_required": result.refund_required, "refund": refund}
-        case ShortHoldError():
-            return {"error": "short"}
         case UsageError():
             return {"error": "usage"}
         case UnavailableError():

@@ -7,7 +7,7 @@ import type { Problem } from "./types.js";
 /** Conflicts that a copy meets too, because orders and places never return to an earlier state. */
 const LASTING = ["hold-expired", "order-state", "more-than-left", "order-erased", "order-replaced", "place-state", "older-member"];
 
-/** A proxy drops one of a node's two hop-by-hop headers. Nodes before 0.4.0 mark no response. */
+/** A proxy drops one of a node's two hop-by-hop headers. A shop's mock of a node sends neither. */
 export function wasDeliveredOnce({ response: { headers } }: Reply): boolean {
   if (headers.get("holdfast-delivery") === "once") return true;
   if (headers.has("server") || headers.has("via")) return false;

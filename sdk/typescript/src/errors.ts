@@ -80,13 +80,13 @@ export class ProtocolError extends HoldfastError {
   }
 }
 
-/** The cluster is too old for `until`, and the one plain extension, which the hold has got instead, ends too early. */
+/** @deprecated No call throws it. A hold that cannot last until a time is refused. */
 export class ShortHoldError extends HoldfastError {
   override name = "ShortHoldError";
 
   /** @param order The order as it is now. */
   constructor(readonly order: Order) {
-    super(`The hold lasts only until ${order.expires_at}, because the cluster is too old for until. End the checkout by then.`);
+    super(`The hold lasts only until ${order.expires_at}.`);
   }
 }
 
@@ -136,12 +136,6 @@ function share(kind: { prototype: Error }, name: string): void {
       return this === kind ? mark in Object(value) : Function.prototype[Symbol.hasInstance].call(this, value);
     },
   });
-}
-
-/** Whether a node has refused one of these fields, whose values were checked, because it is too old to know it. */
-export function isUnknownField(error: unknown, ...pointers: string[]): boolean {
-  if (!(error instanceof RefusedError) || error.code !== "malformed") return false;
-  return pointers.includes(error.problem.pointer ?? "") && typeof error.problem.limit !== "number";
 }
 
 export function codeOf(problem: Problem): ProblemType | undefined {

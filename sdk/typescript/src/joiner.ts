@@ -144,7 +144,7 @@ export class Joiner {
     for (const call of calls.filter(isWanted)) call.resolve(() => this.#alone(call));
   }
 
-  /** Hands the outcome to the calls. False if they must go alone: an older node or a proxy does not take joined requests. */
+  /** Hands the outcome to the calls. False if they must go alone: a proxy does not take joined requests. */
   #share(attempt: Attempt, calls: Call[], request: Request, flow: Flow): boolean {
     const retries = new SharedRetries();
     if (!("reply" in attempt) || attempt.reply.response.status >= 500) {

@@ -17,7 +17,7 @@ export const MAX_JOINED_CALLS = 256;
 export const MAX_JOINED_BYTES = 60 << 10;
 /** A confirm with a longer id goes alone. No order has one, and a node may refuse the whole request for it. */
 export const MAX_JOINED_ID_LENGTH = 255;
-/** Calls go alone for this time after an older node or a proxy did not take a joined request. */
+/** Calls go alone for this time after a proxy did not take a joined request. */
 export const JOIN_PAUSE_MS = 10_000;
 /** Most time that a call gains by waiting behind calls that nodes serve. */
 export const MAX_QUEUED_MS = 60_000;

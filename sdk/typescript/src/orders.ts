@@ -2,7 +2,7 @@
 
 import { placeAll } from "./batch.js";
 import type { Caller } from "./caller.js";
-import { type HoldfastError, isUnknownField, ProtocolError, RefusedError, ShortHoldError, UnavailableError, UsageError } from "./errors.js";
+import { type HoldfastError, UsageError } from "./errors.js";
 import { CONFIRMS, CREATES } from "./joined.js";
 import { Joiner } from "./joiner.js";
 import { MAX_BATCH_ORDERS } from "./limits.js";
@@ -106,7 +106,7 @@ export class Orders extends plain.Orders {
 
   /** One page of orders, newest first. Without `buyer` it needs the admin listener. */
   page(query: ListOrdersQuery = {}, options?: CallOptions): Promise<OrderList> {
-    return this.#caller.call("listOrders", { query, headers: { "holdfast-metadata": "all" } }, options);
+    return this.#caller.call("listOrders", { query }, options);
   }
 
   /** The orders of all pages, for `for await`. Only `page` tells of lost or dropped history, and has the orders of unknown status. */
@@ -124,31 +124,6 @@ export class Orders extends plain.Orders {
     if (isObject(body) && "payment" in body) visible("payment", body.payment);
     checkUnits(body, 2 ** 32 - 1);
     if (body?.reseat !== undefined && typeof body.reseat !== "boolean") throw new UsageError("reseat must be true or false.");
-    try {
-      return await this.#confirm(id, body, options);
-    } catch (error) {
-      if (!isUnknownField(error, "/if_units", "/reseat")) throw error;
-    }
-    const { if_units: units, reseat: _, ...older } = body ?? {};
-    return typeof units === "number" ? this.#confirmAtOlderNode(id, older, units, options) : this.#confirm(id, older, options);
-  }
-
-  /** A node before 0.8.0 cannot check the units, so this compares them before and after the confirm. */
-  async #confirmAtOlderNode(id: string, body: ConfirmOrder, units: number, options?: CallOptions): Promise<Order> {
-    // The confirm says what becomes of the payment of an order that cannot be read.
-    const before = await this.get(id, options).catch((error) => (error instanceof RefusedError ? undefined : Promise.reject(error)));
-    const isUnpaid = !before || before.status === "held" || before.status === "expired";
-    if (before && isUnpaid && unitsOf(before) !== units) {
-      throw new UnavailableError(`the order has ${unitsOf(before)} units, not ${units}, and the node is too old to refuse the payment`);
-    }
-    const order = await this.#confirm(id, body, options);
-    if (isUnpaid && unitsOf(order) !== units) {
-      throw new ProtocolError(`a node that is too old for if_units has sold ${unitsOf(order)} units for the payment of ${units}`);
-    }
-    return order;
-  }
-
-  async #confirm(id: string, body: ConfirmOrder | undefined, options?: CallOptions): Promise<Order> {
     const request = prepare("confirmOrder", { id, body }, options);
     // An open attempt with other conditions can still spend this payment, so a refusal must wait for it too.
     request.identity = `confirm ${request.target} ${body?.payment ?? ""}`;
@@ -165,19 +140,7 @@ export class Orders extends plain.Orders {
   async extend(id: string, options: ExtendOptions = {}): Promise<Order> {
     const { until, signal } = only(options, "until", "signal");
     if (!("until" in options)) return this.#caller.call("extendOrder", { id }, { signal });
-    const untilMs = unixMs("until", until);
-    const lasts = (order: Order) => order.status === "held" && Date.parse(order.expires_at ?? "") >= untilMs;
-    let order: Order;
-    try {
-      order = await this.#caller.call("extendOrder", { id, body: { until: new Date(untilMs) } }, { signal });
-    } catch (error) {
-      if (!isUnknownField(error, "/until") && !(error instanceof RefusedError && error.code === "older-member")) throw error;
-      order = await this.get(id, { signal });
-      if (!lasts(order)) order = await this.extend(id, { signal });
-    }
-    // The oldest nodes ignore the body.
-    if (!lasts(order)) throw new ShortHoldError(order);
-    return order;
+    return this.#caller.call("extendOrder", { id, body: { until: new Date(unixMs("until", until)) } }, { signal });
   }
 
   /** Gives up a held order. Its units go back on sale, unless the answer has `replaced_by`: that order goes on. */
@@ -224,17 +187,12 @@ function checkUnits(body: CreateOrder | ConfirmOrder | undefined, most: number):
   if (body && typeof body === "object" && "if_units" in body) whole("if_units", body.if_units ?? Number.NaN, 0, most);
 }
 
-function unitsOf(order: Order): number {
-  return order.lines.reduce((sum, line) => sum + line.quantity, 0);
-}
-
 /** An order's own line may have a journey. An order has each SKU once, so a return names none. */
 function withoutJourney(line: ReturnLine): ReturnLine {
   const journey = { from: undefined, to: undefined };
   return isObject(line) ? { ...line, ...journey } : line;
 }
 
-/** Older nodes refuse these fields, so a default is not sent. */
 function termsOf(anyAge = false, restock = true): CancelOrder | undefined {
   if (typeof anyAge !== "boolean") throw new UsageError("anyAge must be true or false.");
   if (typeof restock !== "boolean") throw new UsageError("restock must be true or false.");

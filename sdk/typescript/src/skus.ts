@@ -1,7 +1,7 @@
 // The calls of SKUs.
 
 import type { Caller } from "./caller.js";
-import { isUnknownField, UsageError } from "./errors.js";
+import { UsageError } from "./errors.js";
 import { type CallOptions, type KeyedOptions, only, whole } from "./options.js";
 import { finished, walk } from "./pages.js";
 import * as plain from "./plain.js";
@@ -100,13 +100,7 @@ export class Skus extends plain.Skus {
     const { onlyClose = false, signal } = only(options, "onlyClose", "signal");
     if (typeof onlyClose !== "boolean") throw new UsageError("onlyClose must be true or false.");
     const body = onlyClose ? { only_close: true } : undefined;
-    try {
-      return await this.#caller.call("openSku", { id: sku, body, idempotencyKey: keyOrRandom(undefined) }, { signal });
-    } catch (error) {
-      // A node before 0.8.0 can still open a SKU that has no pause or call-off to end.
-      if (!isUnknownField(error, "/only_close") || (await this.get(sku, { signal })).halt) throw error;
-      return this.open(sku, { signal });
-    }
+    return this.#caller.call("openSku", { id: sku, body, idempotencyKey: keyOrRandom(undefined) }, { signal });
   }
 
   /** One page of the cancels of paid units, also of a list that is incomplete. */

@@ -35,7 +35,7 @@ it("a call that has waited for a slot goes in its own context", async (test) => 
   assert.deepEqual(await buyAtOnce(test, await serve(test, hold), ["a", "b", "c"]), ["a in a", "b in b", "c in c"]);
 });
 
-it("a joined request goes in nobody's context, and the calls that an old node sends back in their own", async (test) => {
+it("a joined request goes in nobody's context, and the calls that a proxy sends back in their own", async (test) => {
   const api = await serve(test, (calls, response) => (calls[0]?.isJoined ? act("malformed", response) : hold(calls, response)));
   assert.deepEqual(await buyAtOnce(test, api, ["a", "b", "c", "d"]), ["a in a", "b in b", "c in c", "c,d in undefined", "d in d"]);
 });

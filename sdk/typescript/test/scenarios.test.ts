@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import type { ServerResponse } from "node:http";
 import { after, describe, it, type TestContext } from "node:test";
-import { OutcomeUnknownError, ProtocolError, RefusedError, ShortHoldError, UnavailableError, UsageError } from "../src/errors.js";
+import { OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError, UsageError } from "../src/errors.js";
 import { blockedSeats, freeSeats, Holdfast } from "../src/index.js";
 import { Orders } from "../src/orders.js";
 import type { Answer, Call, JoinedScenario, Scenario, Seen } from "./script.js";
@@ -190,7 +190,6 @@ async function pay(holdfast: Holdfast, { call, id, payment, since, position, fai
 function outcome(result: unknown): unknown {
   if (result instanceof RefusedError)
     return { error: "refused", code: result.code, refund_required: result.refundRequired, refund: result.refund?.id };
-  if (result instanceof ShortHoldError) return { error: "short" };
   if (result instanceof UsageError) return { error: "usage" };
   if (result instanceof UnavailableError) return { error: "unavailable", code: result.code };
   if (result instanceof OutcomeUnknownError) return { error: "unknown", key: result.idempotencyKey };

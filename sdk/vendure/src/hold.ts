@@ -1,6 +1,6 @@
 // Gives a cart its hold. This runs inside a transaction that may roll back, so each step must find what an earlier one left behind.
 
-import { type Order, type Orders, RefusedError, ShortHoldError } from "holdfast-sdk";
+import { type Order, type Orders, RefusedError } from "holdfast-sdk";
 import { surplus, type Units } from "./goods.js";
 import { HOLD_MARGIN_MS, MAX_ENDED_HOLDS, MAX_OTHER_HOLDS } from "./limits.js";
 import { isDropped, isRefusal, LONGEST, place, replacing } from "./place.js";
@@ -80,11 +80,7 @@ function result(order: Order, attempt: number): Hold {
 
 /** Makes a hold last until `untilMs`, or as long as Holdfast allows. `nowMs` is a cluster time from before the call. */
 export async function prolong(orders: Pick<Orders, "extend">, id: string, untilMs: number, nowMs: number, signal?: AbortSignal) {
-  const extend = (ms: number) =>
-    orders.extend(id, { until: new Date(ms), signal }).catch((error) => {
-      if (error instanceof ShortHoldError) return error.order;
-      throw error;
-    });
+  const extend = (ms: number) => orders.extend(id, { until: new Date(ms), signal });
   try {
     return await extend(untilMs);
   } catch (error) {

@@ -26,9 +26,6 @@ export async function place(orders: Pick<Orders, "create">, request: CreateOrder
 
 /** Each result asks for less than the request, so the repetitions end. */
 function amend(request: CreateOrder, { pointer, limit }: Problem): CreateOrder | undefined {
-  // Nodes of 0.4.0 do not know the field.
-  const { if_units, ...older } = request;
-  if (pointer === "/if_units" && if_units !== undefined) return older;
   if (pointer !== "/hold_ttl_ms" || typeof limit !== "number" || !request.hold_ttl_ms || limit >= request.hold_ttl_ms) return;
   const time = request.replaces ? limit - HOLD_MARGIN_MS : limit;
   // 0 would confirm the order.

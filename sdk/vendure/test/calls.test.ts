@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type CreateOrder, type Orders, OutcomeUnknownError, ShortHoldError } from "holdfast-sdk";
+import { type CreateOrder, type Orders, OutcomeUnknownError } from "holdfast-sdk";
 import { Gate } from "../src/gate.js";
 import { linesOf } from "../src/goods.js";
 import { type Cart, hold, prolong } from "../src/hold.js";
@@ -109,7 +109,6 @@ test("a hold is prolonged as far as the cluster can", async () => {
   };
   assert.equal((await prolong({ extend }, order.id, 30_000, 5000)).expires_at, "30000");
   assert.equal((await prolong({ extend }, order.id, 900_000, 5000)).expires_at, "64000");
-  assert.equal(await prolong({ extend: () => Promise.reject(new ShortHoldError(order)) }, order.id, 30_000, 5000), order);
 });
 
 test("two returns that saw the same units cannot add up", async () => {
@@ -175,11 +174,4 @@ test("a replacement cannot bring back units that were returned since it read the
   await reduce(calls, seen, { 1: tees(1) });
   await assert.rejects(exchange(calls, seen, { code: "A", buyer: "bob", goods: { 1: tees(2) } }), { code: "order-stale" });
   assert.equal(all.length, 1);
-});
-
-test("a replacement works at nodes that do not know if_units", async () => {
-  const { calls } = fakeOrders();
-  const create: typeof calls.create = (body, options) =>
-    "if_units" in body ? Promise.reject(refusal("malformed", { status: 400, pointer: "/if_units" })) : calls.create(body, options);
-  assert.equal((await hold({ ...calls, create }, cart(2), await hold(calls, cart(1), NONE))).holdId, "o1");
 });

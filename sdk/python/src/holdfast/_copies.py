@@ -11,7 +11,7 @@ LASTING = {"hold-expired", "order-state", "more-than-left", "order-erased", "ord
 
 
 def was_delivered_once(reply: Reply) -> bool:
-    """A proxy drops one of a node's two hop-by-hop headers. Nodes before 0.4.0 mark no response."""
+    """A proxy drops one of a node's two hop-by-hop headers. A shop's mock of a node sends neither."""
     headers = reply.headers
     if headers.get("holdfast-delivery") == "once":
         return True

@@ -68,7 +68,7 @@ class ProtocolError(HoldfastError):
 
 
 class ShortHoldError(HoldfastError):
-    """The cluster is too old for `until`, and the one plain extension, which the hold has got instead, ends too early."""
+    """Deprecated: no call raises it. A hold that cannot last until a time is refused."""
 
     def __init__(self, order: Order) -> None:
         super().__init__(order)
@@ -76,7 +76,7 @@ class ShortHoldError(HoldfastError):
         """The order as it is now."""
 
     def __str__(self) -> str:
-        return f"The hold lasts only until {self.order.expires_at}, because the cluster is too old for until. End the checkout by then."
+        return f"The hold lasts only until {self.order.expires_at}."
 
 
 class UsageError(HoldfastError, ValueError):
@@ -84,7 +84,7 @@ class UsageError(HoldfastError, ValueError):
 
 
 class ClosedError(UsageError, RuntimeError):
-    """A call began after its client was closed. Programs of earlier releases catch it as a RuntimeError."""
+    """A call began after its client was closed. It is a RuntimeError, as in httpx."""
 
 
 class ClusterChangedError(HoldfastError):
@@ -101,11 +101,6 @@ class ClusterChangedError(HoldfastError):
 
 class WebhookError(HoldfastError):
     """The webhook is forged, changed or too old."""
-
-
-def is_unknown_field(error: RefusedError, *pointers: str) -> bool:
-    """Whether a node has refused one of these fields, whose values were checked, because it is too old to know it."""
-    return error.code == "malformed" and error.problem.pointer in pointers and error.problem.limit is None
 
 
 def code_of(problem: Problem) -> str | None:

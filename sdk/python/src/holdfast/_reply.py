@@ -44,8 +44,7 @@ class Reply:
 
     @property
     def request_id(self) -> str | None:
-        """Nodes before 0.6.0 have it only in problems."""
-        return (None if self.is_success else self.problem.request_id) or self.headers.get("x-request-id")
+        return self.headers.get("x-request-id")
 
     @property
     def problem(self) -> Problem:

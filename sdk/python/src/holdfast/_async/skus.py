@@ -5,7 +5,7 @@ from typing import Unpack
 
 from .. import _arguments, _contract, models, params
 from .._checks import whole
-from .._errors import RefusedError, UsageError, is_unknown_field
+from .._errors import UsageError
 from .._request import key_or_random
 from . import plain
 from .pages import check_finished, walk
@@ -68,13 +68,7 @@ class AsyncSkus(plain.AsyncSkus):
         if not isinstance(only_close, bool):
             raise UsageError("only_close must be True or False.")
         body = {"only_close": True} if only_close else None
-        try:
-            return await self._caller.call(_contract.OPEN_SKU.request(sku, body=body, key=key_or_random(None)))
-        except RefusedError as error:
-            # A node before 0.8.0 can still open a SKU that has no pause or call-off to end.
-            if not is_unknown_field(error, "/only_close") or (await self.get(sku)).halt:
-                raise
-        return await self.open(sku)
+        return await self._caller.call(_contract.OPEN_SKU.request(sku, body=body, key=key_or_random(None)))
 
     async def refunds_page(self, sku: str, **query: Unpack[params.ListRefundsQuery]) -> models.RefundList:
         """One page of the cancels of paid units, also of a list that is incomplete."""

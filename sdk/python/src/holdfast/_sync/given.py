@@ -53,7 +53,7 @@ class GivenTransport:
 
 
 class MockedTransport(GivenTransport):
-    """Up to 0.4.0 all requests went through httpx. A test that relies on that must not place real orders."""
+    """A test that mocks httpx must not place real orders."""
 
     def __init__(self, trust: ssl.SSLContext) -> None:
         super().__init__(httpx.Client(trust_env=False, verify=trust, limits=httpx.Limits(max_connections=None)))
