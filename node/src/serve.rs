@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use holdfast_inventory::{Level, NodeId};
+use holdfast_inventory::NodeId;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_process::exit::Exit;
 use holdfast_node_process::log::LogSection;
@@ -45,9 +45,6 @@ pub(crate) struct ServeArgs {
     /// Milliseconds added to this node's wall clock, to test a wrong clock.
     #[arg(long, hide = true, default_value_t = 0, allow_hyphen_values = true)]
     clock_offset_ms: i64,
-    /// Begin a new cluster at this level at most, to test the rise of the level. Give it to all founders.
-    #[arg(long, hide = true, default_value_t = Level::NEWEST.0, value_parser = clap::value_parser!(u16).range(..=i64::from(Level::NEWEST.0)))]
-    founding_level: u16,
     /// Overrides `cluster.bind_host`, for `holdfast dev`.
     #[arg(long, hide = true)]
     bind_host: Option<IpAddr>,
@@ -128,9 +125,8 @@ pub(crate) async fn run(args: ServeArgs, disk: Disk, slow_build: Option<&str>) -
     }
     let data = args.data.unwrap_or_else(|| data_beside(&args.config, node));
     let (bootstrap, join, clock_offset_ms) = (args.bootstrap, args.join.wanted(), args.clock_offset_ms);
-    let founding_level = Level(args.founding_level);
     let release_memory = || mimalloc::collect(true);
-    serve(ServeOptions { config, node, data, disk, bootstrap, join, founding_level, clock_offset_ms, test_clock, release_memory, stop })
+    serve(ServeOptions { config, node, data, disk, bootstrap, join, clock_offset_ms, test_clock, release_memory, stop })
         .await
         .map_err(of_node)
 }

@@ -9,7 +9,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdfast_inventory::{Level, LogIndex, codec};
+use holdfast_inventory::{LogIndex, codec};
 use holdfast_storage::{Missing, OrderLog, PageBlock};
 use tokio::sync::watch;
 
@@ -29,7 +29,7 @@ pub(crate) async fn run(orders: OrderLog, calls: Arc<Calls>, dialer: Dialer, lea
             let mut peers = dialer.others();
             let leads = leader.borrow().leader.map(|leader| leader.0);
             peers.sort_by_key(|peer| Some(*peer) == leads);
-            if let Err(error) = fill_range(&orders, &calls, &dialer, &peers, range.through).await {
+            if let Err(error) = fill_range(&orders, &calls, &peers, range.through).await {
                 return alarm.fault(format!("cannot write the order log: {error}"));
             }
         }
@@ -39,12 +39,12 @@ pub(crate) async fn run(orders: OrderLog, calls: Arc<Calls>, dialer: Dialer, lea
 
 /// Fetches what peers have of the missing range that ends with entry `through`. If no peer has the start of the range, splits the range:
 /// the start may be lost for good, but the rest can still be fetched.
-async fn fill_range(orders: &OrderLog, calls: &Calls, dialer: &Dialer, peers: &[u64], through: LogIndex) -> io::Result<()> {
+async fn fill_range(orders: &OrderLog, calls: &Calls, peers: &[u64], through: LogIndex) -> io::Result<()> {
     while let Some(missing) = orders.missing().into_iter().find(|range| range.through == through) {
         if fill(orders, calls, peers, missing).await? {
             continue;
         }
-        match held_again(calls, dialer, peers, missing).await {
+        match held_again(calls, peers, missing).await {
             Some(at) if orders.divide(missing, at) => {}
             _ => break,
         }
@@ -53,11 +53,10 @@ async fn fill_range(orders: &OrderLog, calls: &Calls, dialer: &Dialer, peers: &[
 }
 
 /// Among the peers that also lack the start of `missing`, finds the lowest index within `missing` at which a peer's history resumes.
-async fn held_again(calls: &Calls, dialer: &Dialer, peers: &[u64], missing: Missing) -> Option<LogIndex> {
+async fn held_again(calls: &Calls, peers: &[u64], missing: Missing) -> Option<LogIndex> {
     let limit = Duration::from_millis(limits::HISTORY_MS);
     let mut first: Option<LogIndex> = None;
-    // Older builds do not know the `History` request.
-    for peer in peers.iter().filter(|peer| dialer.known_level(**peer) >= Some(Level::PEERS_TELL_HISTORY)) {
+    for peer in peers {
         let Ok(Some(answer)) = calls.call(*peer, CallBody::Members(MemberRequest::History), limit).await else { continue };
         let Ok(Ok(MemberReply::History(held))) = codec::decode::<MemberAnswer>(&answer) else { continue };
         let gap = held.missing.iter().find(|gap| gap.from <= missing.from && missing.from.0 <= gap.through);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use holdfast_inventory::{Addresses, Level, NodeId, Params};
+use holdfast_inventory::{Addresses, NodeId, Params};
 use holdfast_storage::ClusterId;
 
 use crate::limits;
@@ -52,16 +52,14 @@ pub struct RaftConfig {
     pub join: Option<Join>,
     /// Parameters of a new cluster.
     pub params: Params,
-    /// The highest level at which a new cluster begins. Only tests ask for less than [`Level::NEWEST`].
-    pub founding_level: Level,
+    /// Keep the cluster at the level of the previous release, so that its program can be put back.
+    pub hold_upgrade: bool,
     /// The cluster's name. The cluster's id depends on the name, and nodes with another name are refused.
     pub cluster_name: String,
     /// The secret that authenticates peer connections. Every other member must accept it. If it is empty, connections are not encrypted.
     pub cluster_secret: String,
     /// A second secret for a rotation. This node accepts it from peers, but never authenticates itself with it.
     pub other_secret: Option<String>,
-    /// If there is a secret, neither make nor accept unencrypted connections at any level. This prevents a downgrade attack on founders.
-    pub tls_only: bool,
     /// The id of a restored cluster that claims to have replaced this cluster. This node ignores that claim and keeps selling.
     pub ignore_successor: Option<ClusterId>,
     /// Heartbeat and election timeouts.

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdfast_inventory::{Level, NodeId};
+use holdfast_inventory::NodeId;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::Instant;
 
 use crate::elections::Voters;
-use crate::{BadLink, LinkStatus, PeerTraffic, RaftNode};
+use crate::{BadLink, LinkStatus, RaftNode};
 
 impl RaftNode {
     /// Why this node has no leader that a majority follows, and what to do. Meaningful only while that is so.
@@ -41,17 +41,13 @@ impl RaftNode {
     /// Whether this node's connections are encrypted, and how fast they and its disk are.
     pub fn links(&self) -> LinkStatus {
         let (dialer, leads) = (&self.0.dialer, self.0.leader.borrow().is_self);
-        let (traffic, others) = (dialer.gate.traffic(), dialer.others());
-        let is_older =
-            |node: &u64| traffic == PeerTraffic::Preferred && dialer.known_level(*node).is_some_and(|level| level < Level::PEERS_NEED_TLS);
         // Only a leader sends heartbeats, so the measurements of a follower are old.
         let round_trip = |node: &u64| Some((NodeId(*node), dialer.contacts().last(*node).filter(|_| leads)?.round_trip()?));
         LinkStatus {
-            traffic,
-            older_peers: others.iter().copied().filter(is_older).map(NodeId).collect(),
+            is_encrypted: dialer.gate.encrypts(),
             accepts_other_secret: dialer.gate.accepts_other_secret(),
             sync: self.0.syncs.typical(),
-            round_trips: others.iter().filter_map(round_trip).collect(),
+            round_trips: dialer.others().iter().filter_map(round_trip).collect(),
         }
     }
 

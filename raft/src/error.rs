@@ -162,7 +162,7 @@ pub enum MemberError {
         /// The member that would lose its vote.
         node: NodeId,
     },
-    /// These members run a build that does not know the new level.
+    /// These members run a build that does not know the new level. Only a leader of 0.8.0 sends it.
     #[error("{} an older build: upgrade every node first", Nodes(.0, "runs", "run"))]
     OlderMembers(Vec<NodeId>),
     /// The requested leader is not a voter, and only a voter can lead.
@@ -184,7 +184,7 @@ pub enum MemberError {
     /// The leader did not answer in time.
     #[error("the leader did not answer in time: the change may have been made, and can be repeated")]
     Unknown,
-    /// These members do not answer, and may run a build that does not know the new level.
+    /// These members do not answer, and may run a build that does not know the new level. Only a leader of 0.8.0 sends it.
     #[error(
         "{} not answer, and may run an older build: start what can be started, or repeat the command after {} s",
         Nodes(.0, "does", "do"),

@@ -5,7 +5,8 @@
 //! * When [`RaftNode::propose`] returns an outcome, a quorum has made the entry durable and this node has applied it.
 //! * The [`Observer`] gets every applied entry once, in log order.
 //! * No vote and no append is sent or answered before both nodes have proved cluster, disk, incarnation and secret to each other.
-//! * With a secret, traffic between nodes is encrypted. Only older builds connect without TLS, until the cluster's level excludes them.
+//! * With a secret, traffic between nodes is encrypted.
+//! * Below [`Level::PREVIOUS`](holdfast_inventory::Level::PREVIOUS) a leader logs nothing but the founding and the raise of the level.
 //!
 //! *Architecture invariant:* only this crate names openraft. openraft's types appear neither in its public names nor, by their serde
 //! layout, on disk or wire: `mirror` defines what is written.

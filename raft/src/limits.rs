@@ -296,8 +296,10 @@ pub const MEMBER_RETRY_MS: u64 = 50;
 /// Longest wait for a member to say how much history it has.
 pub const HISTORY_MS: u64 = 1_000;
 
-/// A membership change may raise the level without a member that has not responded to the leader for this long. Such a member sells
-/// nothing, and has no connection left on which it could receive an entry that an older build cannot read.
+/// How often the leader of a cluster at the previous release's level asks the members whether the level may rise.
+pub const OFFERS_EVERY_MS: u64 = 500;
+
+/// How long the leader of a cluster that cannot serve yet waits for a silent member, before it raises the level without that member.
 pub const PASSED_OVER_MS: u64 = APPEND_RESPONSE_MS + CONNECT_MS;
 
 /// A member that is being removed or replaced, and has not answered for this long, is assumed to have lost its disk. A change of the voters

@@ -14,12 +14,11 @@
 //! changes nothing.
 
 use std::collections::BTreeMap;
-use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use std::time::Duration;
 
 use bytes::Bytes;
-use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, NodeId, Stamp, codec};
+use holdfast_inventory::{CommandOutcome, Inventory, Level, LogIndex, NodeId, Stamp, codec};
 use holdfast_storage::{ClusterId, Identity, OrderLog, Succession};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, ForwardReason, ForwardToLeader, LinearizableReadError, RaftError};
@@ -38,7 +37,7 @@ use crate::elections::Starvation;
 use crate::entry_ages::EntryAges;
 use crate::files::Files;
 use crate::machine::Consensus;
-use crate::members::{Dialer, Levels, Roll, membership};
+use crate::members::{Dialer, Roll, membership};
 use crate::network::{Calls, Waiting};
 use crate::pings::Pings;
 use crate::sync_times::SyncTimes;
@@ -76,9 +75,8 @@ pub(crate) struct Handle {
     pub(crate) alarm: Alarm,
     /// Cancelled to stop serving peers.
     pub(crate) stopping: CancellationToken,
-    pub(crate) levels: Arc<Levels>,
-    /// Whether this node knows that founding is complete, that is, the cluster's initial level is set.
-    pub(crate) is_founded: AtomicBool,
+    /// The level to which this node lets the cluster rise.
+    pub(crate) offered: Level,
     pub(crate) roll: Arc<Roll>,
     pub(crate) dialer: Dialer,
     /// The members in this node's configuration.
@@ -100,11 +98,6 @@ impl RaftNode {
         &self.0.identity
     }
 
-    /// The newest level that a member's build knows. `None` if there has been no handshake with it since this node started.
-    pub fn known_level(&self, member: NodeId) -> Option<Level> {
-        if member == self.0.own { Some(Level::NEWEST) } else { self.0.levels.known(member.0) }
-    }
-
     pub(crate) fn new(handle: Handle) -> Self {
         Self(Arc::new(handle))
     }
@@ -114,28 +107,19 @@ impl RaftNode {
         self.0.tasks.lock().unwrap_or_else(PoisonError::into_inner).push(AbortOnDropHandle::new(task));
     }
 
-    /// Whether this node has applied the bootstrap command, which sets the cluster's replicated parameters.
-    pub(crate) fn is_bootstrapped(&self) -> bool {
-        self.0.inventory.read().unwrap_or_else(PoisonError::into_inner).is_bootstrapped()
-    }
-
     /// On the leader: stamps an encoded command, appends it and waits until it is applied here. If the future is dropped, the outcome is
     /// unknown.
     pub async fn propose(&self, command: Bytes) -> Result<(LogIndex, Stamp, CommandOutcome), ProposeError> {
-        if !self.is_founded() {
+        if !self.may_serve() {
             return Err(self.not_yet());
         }
-        self.write(&command).await
+        self.write(&command, None).await
     }
 
-    /// Proposes a command that founds the cluster.
-    pub(crate) async fn propose_first(&self, command: &Command<'_>) -> Result<(), ProposeError> {
-        self.write(&codec::encode(command)).await.map(drop)
-    }
-
-    async fn write(&self, command: &[u8]) -> Result<(LogIndex, Stamp, CommandOutcome), ProposeError> {
+    /// Logs a command at any level, with `stamp` or else with cluster time.
+    pub(crate) async fn write(&self, command: &[u8], stamp: Option<Stamp>) -> Result<(LogIndex, Stamp, CommandOutcome), ProposeError> {
         loop {
-            return match self.0.consensus.client_write(self.stamped(command)?).await {
+            return match self.0.consensus.client_write(self.stamped(command, stamp)?).await {
                 Ok(written) => Ok((written.data.index, written.data.stamp, written.data.outcome)),
                 Err(RaftError::Fatal(_)) => Err(ProposeError::Stopped),
                 Err(RaftError::APIError(ClientWriteError::ForwardToLeader(to))) => {
@@ -157,10 +141,10 @@ impl RaftNode {
         if !view.is_self {
             return Err(ProposeError::NotLeader { leader: view.leader });
         }
-        if !self.has_quorum() {
+        if !self.has_quorum() || !self.may_serve() {
             return Err(ProposeError::NotLeader { leader: None });
         }
-        let payload = self.stamped(&command)?;
+        let payload = self.stamped(&command, None)?;
         let command = codec::command_of(&payload.0);
         let callback = Callback(Box::new(|written: ClientWriteResult<TypeConfig>| {
             if let Err(ClientWriteError::ForwardToLeader(_)) = written {
@@ -195,13 +179,13 @@ impl RaftNode {
         is_alone || acked.is_some_and(|at| membership::elapsed_ms(&*at) < self.0.timing.silence_ms())
     }
 
-    /// The error for a proposal that comes too early: before founding is complete, or before the leader knows cluster time.
-    fn not_yet(&self) -> ProposeError {
+    /// The error for a proposal that comes too early: before the cluster may serve, or before the leader knows cluster time.
+    pub(crate) fn not_yet(&self) -> ProposeError {
         ProposeError::NotLeader { leader: self.0.leader.borrow().leader.filter(|leader| *leader != self.0.own) }
     }
 
-    fn stamped(&self, command: &[u8]) -> Result<Payload, ProposeError> {
-        let stamp = self.0.stamps.stamp().ok_or_else(|| self.not_yet())?;
+    fn stamped(&self, command: &[u8], stamp: Option<Stamp>) -> Result<Payload, ProposeError> {
+        let stamp = stamp.or_else(|| self.0.stamps.stamp()).ok_or_else(|| self.not_yet())?;
         let entry = codec::stamp_entry(stamp, command);
         if entry.len() > limits::MAX_ENTRY_BYTES {
             return Err(ProposeError::TooLong(entry.len()));

@@ -17,8 +17,8 @@ pub enum Planted {
     PurgeUnderLearner,
     /// When a snapshot is installed, the order log does not learn which orders are erased in it.
     ForgetMaskAtInstall,
-    /// Nodes that support TLS connect without it, even at the level that forbids that.
-    FallBackAtLevel,
+    /// A node with a secret admits a peer without TLS.
+    AdmitPlainPeer,
     /// The handshake's HMACs are not bound to the TLS connection.
     ProofWithoutExporter,
     /// A node decides by its own secret, instead of the peer's, how the peer's frames are numbered.

@@ -5,7 +5,7 @@
 //! 3. If the cluster or this member is new, the roster (the founders and their disks) is made durable.
 //! 4. The node asks all reachable members whether they know a later start or state of this disk, which would make it an outdated copy. No
 //!    member has recorded this start yet.
-//! 5. Consensus runs, and members of older builds are also asked what they know of this disk's state.
+//! 5. Consensus runs, and the members that have answered check this disk once more.
 //! 6. Peers are served.
 
 use std::collections::BTreeMap;
@@ -23,14 +23,14 @@ use crate::alarm::Alarm;
 use crate::backup::LogSource;
 use crate::blocking::blocking;
 use crate::changes::keep::{self, Keeper};
-use crate::changes::{NodeMembers, membership_reconciler, stuck};
+use crate::changes::{NodeMembers, level, membership_reconciler, stuck};
 use crate::clean::Cleaner;
 use crate::elections::Starvation;
 use crate::files::Files;
 use crate::machine::{Consensus, Machine};
 use crate::members::bootstrap::{self, Founders};
 use crate::members::strangers::{self, Strangers};
-use crate::members::{ClusterKeys, Dialer, Gate, Known, Roll, Vetting, founding, join};
+use crate::members::{ClusterKeys, Dialer, Gate, Known, Roll, Vetting, join};
 use crate::network::{Calls, Network, Newcomers, Spares, Transfers, Waiting};
 use crate::node::{Handle, RaftNode};
 use crate::pings::Pings;
@@ -146,8 +146,7 @@ async fn start(
         pings,
         alarm: replica.alarm,
         stopping: host.stopping.clone(),
-        levels,
-        is_founded: (config.founding_level == Level::L0_FIRST_RELEASE).into(),
+        offered: if config.hold_upgrade { Level::PREVIOUS } else { Level::NEWEST },
         roll,
         dialer,
         configured: config.members,
@@ -162,7 +161,7 @@ async fn start(
     node.add_task(tokio::spawn(keep::tell_addresses(node.downgrade(), configured, own)));
     node.add_task(tokio::spawn(membership_reconciler::run(node.downgrade(), node.leader(), node.0.roll.watch())));
     node.add_task(tokio::spawn(stuck::hand_over_when_stuck(node.downgrade(), config.timing)));
-    node.add_task(tokio::spawn(founding::run(node.downgrade(), node.leader(), config.params, config.founding_level)));
+    node.add_task(tokio::spawn(level::run(node.downgrade(), node.leader(), config.params)));
     Ok(node)
 }
 
@@ -171,7 +170,7 @@ fn keys(config: &RaftConfig) -> ClusterKeys {
 }
 
 fn dialer(config: &RaftConfig, mut gate: Gate, succession: Succession, roll: &Arc<Roll>) -> Result<Dialer, StartError> {
-    (gate.is_tls_only, gate.strangers) = (config.tls_only, Strangers::new(succession, config.ignore_successor));
+    gate.strangers = Strangers::new(succession, config.ignore_successor);
     gate.set_member_records(&roll.now().records);
     let tls = Tls::new().map_err(|error| StartError::Raft(format!("cannot set up TLS between nodes: {error}")))?;
     let configured = config.members.iter().map(|(id, node)| (id.0, node.peer.clone())).collect();

@@ -78,24 +78,11 @@ pub struct RaftStatus {
     pub last_quorum_ack_ms: Option<u64>,
 }
 
-/// Whether a node encrypts its traffic with the other nodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PeerTraffic {
-    /// Traffic is never encrypted, because the cluster has no secret.
-    Plain,
-    /// Traffic is encrypted unless the peer runs an older build without TLS, which the cluster's level still admits.
-    Preferred,
-    /// Traffic is always encrypted.
-    Encrypted,
-}
-
 /// The security of a node's peer connections, and the disk and network latencies that a commit waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkStatus {
-    /// Whether peer connections are encrypted.
-    pub traffic: PeerTraffic,
-    /// The members whose builds know no TLS. Empty unless traffic is [`PeerTraffic::Preferred`].
-    pub older_peers: Vec<NodeId>,
+    /// Whether peer connections are encrypted, as they are with a secret.
+    pub is_encrypted: bool,
     /// Whether the node accepts a second secret, as during a rotation.
     pub accepts_other_secret: bool,
     /// The median duration of the latest syncs of the node's Raft log. `None` before the first sync.

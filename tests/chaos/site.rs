@@ -77,7 +77,9 @@ impl Site {
             options = options.without_secret();
         }
         options.can_abort = plan.has(FaultKind::F2) || plan.has(FaultKind::F17);
-        options.founding_level = plan.begins_at_level_0().then_some(0);
+        if plan.begins_at_level_0() {
+            options = options.hold_upgrade();
+        }
         let cables = if on_cables { Some(Cables::join(HOSTS).await?) } else { None };
         options.hosts = cables.as_ref().map_or_default(Cables::hosts);
         let cluster = Cluster::prepare(turn, Protection::configure(plan, options))?;
@@ -100,7 +102,11 @@ impl Site {
         }
         self.cluster.start_all().await?;
         let level = self.level_at(1).await?;
-        ensure!((level == 0) == plan.begins_at_level_0(), "the cluster of round {} begins at level {level}", plan.number);
+        ensure!(
+            (level == u64::from(holdfast_inventory::Level::PREVIOUS.0)) == plan.begins_at_level_0(),
+            "the cluster of round {} begins at level {level}",
+            plan.number
+        );
         Ok(())
     }
 

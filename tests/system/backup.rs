@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, ensure};
+use holdfast_inventory::Level;
 use holdfast_tests::buyer::Wanted;
 use holdfast_tests::cluster::{Cluster, Start};
 use holdfast_tests::command_line::{self, Said};
@@ -77,7 +78,7 @@ fn text(value: &Value) -> Result<String> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_backup_under_load_is_restored_and_sells_exactly_the_rest() -> Result<()> {
     const STOCK: usize = 1_000;
-    let mut cluster = Cluster::shared(options(100).founded_at(0)).await?;
+    let mut cluster = Cluster::shared(options(100)).await?;
     operator::create_sku(cluster.admin(1), "tee", STOCK as u64).await?;
     operator::create_sku_with(cluster.admin(1), &json!({ "sku": "mug", "stock": 10, "hold_ttl_ms": 600_000 })).await?;
     let kept = text(&hold(&cluster, "", "ann").await?.expect(201)?["id"])?;
@@ -86,7 +87,7 @@ async fn a_backup_under_load_is_restored_and_sells_exactly_the_rest() -> Result<
     let saved = run(&cluster, "", "backup --out saved --json").await?.json()?;
     sale.finish().await?.ensure_exactly(600, "")?;
     let lost = text(&hold(&cluster, "", "bob").await?.expect(201)?["id"])?;
-    ensure!(saved["level"] == 0 && cluster.dir().join("saved").metadata()?.permissions().mode() & 0o777 == 0o600);
+    ensure!(saved["level"] == Level::NEWEST.0 && cluster.dir().join("saved").metadata()?.permissions().mode() & 0o777 == 0o600);
     nothing_is_overwritten_and_spoilt_files_are_refused(&cluster).await?;
 
     ensure!(restore(&mut cluster).await?["cluster_id"] != saved["cluster_id"]);
@@ -123,7 +124,7 @@ async fn nothing_is_overwritten_and_spoilt_files_are_refused(cluster: &Cluster) 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_majority_is_recovered_with_every_acknowledged_order_and_takes_new_members() -> Result<()> {
-    let mut cluster = Cluster::shared(options(50).founded_at(0)).await?;
+    let mut cluster = Cluster::shared(options(50)).await?;
     ensure!(run(&cluster, "", "member weight 1 2").await?.code == Some(0));
     operator::create_sku(cluster.admin(1), "tee", 1_000).await?;
     // With one node down, each acknowledged order is on both other disks. The follower learns last that it is committed.
@@ -136,7 +137,7 @@ async fn a_lost_majority_is_recovered_with_every_acknowledged_order_and_takes_ne
     sale.reached(300).await?;
     cluster.kill_all().await?;
 
-    ensure!(run(&cluster, "", &backup).await?.json()?["level"] == 2);
+    ensure!(run(&cluster, "", &backup).await?.json()?["level"] == Level::NEWEST.0);
     restore(&mut cluster).await?;
     // The buyers have repeated their open requests all the while.
     let report = sale.finish().await?;

@@ -44,13 +44,13 @@ async fn every_output_shows_which_order_replaced_which_and_a_refund_finds_the_pa
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stock_is_compared_and_only_a_new_flag_closes_a_sku_or_raises_the_level() -> Result<()> {
-    let cluster = Cluster::shared(crate::options().nodes(1).founded_at(10)).await?;
+async fn a_stock_is_compared_and_only_a_new_flag_closes_a_sku() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     let shop = Operator(&cluster, "");
     fs::write(cluster.dir().join("stock.csv"), "sku,stock\ntee,8\ncap,1\n")?;
     shop.run_all(&["sku create tee --stock 5", "sku set tee --stock 6", "sku import stock.csv --update --apply"]).await?;
-    ensure!(shop.run("sku show tee").await?["stock"] == 8 && shop.run("level show").await?["level"] == 10);
-    ensure!(shop.run("sku set cap --stock 9 --if-stock 1").await?["stock"] == 9 && shop.run("level show").await?["level"] == 11);
+    ensure!(shop.run("sku show tee").await?["stock"] == 8);
+    ensure!(shop.run("sku set cap --stock 9 --if-stock 1").await?["stock"] == 9);
     shop.is_refused("sku set cap --stock 9 --if-stock 1", "stock-stale").await?;
 
     let order = id_of(&shop, "buy cap:3 --buyer ann --confirm").await?;

@@ -9,7 +9,6 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::{Context, Result, ensure};
 use holdfast_api::Time;
-use holdfast_inventory::Level;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::{self, Said, holdfast};
 use holdfast_tests::http::{self, Call};
@@ -211,27 +210,6 @@ async fn a_stalled_reader_and_a_damaged_file_lead_to_new_bases_of_which_two_are_
     wait::until("the first base to go", READY_WITHIN, async || (!first[0].exists()).then_some(())).await?;
     stop(follower).await?;
     ensure!(files(&cluster, "base-").len() == 2 && restore(&mut cluster, "").await? == 105);
-    cluster.end().await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn below_level_12_it_takes_only_bases_and_raises_nothing() -> Result<()> {
-    let cluster = Cluster::shared(options().nodes(1).founded_at(11)).await?;
-    operator::create_sku(cluster.admin(1), "tee", 1_000).await?;
-    let follower = follow(&cluster, &["--base-every", "1s"])?;
-    for name in ["a", "b", "c"] {
-        sell(&cluster, name, 1).await?;
-        ensure!(caught_up(&cluster).await?["level"] == 11);
-    }
-    stop(follower).await?;
-    ensure!(files(&cluster, "log-").is_empty() && recorded_at(&cluster).await? > 0 && metric(&cluster, "holdfast_level").await? == 11);
-
-    let follower = follow(&cluster, &[])?;
-    run(&cluster, "level raise --json").await?.json()?;
-    sell(&cluster, "d", 1).await?;
-    let found = caught_up(&cluster).await?;
-    ensure!(found["level"] == Level::NEWEST.0 && found["folder"]["log_files"] != 0, "{found}");
-    stop(follower).await?;
     cluster.end().await
 }
 

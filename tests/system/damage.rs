@@ -16,7 +16,6 @@ use holdfast_tests::{files, ledger, operator, wait};
 async fn sold(turn: &Turn, orders: usize) -> Result<Cluster> {
     let options = crate::options().nodes(1).set("raft", "snapshot_every_entries", 100).set("raft", "log_keep_entries", 10);
     let mut cluster = Cluster::start(turn, options).await?;
-    command_line::enter(&cluster, 1, "", "level raise").await?;
     operator::create_sku(cluster.admin(1), "old", 1_000).await?;
     Sale::begin(cluster.apis(), SalePlan::new("old", orders).at_once(1)).finish().await?.ensure_exactly(orders, "")?;
     let snapshots = cluster.data(1).join("snapshots");

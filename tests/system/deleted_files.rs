@@ -40,7 +40,6 @@ impl Shop {
     async fn open(turn: &Turn, nodes: u64) -> Result<Self> {
         let options = crate::options().nodes(nodes).set("raft", "snapshot_every_entries", 30).set("raft", "log_keep_entries", 5);
         let mut shop = Self { cluster: Cluster::start(turn, options).await?, sold: 0 };
-        command_line::enter(&shop.cluster, 1, "", "level raise").await?;
         operator::create_sku(shop.cluster.admin(1), "tee", 100_000).await?;
         shop.sell().await?;
         shop.sell().await?;

@@ -157,37 +157,15 @@ async fn a_call_off_names_the_items_that_are_retired_or_over_and_follows_the_cho
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_the_level_only_the_older_command_calls_an_event_off() -> Result<()> {
-    let mut cluster = Cluster::shared(crate::options().founded_at(12)).await?;
-    Operator(&cluster, "").run_all(&["sku create gig --stock 9 --late-confirm", "buy gig --buyer ann --confirm"]).await?;
-    cluster.stop(3).await?;
-    wait::until("the leader to miss only node 3", AGREED_WITHIN, async || {
-        let status = http::call(cluster.admin(1), &Call::get("/v1/cluster")).await.ok()?.expect(200).ok()?;
-        status["members"].as_array()?.iter().all(|member| member["alive"] == (member["id"] != 3)).then_some(())
-    })
-    .await?;
-    let shop = Operator(&cluster, "");
-    shop.is_refused("sku call-off gig --apply", "start node 3, then repeat it. `holdfast order cancel --sku gig` works").await?;
-    assert_eq!(shop.run("order cancel --sku gig --apply").await?["orders"][0]["action"], "cancelled");
-    let sku = shop.run("sku show gig").await?;
-    ensure!(sku["state"] == "closed" && sku["late_confirm"] == "refuse" && sku["halt"].is_null(), "{sku}");
-    cluster.end().await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn remedies_of_level_13_work_with_a_node_down_and_a_raise_makes_them_safe() -> Result<()> {
-    let mut cluster = Cluster::shared(crate::options().founded_at(13)).await?;
+async fn remedies_work_with_a_node_down_and_outlast_a_close() -> Result<()> {
+    let mut cluster = Cluster::shared(crate::options()).await?;
     cluster.stop(3).await?;
     let shop = Operator(&cluster, "");
     shop.run_all(&["sku create gig --stock 9", "sku create drop --stock 9", "buy gig --buyer ann --confirm"]).await?;
     for line in ["sku call-off gig --apply", "sku pause drop", "sku postpone drop --to 2090-01-01T00:00Z"] {
         let said = shop.enter(line).await?;
-        ensure!(said.code == Some(0) && said.stderr.contains("below level 14"), "{said:?}");
+        ensure!(said.code == Some(0), "{said:?}");
     }
-    cluster.spawn(3)?;
-    cluster.ready(3).await?;
-    let shop = Operator(&cluster, "");
-    wait::until("the raise", AGREED_WITHIN, async || shop.run("level raise").await.ok()).await?;
     for (sku, halt) in [("gig", "ends the call-off"), ("drop", "ends the pause")] {
         shop.run(&format!("sku close {sku}")).await?;
         for words in ["ends only the close", halt] {

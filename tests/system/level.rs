@@ -1,50 +1,51 @@
-//! The level of a cluster: the newest from the beginning, or raised in the middle of a sale, once every member is there and knows the new one.
+//! The level of a cluster: the newest from the beginning, or raised in the middle of a sale, once no member holds it back or is missing.
 
-use std::time::Duration;
-
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use holdfast_inventory::Level;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::ask;
 use holdfast_tests::http::{self, Call};
-use holdfast_tests::limits::READY_WITHIN;
+use holdfast_tests::limits::{AGREED_WITHIN, READY_WITHIN};
 use holdfast_tests::sale::{Sale, SalePlan};
+use holdfast_tests::turn::Turn;
 use holdfast_tests::{checks, operator, wait};
 use serde_json::json;
 
 const NEWEST: u16 = Level::NEWEST.0;
 const STOCK: usize = 2_000;
-const MISSED_WITHIN: Duration = Duration::from_secs(20);
+
+async fn await_level(cluster: &Cluster, id: u64, level: Level) -> Result<()> {
+    let shown = async || ask(cluster, id, &["level", "show", "--json"]).await.ok()?.json().ok().filter(|shown| shown["level"] == level.0);
+    wait::until("the level", AGREED_WITHIN, shown).await.map(drop)
+}
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_level_rises_during_a_sale_when_no_member_is_missing_and_stays_after_restarts() -> Result<()> {
-    let mut cluster = Cluster::shared(crate::options().founded_at(0)).await?;
+async fn a_held_upgrade_finishes_during_a_sale_when_its_key_is_removed_and_stays_after_restarts() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = Cluster::prepare(&turn, crate::options())?;
+    cluster.configure(3, &crate::options().hold_upgrade(), cluster.members())?;
+    cluster.start_all().await?;
     operator::open_sale(cluster.admin(1), "sneaker", STOCK as u64, 3).await?;
     let sale = Sale::begin(cluster.apis(), SalePlan::new("sneaker", 2 * STOCK).per_second(500));
     sale.reached(STOCK / 10).await?;
+    await_level(&cluster, 1, Level::PREVIOUS).await?;
 
-    let down = cluster.follower().await?;
-    cluster.kill(down).await?;
-    let asked = cluster.up()[0];
-    wait::until("the leader to miss the node", MISSED_WITHIN, async || {
-        let status = http::call(cluster.admin(asked), &Call::get("/v1/cluster")).await.ok()?.json().ok()?;
-        status["members"].as_array()?.iter().any(|member| member["id"] == down && member["alive"] == false).then_some(())
-    })
-    .await?;
-    let refused = ask(&cluster, asked, &["level", "raise"]).await?;
-    ensure!(refused.code == Some(1) && refused.stderr.contains(&format!("node {down}")), "{refused:?}");
-    ensure!(ask(&cluster, asked, &["level", "show", "--json"]).await?.json()?["level"] == 0, "a refused command changed the level");
-
-    cluster.start_all().await?;
-    let raised = ask(&cluster, asked, &["level", "raise", "--json"]).await?.json()?;
-    ensure!(raised["level"] == NEWEST, "{raised}");
+    cluster.kill(3).await?;
     sale.reached(STOCK / 2).await?;
+    await_level(&cluster, 1, Level::PREVIOUS).await?;
+
+    cluster.configure(3, &crate::options(), cluster.members())?;
+    cluster.start_all().await?;
+    await_level(&cluster, 1, Level::NEWEST).await?;
     for id in cluster.ids() {
         cluster.stop(id).await?;
         cluster.start_all().await?;
-        let shown = ask(&cluster, id, &["level", "show", "--json"]).await?.json()?;
-        ensure!(shown["level"] == NEWEST, "node {id} after a restart: {shown}");
+        await_level(&cluster, id, Level::NEWEST).await?;
     }
+    let log = ask(&cluster, 1, &["audit", "log", "--json"]).await?.json()?;
+    let raises: Vec<_> =
+        log["acts"].as_array().context("no acts")?.iter().filter(|act| act["act"] == format!("level raise {NEWEST}")).collect();
+    ensure!(raises.len() == 1 && raises[0]["who"] == "upgrade", "{log}");
     checks::sells_out(&cluster, "sneaker", STOCK, sale).await?;
     cluster.end().await
 }

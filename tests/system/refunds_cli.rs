@@ -16,8 +16,7 @@ use crate::sales::Operator;
 
 async fn start() -> Result<Cluster> {
     let cluster = Cluster::shared(crate::options().nodes(1)).await?;
-    let skus =
-        ["level raise", "sku create gig --stock 20 --hold-ttl-ms 10m --max-hold-ttl-ms 1h", "sku create brief --stock 9 --hold-ttl-ms 1s"];
+    let skus = ["sku create gig --stock 20 --hold-ttl-ms 10m --max-hold-ttl-ms 1h", "sku create brief --stock 9 --hold-ttl-ms 1s"];
     Operator(&cluster, "").run_all(&skus).await?;
     Ok(cluster)
 }

@@ -1,12 +1,15 @@
-//! Clusters that a released version wrote open whole: every unit, order and key is there, and the sale goes on.
+//! Clusters that a released version wrote open whole: every unit, order and key is there, and the sale goes on at the newest
+//! level.
 //!
 //! Each `released-COMMIT.tar.gz` has the directories of two clusters of `holdfast dev` of that commit, `clean` stopped by Ctrl-C and
 //! `killed` by SIGKILL, each with a JSON file that says what it holds. Those of 0.2.0 are at level 4, with lines, throw-away access keys,
 //! an order with deeply nested metadata, and a backup. Those of 0.3.0 are at level 10, and add sales, seats, payments and a retired SKU.
 //! Those of 0.4.0 are at level 11, with packed history, and add replaced orders, a house seat and a picture. Later releases each have a module.
 
+mod first_start;
 mod going_on;
 mod journals;
+mod records;
 mod remedies;
 mod starting;
 mod volumes;
@@ -16,6 +19,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use anyhow::{Context, Result, ensure};
+use holdfast_inventory::Level;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::http::{self, Call, Connection};
 use holdfast_tests::ledger::Entry;
@@ -28,15 +32,15 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
 use self::going_on::{ensure_pictures, replace_on, sell_on, sell_seats_on};
-use self::starting::{restore, start, unpack};
+use self::starting::{await_level, restore, start, unpack};
 
-/// A release: its commit, and the level of its clusters.
-type Release = (&'static str, u64);
+/// The commit of a release.
+type Release = &'static str;
 
-const FIRST: Release = ("6df38a6", 0);
-const SECOND: Release = ("d2a2593", 4);
-const THIRD: Release = ("5fd77aa", 10);
-const FOURTH: Release = ("c2ccf60", 11);
+const FIRST: Release = "6df38a6";
+const SECOND: Release = "d2a2593";
+const THIRD: Release = "5fd77aa";
+const FOURTH: Release = "c2ccf60";
 
 /// Stands for the [`nested`] arrays, which a `Value` cannot read inside a list.
 const NESTED: &str = r#""nested arrays""#;
@@ -54,6 +58,9 @@ struct Written {
     /// Responses by path, without the fields that vary.
     #[serde(default)]
     reads: BTreeMap<String, Value>,
+    /// The refund records, newest first.
+    #[serde(default)]
+    records: Vec<Value>,
     access: Option<AccessKeys>,
     order_with_deep_metadata: Option<String>,
 }
@@ -141,6 +148,7 @@ async fn is_restored_whole(release: Release, backup: &str) -> Result<()> {
     let (written, dir) = (Written::read(room.path(), "clean")?, room.path().join("clean"));
     restore(&dir, backup).await?;
     let cluster = start(&turn, &dir).await?;
+    await_level(&cluster, Level::NEWEST).await?;
     // A restore closes the SKUs that have seats.
     for sku in written.skus_with_seats() {
         http::call(cluster.admin(1), &Call::new(hyper::Method::POST, format!("/v1/skus/{sku}/open"))).await?.expect(200)?;
@@ -165,7 +173,7 @@ async fn opens_whole_and_sells_on(release: Release, name: &str) -> Result<()> {
     let written = Written::read(room.path(), name)?;
     let mut cluster = start(&turn, &room.path().join(name)).await?;
 
-    ensure!(get(cluster.admin(1), "/v1/cluster").await?["level"] == release.1, "the upgrade changed the level");
+    await_level(&cluster, Level::NEWEST).await?;
     for id in cluster.ids() {
         ensure_whole(&cluster, id, &written).await.with_context(|| format!("node {id}"))?;
     }
@@ -257,15 +265,20 @@ async fn ensure_whole(cluster: &Cluster, id: u64, written: &Written) -> Result<(
         // No place shows an offer that its winner has changed.
         others.extend(was["replaces"].as_str().map(str::to_owned));
     }
+    let records = get(admin, "/v1/refunds").await?;
+    ensure!(includes(&records["refunds"], &json!(written.records)), "the refund records were {:?}, and are {records}", written.records);
+    let refunded = written.records.iter().filter_map(|record| record["order"].as_str());
+    others.extend(refunded.filter(|order| !written.orders.contains_key(*order)).map(str::to_owned));
     for (sku, units) in &written.skus {
         ensure!(units_of(cluster, id, sku).await? == *units, "{sku} had {units:?}");
     }
     let listed = list(admin, "").await?;
-    ensure!(listed.len() == written.orders.len() + others.len(), "{} orders are listed", listed.len());
+    let due = written.orders.len() + others.len();
     for now in &listed {
         let order = now["id"].as_str().context("an order without an id")?;
         ensure!(others.remove(order) || written.has(now)?, "order {order} is listed as {now}");
     }
+    ensure!(listed.len() == due, "{} of {due} orders are listed", listed.len());
     for sku in written.skus.keys().filter(|sku| written.orders.values().any(|order| order.lines[0].0 == **sku)) {
         let listed = list(admin, &format!("&sku={sku}")).await?;
         let listed: BTreeSet<&str> = listed.iter().filter_map(|order| order["id"].as_str()).collect();
@@ -312,7 +325,7 @@ async fn ensure_exported(cluster: &Cluster, written: &Written) -> Result<()> {
 /// The running nodes agree, and the directory of a stopped one is sound.
 async fn ensure_verified(cluster: &mut Cluster) -> Result<()> {
     let verify = async |args: &[&str]| command_line::run_within(command_line::holdfast(program!(), args), READY_WITHIN).await?.json();
-    let admins: Vec<String> = cluster.ids().iter().map(|id| format!("http://{}", cluster.admin(*id))).collect();
+    let admins: Vec<String> = cluster.up().iter().map(|id| format!("http://{}", cluster.admin(*id))).collect();
     verify(&["verify", "--json", "--from", &admins.join(",")]).await?;
     cluster.stop(1).await?;
     verify(&["verify", "--json", "--data", &cluster.data(1).to_string_lossy()]).await.map(drop)

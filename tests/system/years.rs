@@ -221,18 +221,3 @@ async fn a_capacity_that_is_reached_is_raised_while_it_sells_and_bad_settings_ch
     ensure!(said.code == Some(0) && said.stderr.contains("nobody gets a unit before the draw"), "{said:?}");
     cluster.end().await
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_preview_of_an_erasure_warns_until_the_level_is_raised() -> Result<()> {
-    let mut cluster = Cluster::shared(crate::options().nodes(1).founded_at(10)).await?;
-    Operator(&cluster, "").run_all(&["sku create mug --stock 9", "buy mug --buyer ann --confirm"]).await?;
-    cluster.stop_all().await?;
-    start_a_year_later(&mut cluster, &[1], "", 0).await?;
-    let shop = Operator(&cluster, "");
-    for warns in [true, false] {
-        let said = shop.enter("buyer erase ann").await?;
-        ensure!(said.code == Some(0) && said.stderr.contains("holdfast level raise") == warns, "{said:?}");
-        shop.run("level raise").await?;
-    }
-    cluster.end().await
-}

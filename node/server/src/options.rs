@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use holdfast_inventory::{Level, NodeId};
+use holdfast_inventory::NodeId;
 use holdfast_raft::Join;
 use holdfast_storage::Disk;
 use tokio_util::sync::CancellationToken;
@@ -24,8 +24,6 @@ pub struct ServeOptions {
     pub bootstrap: bool,
     /// Whether and how to join a running cluster if the directory is empty.
     pub join: Option<Join>,
-    /// The highest level at which a new cluster begins. Tests lower it, so that they can raise the level later.
-    pub founding_level: Level,
     /// Milliseconds added to this node's wall clock, to test clock faults.
     pub clock_offset_ms: i64,
     /// Whether the parent process may advance the clock, through the socket that is standard output.

@@ -98,7 +98,7 @@ impl SimulatedNode {
         holdfast_node_process::locks::read(self.raft.inventory()).session_of(node).filter(|session| session.open).map(|session| session.id)
     }
 
-    /// The last applied index and the member records at that index. There are no records below `Level::L2_MEMBERS`.
+    /// The last applied index and the member records at that index.
     pub fn member_records(&self) -> (LogIndex, Arc<MemberRecords>) {
         let inventory = holdfast_node_process::locks::read(self.raft.inventory());
         (inventory.last_index(), Arc::clone(inventory.member_records()))

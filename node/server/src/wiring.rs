@@ -95,12 +95,10 @@ pub(crate) fn raft_config(options: &ServeOptions, listener: PeerListener) -> Raf
         bootstrap: options.bootstrap,
         join: options.join,
         params: config.params(),
-        founding_level: options.founding_level,
+        hold_upgrade: config.cluster.hold_upgrade,
         cluster_name: config.cluster.name.clone(),
         cluster_secret: config.cluster.secret.as_ref().map_or_default(|secret| secret.reveal().to_owned()),
         other_secret: config.cluster.other_secret.as_ref().map(|secret| secret.reveal().to_owned()),
-        // Releases without TLS reject the key `access.required`, so no member that shares this configuration runs such a release.
-        tls_only: config.access.required,
         ignore_successor: config.cluster.ignore_successor.as_deref().and_then(|id| id.parse().ok()),
         timing: Timing {
             heartbeat_ms: config.raft.heartbeat_ms.0,

@@ -1,11 +1,11 @@
 //! Handles membership requests from operators and joining nodes. Any node accepts them and forwards them to the leader.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use holdfast_inventory::{
-    Addresses, Admission, DiskId, Level, MemberCommand, MemberDone, MemberRecords, MemberRefusal, NodeId, RecordChange, Standing, Who,
-    codec,
+    Addresses, Admission, DiskId, MemberCommand, MemberDone, MemberRecords, MemberRefusal, NodeId, RecordChange, Standing, Who, codec,
 };
 use holdfast_storage::KnownMembers;
 use tokio::time::{Instant, sleep, timeout_at};
@@ -48,8 +48,7 @@ impl RaftNode {
     }
 
     async fn change(&self, command: MemberCommand, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
-        // Below this level the leader may run an older build, which does not know `ChangeBy`.
-        let request = match by.filter(|_| self.level() >= Level::AUDIT_LOG) {
+        let request = match by {
             Some(who) => MemberRequest::ChangeBy { who, command, no_spare },
             None => MemberRequest::Change { command, no_spare },
         };
@@ -65,9 +64,6 @@ impl RaftNode {
             JoinRequest::Join { addresses, weight, vote, replaces } => {
                 MemberCommand::Admit(Admission { node, disk, addresses, weight, vote, replaces })
             }
-            // A founder also sends `Move` when it starts. Refuse it below this level, because a restart must not raise the level, as a
-            // change of members would.
-            JoinRequest::Move(_) if self.level() < Level::MEMBER_RECORDS => return Err(MemberError::Refused(MemberRefusal::Level)),
             JoinRequest::Move(addresses) => {
                 let records = self.current_records();
                 let record = records.get(node).ok_or(MemberError::NoLeader)?;
@@ -111,15 +107,18 @@ impl RaftNode {
         if view.is_self {
             return timeout_at(until, self.lead(request)).await.unwrap_or(Err(MemberError::Unknown));
         }
-        if self.known_level(leader).is_some_and(|known| known < Level::MEMBER_RECORDS) {
-            return Err(MemberError::OlderMembers(vec![leader]));
-        }
         let left = until.saturating_duration_since(Instant::now());
         match self.0.calls.call(leader.0, CallBody::Members(request), left).await {
             Ok(Some(answer)) => codec::decode(&answer).unwrap_or(Err(MemberError::Unknown)),
             Ok(None) | Err(CallError::Unreachable | CallError::Overloaded | CallError::TooLong(_)) => Err(MemberError::NoLeader),
             Err(CallError::Timeout | CallError::Broken) => Err(MemberError::Unknown),
         }
+    }
+
+    /// The applied member records. A state that has none yet gets those that the leader is about to log.
+    pub(super) fn current_records(&self) -> Arc<MemberRecords> {
+        let (records, members) = self.read(|state| (Arc::clone(state.member_records()), state.members().to_vec()));
+        if records.is_empty() { Arc::new(MemberRecords::first(&members, &self.first_members())) } else { records }
     }
 
     /// The member records as this node has applied them.

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use holdfast_inventory::{Level, MemberRecords, MemberRefusal, NodeId};
+use holdfast_inventory::{MemberRecords, MemberRefusal, NodeId};
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{Instant, sleep};
 
@@ -100,11 +100,8 @@ impl RaftNode {
         join_all(asked).await.into_iter().flatten().collect()
     }
 
-    /// Returns `node` if its links and its disk are good enough to lead. An older build cannot report these, and is assumed to be fit.
+    /// Returns `node` if its links and its disk are good enough to lead.
     async fn if_it_leads_well(&self, node: NodeId) -> Option<NodeId> {
-        if self.known_level(node) < Some(Level::PEER_PINGS) {
-            return Some(node);
-        }
         let pong = self.0.pings.ask(node.0, self.0.timing.lease()).await?;
         let is_slow = pong.sync_ms >= limits::DISK_STALL_MS
             || Duration::from_millis(pong.sync_ms) > self.0.timing.too_slow().max(2 * self.sync_time());

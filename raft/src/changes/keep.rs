@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdfast_inventory::{Addresses, Level, MemberCommand, MemberRefusal, NodeId, RecordChange};
+use holdfast_inventory::{Addresses, MemberCommand, NodeId, RecordChange};
 use holdfast_storage::{DataDir, KnownMembers};
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -68,8 +68,7 @@ pub(crate) async fn look_out(dialer: Dialer, own: u64, leader: watch::Receiver<L
 }
 
 /// Announces this node's addresses through another member, and retries until they are accepted or refused. This is for a founder that has
-/// stored no member records. It may have been down when the cluster reached `Level::L2_MEMBERS`, and then no leader would find it at a new
-/// address. Below that level the members use the addresses in their configuration instead.
+/// stored no member records. It may have been down when the cluster got them, and then no leader would find it at a new address.
 pub(crate) async fn tell_first_addresses(node: WeakNode, configured: Addresses) {
     loop {
         sleep(Duration::from_millis(limits::LOOKOUT_MS)).await;
@@ -90,7 +89,7 @@ pub(crate) async fn tell_addresses(node: WeakNode, configured: Addresses, own: w
                 node.0.dialer.set_moving(false);
                 own.send_replace(configured.clone());
             }
-            Err(MemberError::Refused(refusal)) if refusal != MemberRefusal::Level => {
+            Err(MemberError::Refused(refusal)) => {
                 tracing::warn!(%refusal, "the other nodes go on to look for this one at its old addresses");
                 return;
             }
@@ -103,7 +102,7 @@ pub(crate) async fn tell_addresses(node: WeakNode, configured: Addresses, own: w
 
 impl RaftNode {
     async fn move_to(&self, addresses: &Addresses) -> Result<(), MemberError> {
-        if self.level() < Level::MEMBER_RECORDS {
+        if !self.may_serve() {
             return Err(MemberError::NoLeader);
         }
         // Try through any member first: the leader admits this node's connections only once it knows the new address.
@@ -115,21 +114,14 @@ impl RaftNode {
         self.ask_leader(&MemberRequest::Change { command, no_spare: false }, limits::RECORDS_CALL_MS).await.map(drop)
     }
 
-    /// Asks another member to pass this node's `addresses` to the leader. Skips members with an older build, which does not know the
-    /// request.
+    /// Asks another member to pass this node's `addresses` to the leader.
     async fn tell_members(&self, addresses: &Addresses) -> Result<(), MemberError> {
-        let (request, mut result) = (JoinRequest::Move(addresses.clone()), Err(MemberError::NoLeader));
+        let request = JoinRequest::Move(addresses.clone());
         for other in self.0.dialer.others().into_iter().map(NodeId) {
-            if self.known_level(other) >= Some(Level::MEMBER_RECORDS)
-                && let Ok(answer) = join::ask(other, &request, &self.0.dialer).await
-            {
-                result = answer.map(drop);
-                // A member that is behind does not know yet that the level has risen.
-                if result != Err(MemberError::Refused(MemberRefusal::Level)) {
-                    break;
-                }
+            if let Ok(answer) = join::ask(other, &request, &self.0.dialer).await {
+                return answer.map(drop);
             }
         }
-        result
+        Err(MemberError::NoLeader)
     }
 }

@@ -15,6 +15,7 @@ impl RaftNode {
         let leads = self.0.leader.borrow().is_self;
         match request {
             MemberRequest::History => Ok(MemberReply::History(HeldHistory::of(&self.0.orders))),
+            MemberRequest::Level => Ok(MemberReply::Offers(self.0.offered)),
             _ if !leads => Err(MemberError::NoLeader),
             MemberRequest::List => Ok(MemberReply::Listed(self.list().await)),
             MemberRequest::Change { command, no_spare } => self.change_member(command, no_spare, None).await.map(MemberReply::Done),
@@ -37,15 +38,10 @@ impl RaftNode {
     }
 
     async fn change_member(&self, command: MemberCommand, no_spare: bool, by: Option<Who>) -> Result<MemberDone, MemberError> {
-        // Check this before `vet` asks the members for their history, because the oldest build does not know that request.
-        if self.current_records().after(&command).is_ok() {
-            self.refuse_older_members(Level::MEMBER_RECORDS).await?;
+        if !self.may_serve() {
+            return Err(MemberError::NoLeader);
         }
-        let needed = self.vet(&command, no_spare).await?;
-        if needed > Level::MEMBER_RECORDS {
-            self.refuse_older_members(needed).await?;
-        }
-        self.raise_for_members(needed).await?;
+        self.vet(&command, no_spare).await?;
         match self.propose(codec::encode(&Command::Member(command).by(by)).into()).await {
             Ok((_, _, CommandOutcome::Member(Ok(done)))) => Ok(done),
             Ok((_, _, CommandOutcome::Member(Err(refusal)))) => {
@@ -57,23 +53,23 @@ impl RaftNode {
         }
     }
 
-    /// Validates a command with the membership reconciler, and returns the level that the command needs. If a member blocks the change,
-    /// retries briefly, because that member may only be slow to respond.
-    async fn vet(&self, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
+    /// Validates a command with the membership reconciler. If a member blocks the change, retries briefly, because that member may only be
+    /// slow to respond.
+    async fn vet(&self, command: &MemberCommand, no_spare: bool) -> Result<(), Objection> {
         let until = Instant::now() + Duration::from_millis(limits::SILENCE_MS);
         loop {
-            let (records, level) = (self.current_records(), self.level());
+            let records = self.current_records();
             let with_history = MembershipReconciler::needs_history(&records, Some(command));
             let look = self.look_with(records, with_history).await;
-            match self.membership_reconciler().vet(&look.view(), level, command, no_spare) {
+            match self.membership_reconciler().vet(&look.view(), Level::PREVIOUS, command, no_spare) {
                 Err(Objection::Blocked(_)) if Instant::now() < until => sleep(Duration::from_millis(limits::MEMBER_RETRY_MS)).await,
-                vetted => return vetted,
+                vetted => return vetted.map(drop),
             }
         }
     }
 }
 
-pub(super) fn unproposed(error: &ProposeError) -> MemberError {
+fn unproposed(error: &ProposeError) -> MemberError {
     match error {
         ProposeError::NotLeader { .. } | ProposeError::TooLong(_) => MemberError::NoLeader,
         ProposeError::Unknown | ProposeError::Stopped => MemberError::Unknown,

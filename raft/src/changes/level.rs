@@ -1,68 +1,133 @@
-//! Raises the cluster to [`Level::L2_MEMBERS`] at the first change of members. Raises it to [`Level::L5_REPAIRS`] for a command that
-//! reverts an unfinished change, if only that level allows the command. Both raises must work while some members are lost.
+//! The leader raises the cluster's [`Level`] by itself: in a new cluster, on the data of an older release, and at the end of an upgrade.
+//!
+//! Each member *offers* a level: the newest that its build knows, or [`Level::PREVIOUS`] while its configuration holds the upgrade back.
+//!
+//! * **From the previous release's level**, every member must offer the new one. A silent member may still run the previous release, or may
+//!   be the one that holds the upgrade, and a raise cannot be taken back.
+//! * **Below that level** nothing is served, and the leader logs nothing else. A majority must do, because a disk may be lost for good. So
+//!   the leader skips a member that stays silent. If that member returns with an older build, its peers refuse it until it is upgraded.
+//!
+//! Every step is decided from the state alone, so the next leader completes what a dead one has begun.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::join_all;
-use holdfast_inventory::{Command, DiskId, FirstMember, Level, MemberRecords, Millis, NodeId, codec};
+use holdfast_inventory::{Bootstrap, Command, DiskId, FirstMember, Inventory, Level, NodeId, Params, Secret, Who, codec};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
 
-use super::lead::unproposed;
-use crate::members::{HandshakeError, Purpose, Refusal};
-use crate::{MemberError, RaftNode, limits};
+use crate::weak_node::WeakNode;
+use crate::wire::{CallBody, MemberAnswer, MemberReply, MemberRequest};
+use crate::{LeaderView, ProposeError, RaftNode, chance, limits};
 
-/// The result of a handshake that checks whether a member's build knows a level.
-#[derive(Clone, Copy, Debug)]
-enum Greeting {
-    /// The member runs a build that knows the level.
-    Knows,
-    /// The member runs an older build.
-    Older,
-    /// The member did not respond. Holds the time since its last response to the leader.
-    Silent(Millis),
+/// The author of a raise in the audit log.
+const AUTHOR: &str = "upgrade";
+
+/// Runs until the cluster has the level that this node offers. `params` are those of a new cluster. The task holds only a weak handle to the
+/// node while it waits, so that a dropped node can stop.
+pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>, params: Params) {
+    let mut leads_since = None;
+    loop {
+        let is_self = leader.borrow_and_update().is_self;
+        let Some(node) = node.upgrade() else { return };
+        if node.read(Inventory::level) >= node.0.offered {
+            return;
+        }
+        if is_self {
+            let led = leads_since.get_or_insert_with(Instant::now).elapsed();
+            if let Err(error) = node.raise_level(&params, led).await {
+                tracing::debug!(%error, "cannot raise the level yet");
+            }
+            let pause = if node.may_serve() { limits::OFFERS_EVERY_MS } else { limits::FIRST_COMMAND_RETRY_MS };
+            drop(node);
+            sleep(Duration::from_millis(pause)).await;
+        } else {
+            leads_since = None;
+            drop(node);
+            if leader.changed().await.is_err() {
+                return;
+            }
+        }
+    }
 }
 
-/// Decides whether the level may rise, and returns the unresponsive members that are skipped.
-fn passed_over(greetings: &BTreeMap<NodeId, Greeting>, voters: &[NodeId]) -> Result<Vec<NodeId>, MemberError> {
-    let those =
-        |is: fn(&Greeting) -> bool| greetings.iter().filter(|(_, greeting)| is(greeting)).map(|(node, _)| *node).collect::<Vec<_>>();
-    let older = those(|greeting| matches!(greeting, Greeting::Older));
-    if !older.is_empty() {
-        return Err(MemberError::OlderMembers(older));
-    }
-    let silent = those(|greeting| matches!(greeting, Greeting::Silent(_)));
-    let just_now = those(|greeting| matches!(greeting, Greeting::Silent(silent) if *silent < Millis(limits::PASSED_OVER_MS)));
-    if !just_now.is_empty() {
-        return Err(MemberError::SilentMembers(just_now));
-    }
-    let knowing = voters.iter().filter(|voter| !silent.contains(voter)).count();
-    if 2 * knowing > voters.len() { Ok(silent) } else { Err(MemberError::SilentMembers(silent)) }
+/// The level to which a cluster at `level` rises now, if any. An offer is `None` if the member is silent. `led` is how long this node has
+/// been the leader.
+fn next_level(level: Level, offers: &[Option<Level>], led: Duration) -> Option<Level> {
+    let lowest = offers.iter().flatten().copied().min()?;
+    let skips_silent = level < Level::PREVIOUS && led >= Duration::from_millis(limits::PASSED_OVER_MS);
+    let is_decided = lowest == Level::PREVIOUS || skips_silent || !offers.contains(&None);
+    (is_decided && lowest > level).then_some(lowest)
 }
 
 impl RaftNode {
-    /// The command that raises the cluster to `to`. The command includes the initial member records if the state has none yet.
-    pub fn raising(&self, to: Level) -> Command<'static> {
-        if to >= Level::MEMBER_RECORDS && self.level() < Level::MEMBER_RECORDS {
-            Command::RaiseWithMembers { to, records: self.first_members() }
-        } else {
-            Command::RaiseLevel { to }
+    /// Whether the cluster has reached the lowest level at which a node serves. Takes no lock of the state.
+    pub fn may_serve(&self) -> bool {
+        self.0.dialer.gate.levels().used() >= Level::PREVIOUS
+    }
+
+    async fn raise_level(&self, params: &Params, led: Duration) -> Result<(), ProposeError> {
+        let others = join_all(self.0.dialer.others().into_iter().map(|member| self.offer_of(member))).await;
+        let offers = [vec![Some(self.0.offered)], others].concat();
+        // An earlier leader may have logged the raise, so the decision is repeated on all that is committed.
+        let next = || next_level(self.read(Inventory::level), &offers, led);
+        if next().is_none() || !self.has_caught_up().await {
+            return Ok(());
+        }
+        let Some(to) = next() else { return Ok(()) };
+        if offers.contains(&None) {
+            tracing::warn!(%to, "the level rises although a member does not answer: start it with the build that the others run");
+        }
+        if !self.read(Inventory::is_bootstrapped) {
+            return self.found(params, to).await;
+        }
+        if self.read(Inventory::level) < Level::PREVIOUS {
+            self.raise_older_data().await?;
+        }
+        if to > Level::PREVIOUS {
+            self.write(&codec::encode(&Command::RaiseLevel { to }.by(Some(Who::new(AUTHOR)))), None).await?;
+            tracing::info!(level = %to, "the upgrade is finished: the level is raised, and the previous release cannot be put back");
+        }
+        Ok(())
+    }
+
+    async fn found(&self, params: &Params, to: Level) -> Result<(), ProposeError> {
+        let bootstrap = Command::Bootstrap(Bootstrap { params: params.clone(), secret: Secret(chance::random()) });
+        self.write(&codec::encode(&bootstrap), None).await?;
+        self.write(&codec::encode(&Command::RaiseWithMembers { to, records: self.first_members() }), None).await?;
+        tracing::info!(level = %to, "the cluster is founded");
+        Ok(())
+    }
+
+    /// Raises the state of an older release to [`Level::PREVIOUS`]. The entry has the stamp of the state's last one. With today's stamp it
+    /// would first expire the holds by the old rules. Instead, the next entry sees the stop as an outage, which keeps them.
+    async fn raise_older_data(&self) -> Result<(), ProposeError> {
+        // The next entry must follow at once, so wait for cluster time.
+        self.0.stamps.stamp().ok_or_else(|| self.not_yet())?;
+        let (from, clock) = self.read(|state| (state.level(), state.clock()));
+        let raise = Command::RaiseWithMembers { to: Level::PREVIOUS, records: self.first_members() };
+        self.write(&codec::encode(&raise), Some(clock)).await?;
+        tracing::info!(%from, level = %Level::PREVIOUS, "the level of an older release's data is raised");
+        Ok(())
+    }
+
+    /// `None` if the member does not answer.
+    async fn offer_of(&self, member: u64) -> Option<Level> {
+        let known = self.0.dialer.known_level(member)?;
+        if known < Level::NEWEST {
+            // The previous release cannot decode the request.
+            return Some(known);
+        }
+        let asked = self.0.calls.call(member, CallBody::Members(MemberRequest::Level), Duration::from_millis(limits::RECORDS_CALL_MS));
+        match codec::decode::<MemberAnswer>(&asked.await.ok()??) {
+            Ok(Ok(MemberReply::Offers(level))) => Some(level),
+            _ => None,
         }
     }
 
-    pub(super) fn level(&self) -> Level {
-        self.read(holdfast_inventory::Inventory::level)
-    }
-
-    /// The applied member records. Below [`Level::L2_MEMBERS`] there are none, so this returns the records that raising the level would
-    /// create.
-    pub(super) fn current_records(&self) -> Arc<MemberRecords> {
-        let (records, members) = self.read(|state| (Arc::clone(state.member_records()), state.members().to_vec()));
-        if records.is_empty() { Arc::new(MemberRecords::first(&members, &self.first_members())) } else { records }
-    }
-
-    /// The initial member records, one for each member of Raft's membership. The weights come from this leader's configuration, because the
-    /// leader has distributed stock by those weights so far.
-    fn first_members(&self) -> Vec<FirstMember> {
+    /// The member records of a state that has none, one for each member of Raft's membership. The weights come from this leader's
+    /// configuration, because such a cluster has distributed its stock by those.
+    pub(super) fn first_members(&self) -> Vec<FirstMember> {
         let weight = |node: &NodeId, founded: u32| self.0.configured.get(node).map_or(founded, |member| member.weight);
         let members = self.status().members;
         let record = members.iter().map(|(node, member)| FirstMember {
@@ -73,74 +138,31 @@ impl RaftNode {
         });
         record.collect()
     }
-
-    /// Fails if a member's build does not know `level`. Repeats the handshake with every member, because one may have been downgraded.
-    ///
-    /// A member that answers with an older build always blocks the raise, even if it is the one to be removed: it would stop at the entry
-    /// that raises the level. A majority of the voters must have responded with a build that knows the level.
-    ///
-    /// A member that has been silent for [`limits::PASSED_OVER_MS`] is skipped, because otherwise two lost disks among five could never be
-    /// replaced. That is safe. If the member comes back with an older build, its peers refuse it, so it sells nothing. In the worst case it
-    /// stops at the entry that raises the level, and continues once it is upgraded.
-    pub(super) async fn refuse_older_members(&self, level: Level) -> Result<(), MemberError> {
-        if self.level() >= level {
-            return Ok(());
-        }
-        let members = self.status().members;
-        let greeted = members.iter().map(async |(node, member)| {
-            if *node == self.0.own {
-                return (*node, Greeting::Knows);
-            }
-            let hello = self.0.dialer.dial(node.0, &member.node.peer, Purpose::Inquiry).await;
-            let greeting = match hello {
-                Ok(_) if self.known_level(*node) >= Some(level) => Greeting::Knows,
-                // `WrongNode` counts as no response, because a lost node's machine may already run the node that replaces it.
-                Err(HandshakeError::Wire(_) | HandshakeError::Rejected(Refusal::WrongNode)) => Greeting::Silent(self.silence(member)),
-                Ok(_) | Err(_) => Greeting::Older,
-            };
-            (*node, greeting)
-        });
-        let greetings: BTreeMap<NodeId, Greeting> = join_all(greeted).await.into_iter().collect();
-        let voters: Vec<NodeId> = members.iter().filter(|(_, member)| member.voter).map(|(node, _)| *node).collect();
-        let passed_over = passed_over(&greetings, &voters)?;
-        if !passed_over.is_empty() {
-            let nodes: Vec<u64> = passed_over.iter().map(|node| node.0).collect();
-            tracing::warn!(?nodes, "the level rises although these nodes do not answer: start them with the build that the others run");
-        }
-        Ok(())
-    }
-
-    /// Raises the level to `to`. The caller has checked that every responding member knows that level. If two leaders raise it, the second
-    /// command changes nothing.
-    pub(super) async fn raise_for_members(&self, to: Level) -> Result<(), MemberError> {
-        if self.level() >= to {
-            return Ok(());
-        }
-        let raised = self.propose(codec::encode(&self.raising(to)).into()).await;
-        raised.map_err(|error| unproposed(&error))?;
-        if self.level() >= to { Ok(()) } else { Err(MemberError::NoLeader) }
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    const LONG: Greeting = Greeting::Silent(Millis(limits::PASSED_OVER_MS));
-    const JUST_NOW: Greeting = Greeting::Silent(Millis(limits::PASSED_OVER_MS - 1));
+    const NEW: Option<Level> = Some(Level::NEWEST);
+    const HELD: Option<Level> = Some(Level::PREVIOUS);
+    const LONG: Duration = Duration::from_millis(limits::PASSED_OVER_MS);
 
-    fn judged<const N: usize>(greetings: [Greeting; N]) -> Result<Vec<NodeId>, MemberError> {
-        let greetings: BTreeMap<_, _> = (1..).map(NodeId).zip(greetings).collect();
-        let voters: Vec<NodeId> = greetings.keys().copied().collect();
-        passed_over(&greetings, &voters)
+    #[test]
+    fn an_upgrade_waits_for_every_member_however_long_it_is_silent() {
+        assert_eq!(next_level(Level::PREVIOUS, &[NEW, NEW, NEW], Duration::ZERO), NEW);
+        assert_eq!(next_level(Level::PREVIOUS, &[NEW, HELD, NEW], LONG), None);
+        assert_eq!(next_level(Level::PREVIOUS, &[NEW, None, NEW], LONG * 1_000), None);
+        assert_eq!(next_level(Level::NEWEST, &[NEW, HELD, NEW], LONG), None);
     }
 
     #[test]
-    fn members_that_are_silent_for_long_are_passed_over_and_older_builds_never() {
-        use Greeting::{Knows, Older};
-        assert_eq!(judged([Knows, LONG, Knows, LONG, Knows]), Ok(vec![NodeId(2), NodeId(4)]), "two lost disks among five");
-        assert_eq!(judged([Knows, JUST_NOW, Knows]), Err(MemberError::SilentMembers(vec![NodeId(2)])));
-        assert_eq!(judged([Knows, LONG]), Err(MemberError::SilentMembers(vec![NodeId(2)])), "no majority knows the level");
-        assert_eq!(judged([Knows, Older, LONG, Knows, Knows]), Err(MemberError::OlderMembers(vec![NodeId(2)])));
+    fn a_cluster_that_cannot_serve_awaits_a_silent_member_for_a_time_and_only_if_it_matters() {
+        for level in (0..Level::PREVIOUS.0).map(Level) {
+            assert_eq!(next_level(level, &[NEW, NEW, NEW], Duration::ZERO), NEW);
+            assert_eq!(next_level(level, &[NEW, None, NEW], LONG / 2), None);
+            assert_eq!(next_level(level, &[NEW, None, NEW], LONG), NEW);
+            assert_eq!(next_level(level, &[NEW, None, HELD], Duration::ZERO), HELD);
+        }
     }
 }

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use holdfast_inventory::membership_reconciler::{MembershipReconciler, Step};
-use holdfast_inventory::{Command, Level, MemberCommand, NodeId, codec};
+use holdfast_inventory::{Command, MemberCommand, NodeId, codec};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{EntryPayload, Precondition};
 use tokio::sync::watch;
@@ -20,9 +20,6 @@ use crate::members::Known;
 use crate::types::{Membership, StoredMembership, to_state_membership};
 use crate::weak_node::WeakNode;
 use crate::{LeaderView, MemberError, PeerNode, RaftNode, limits};
-
-/// The module's former path. Log lines show it, and operators' log filters may name it.
-const LOG_TARGET: &str = "holdfast_raft::changes::steward";
 
 /// Runs until the node stops.
 pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>, mut records: watch::Receiver<Known>) {
@@ -52,7 +49,7 @@ pub(crate) async fn run(node: WeakNode, mut leader: watch::Receiver<LeaderView>,
 
 impl RaftNode {
     /// Whether this leader has applied what the leaders before it have committed.
-    async fn has_caught_up(&self) -> bool {
+    pub(super) async fn has_caught_up(&self) -> bool {
         match self.read_index().await {
             Ok(index) => self.await_applied(index, Duration::from_millis(limits::STEP_MS)).await,
             Err(_) => false,
@@ -62,7 +59,7 @@ impl RaftNode {
     /// Carries out the membership reconciler's next step, if there is one. `last` is the previous step, so that a retry is not logged
     /// again.
     async fn tend(&self, membership_reconciler: &mut MembershipReconciler, last: &mut Option<Step>) {
-        if self.level() < Level::MEMBER_RECORDS {
+        if !self.may_serve() {
             return;
         }
         let records = self.current_records();
@@ -74,13 +71,13 @@ impl RaftNode {
         let look = self.look(records).await;
         let plan = membership_reconciler.look(self.moment(), &look.view());
         if let Some(step) = plan.step.as_ref().filter(|step| Some(*step) != last.as_ref()) {
-            tracing::info!(target: LOG_TARGET, "changing the members: {step}");
+            tracing::info!("changing the members: {step}");
         }
         last.clone_from(&plan.step);
         if let Some(step) = plan.step {
             // After a timeout, the next round of the membership reconciler finds out whether the step took effect.
             let taken = tokio::time::timeout(Duration::from_millis(limits::STEP_MS), self.take(&step, &membership)).await;
-            tracing::debug!(target: LOG_TARGET, %step, done = matches!(taken, Ok(true)), "changing the members");
+            tracing::debug!(%step, done = matches!(taken, Ok(true)), "changing the members");
         }
     }
 
@@ -111,7 +108,7 @@ impl RaftNode {
         let Ok(next) = Membership::new(voters, members) else { return false };
         let decided_on = Precondition::LastMembershipLogId { last_membership_log_id: *now.log_id() };
         let written = self.0.consensus.append_membership(next, EntryPayload::Blank, [decided_on]).await;
-        written.inspect_err(|error| tracing::debug!(target: LOG_TARGET, %error, "the membership was not changed")).is_ok()
+        written.inspect_err(|error| tracing::debug!(%error, "the membership was not changed")).is_ok()
     }
 
     /// A new member as Raft knows it.

@@ -7,19 +7,15 @@
 //! Promises:
 //!
 //! * Every node takes every call, and passes it to the leader.
-//! * A call that returned an error other than [`MemberError::Unknown`](crate::MemberError::Unknown) changed no member, but it may have
-//!   raised the level. A repeated call has no further effect.
+//! * A call that returned an error other than [`MemberError::Unknown`](crate::MemberError::Unknown) changed no member. A repeated call
+//!   has no further effect.
 //! * A change that could leave a cluster without a majority, or without its history, is refused. Nothing can force it.
-//! * The first change raises the level to [`Level::L2_MEMBERS`](holdfast_inventory::Level::L2_MEMBERS), once a handshake has shown that
-//!   every responding member runs a build that knows that level. Members that have been silent for some seconds are skipped. A command that
-//!   reverts a change raises the level to [`Level::L5_REPAIRS`](holdfast_inventory::Level::L5_REPAIRS) in the same way, if the rules of the
-//!   lower levels do not allow the command.
 //!
 //! | file | holds |
 //! |---|---|
 //! | `ask` | the calls, from any node |
 //! | `lead` | the leader's side of those calls |
-//! | `level` | how the level rises |
+//! | `level` | the first entries of a new cluster, and how the level rises |
 //! | `history` | which members have how much of the history of orders |
 //! | `look` | what the leader knows of the members |
 //! | `membership_reconciler` | the task that carries out the steps |
@@ -32,7 +28,7 @@ mod hand_over;
 mod history;
 pub(crate) mod keep;
 mod lead;
-mod level;
+pub(crate) mod level;
 mod look;
 pub(crate) mod membership_reconciler;
 pub(crate) mod stuck;

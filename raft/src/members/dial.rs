@@ -1,9 +1,5 @@
 //! Makes outgoing connections: TCP, TLS if the cluster has a secret, then the handshake.
 //!
-//! With a secret, the caller tries TLS first whatever the cluster's level is, so that a node that has missed a raise of the level still
-//! reaches the others. An older build closes a connection that begins with TLS. While the level still admits such builds, the caller then
-//! retries without TLS.
-//!
 //! A member may have two addresses: the one in its member record, which it announced itself, and the one in this node's configuration. Both
 //! are tried in turn, beginning with the last one that worked. So a member that moved is found, and so is a cluster that moved as a whole.
 //! A founder that never moved has no address in its record.
@@ -29,11 +25,11 @@ use tokio::time::Instant;
 use super::contacts::Contacts;
 use super::gate::Gate;
 use super::handshake::{Call, HandshakeError, Peer, initiate};
-use super::hello::{FIRST_PROTOCOL, PROTOCOL, Purpose, Refusal};
+use super::hello::{PROTOCOL, Purpose, Refusal};
 use super::roll::Roll;
+use crate::limits;
 use crate::net::{Names, Stream, tune};
 use crate::wire::{self, Connection, Tls, WireError};
-use crate::{PeerTraffic, limits};
 
 /// Makes connections; cheap to clone.
 #[derive(Clone, Debug)]
@@ -206,37 +202,10 @@ impl Dialer {
     }
 
     async fn connect_at(&self, address: &str, call: Call) -> Result<(Connection, Peer), HandshakeError> {
-        if self.gate.traffic() == PeerTraffic::Plain {
-            return Box::pin(self.connect_plainly(address, call)).await;
-        }
-        let failure = match self.tls.connect(self.open(address, call).await?).await {
-            Ok(connection) => return self.greet(connection, call, PROTOCOL).await,
-            Err(error) => HandshakeError::Wire(error.into()),
-        };
-        if self.gate.traffic() == PeerTraffic::Encrypted {
-            return Err(failure);
-        }
-        match Box::pin(self.connect_plainly(address, call)).await {
-            // The peer's build supports TLS, so the TLS attempt did not fail because of an older build. Report that attempt's error.
-            Err(HandshakeError::Rejected(Refusal::Plain)) => Err(failure),
-            result => result,
-        }
-    }
-
-    async fn connect_plainly(&self, address: &str, call: Call) -> Result<(Connection, Peer), HandshakeError> {
-        let connection = wire::connection(self.open(address, call).await?);
-        match self.greet(connection, call, PROTOCOL).await {
-            // A build that knows only `FIRST_PROTOCOL` closes the connection if it is offered a newer version. So retry with that protocol,
-            // as long as the cluster's level admits such builds.
-            Err(HandshakeError::Wire(WireError::Closed | WireError::Io(_))) if self.gate.levels().used() == Level::L0_FIRST_RELEASE => {}
-            result => return result,
-        }
-        let connection = wire::connection(self.open(address, call).await?);
-        self.greet(connection, call, FIRST_PROTOCOL).await
-    }
-
-    async fn greet(&self, mut connection: Connection, call: Call, protocol: u16) -> Result<(Connection, Peer), HandshakeError> {
-        let peer = initiate(&mut connection, &self.gate, call, protocol).await?;
+        let stream = self.open(address, call).await?;
+        let mut connection =
+            if self.gate.encrypts() { self.tls.connect(stream).await.map_err(WireError::Io)? } else { wire::connection(stream) };
+        let peer = Box::pin(initiate(&mut connection, &self.gate, call, PROTOCOL)).await?;
         Ok((connection, peer))
     }
 

@@ -1,10 +1,5 @@
 //! This node's identity towards its peers, and the validation of a peer's identity during the handshake.
 //!
-//! **Plain connections.** In a cluster with a secret, two builds that support TLS refuse to talk without it. The handshake's HMACs cover
-//! each side's protocol version, which shows whether it supports TLS. So an attacker in between cannot make a build look older, except by
-//! forcing the first protocol while the cluster is at level 0. From [`Level::L9_YEARS`] on, only builds with TLS are admitted. A node that
-//! is [`tls_only`](crate::RaftConfig::tls_only) admits no other build at any level.
-//!
 //! **Older copies of a disk.** Each time a node starts, it records that *start* (an incarnation and a random nonce) in a list on its disk.
 //! In the handshake, each side sends the latest start of the other that it has seen. If the other's list lacks that start, its disk is an
 //! older copy, and would vote without the promises that the original made. A count of starts is not enough, because a copy that was started
@@ -28,7 +23,7 @@ use crate::blocking::blocking;
 use crate::planted::{self, Planted};
 use crate::wire::Connection;
 use crate::wire::link::PeerStarts;
-use crate::{Fatal, PeerTraffic, limits};
+use crate::{Fatal, limits};
 
 /// This node's identity towards its peers, and the rules by which it admits them. Shared by all connections.
 #[derive(Debug)]
@@ -40,8 +35,6 @@ pub(crate) struct Gate {
     own_starts: OwnStarts,
     cluster: OnceLock<u128>,
     pub(super) keys: ClusterKeys,
-    /// Whether this node refuses unencrypted connections even below [`Level::L9_YEARS`].
-    pub(crate) is_tls_only: bool,
     pub(crate) strangers: Strangers,
     pub(crate) vetting: Vetting,
     peers: Peers,
@@ -64,7 +57,6 @@ impl Gate {
             own_starts: identity.starts.clone(),
             cluster,
             keys,
-            is_tls_only: false,
             strangers: Strangers::default(),
             vetting,
             peers,
@@ -104,26 +96,23 @@ impl Gate {
     }
 
     /// Whether this node encrypts its connections.
-    pub(crate) fn traffic(&self) -> PeerTraffic {
-        match (self.keys.is_secret, self.is_tls_only || self.levels.used() >= Level::PEERS_NEED_TLS) {
-            (false, _) => PeerTraffic::Plain,
-            (true, false) => PeerTraffic::Preferred,
-            (true, true) => PeerTraffic::Encrypted,
-        }
+    pub(crate) fn encrypts(&self) -> bool {
+        self.keys.is_secret
     }
 
     pub(crate) fn accepts_other_secret(&self) -> bool {
         self.keys.other.is_some()
     }
 
-    /// Refuses a peer whose protocol version is too old for the cluster's level, or that connected without TLS although TLS is required.
+    /// Refuses a peer whose build is older than the previous release or than the cluster's level. With a secret, also one without TLS.
     pub(super) fn check_protocol(&self, protocol: u16, connection: &Connection) -> Option<Refusal> {
-        let Some(level) = level_of(protocol).filter(|level| *level >= self.levels.used()) else { return Some(Refusal::Protocol) };
-        (self.lacks_tls(connection) && (self.is_tls_only || level >= Level::PEERS_NEED_TLS)).then_some(Refusal::Plain)
-    }
-
-    fn lacks_tls(&self, connection: &Connection) -> bool {
-        self.keys.is_secret && connection.get_ref().exporter().is_none() && !planted::is(Planted::FallBackAtLevel)
+        if level_of(protocol) < Some(self.levels.used().max(Level::PREVIOUS)) {
+            return Some(Refusal::Protocol);
+        }
+        if planted::is(Planted::AdmitPlainPeer) {
+            return None;
+        }
+        (self.encrypts() && connection.get_ref().exporter().is_none()).then_some(Refusal::Plain)
     }
 
     pub(super) fn identity(&self) -> NodeIdentity {
@@ -212,9 +201,6 @@ impl Gate {
         }
         if purpose.needs_admission() {
             connection.get_mut().end_with(self.peer_starts.record(peer.node, peer.incarnation));
-        }
-        if self.lacks_tls(connection) {
-            connection.get_mut().end_with(self.levels.all_know_tls().clone());
         }
         if purpose == Purpose::Snapshot {
             connection.get_mut().wait_for_records(Duration::from_millis(limits::SNAPSHOT_STALL_MS));

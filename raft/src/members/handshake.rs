@@ -20,7 +20,7 @@ use thiserror::Error;
 
 use super::dial::Dialer;
 use super::gate::Gate;
-use super::hello::{Hello, MAGIC, NodeIdentity, PROTOCOL, Purpose, Refusal, SeenStart, Verdict, Welcome, exchanges_verdicts, level_of};
+use super::hello::{Hello, MAGIC, NodeIdentity, PROTOCOL, Purpose, Refusal, SeenStart, Verdict, Welcome, level_of};
 use super::proof::ClusterKey;
 use crate::chance;
 use crate::planted::{self, Planted};
@@ -136,11 +136,9 @@ pub(crate) async fn initiate(connection: &mut Connection, gate: &Arc<Gate>, call
     let transcript = Transcript::new(&hello, &welcome, exporter);
     if let Some(other) = gate.other_cluster(&welcome.from) {
         let refusal = gate.strangers.meet(other);
-        if exchanges_verdicts(welcome.protocol) {
-            send(connection, &gate.verdict(b"client", &transcript, Some(refusal))).await?;
-            gate.hear_stranger(b"server", &transcript, &receive(connection).await?, other)?;
-            return Err(HandshakeError::Rejected(if welcome.from.node == to { refusal } else { Refusal::WrongNode }));
-        }
+        send(connection, &gate.verdict(b"client", &transcript, Some(refusal))).await?;
+        gate.hear_stranger(b"server", &transcript, &receive(connection).await?, other)?;
+        return Err(HandshakeError::Rejected(if welcome.from.node == to { refusal } else { Refusal::WrongNode }));
     }
     let is_wanted = welcome.from.node == to && (!is_at_source || gate.vetting.passed(to) == Some(welcome.from.start()));
     if is_wanted && !gate.is_own(welcome.last_seen) {
@@ -188,7 +186,7 @@ pub(crate) async fn respond(connection: &mut Connection, dialer: &Dialer, ready:
     }
     let mut welcome = Welcome {
         magic: MAGIC,
-        // Use the newest protocol that both sides know. Builds of the first protocol accept no other.
+        // Use the newest protocol that both sides know.
         protocol: hello.protocol.min(PROTOCOL),
         from: gate.identity(),
         last_seen: gate.last_seen(hello.from.node, hello.purpose),
@@ -205,10 +203,8 @@ pub(crate) async fn respond(connection: &mut Connection, dialer: &Dialer, ready:
     if let Some(other) = gate.other_cluster(&hello.from) {
         gate.hear_stranger(b"client", &transcript, &verdict, other)?;
         let refusal = gate.strangers.meet(other);
-        if exchanges_verdicts(welcome.protocol) {
-            send(connection, &gate.verdict(b"server", &transcript, Some(refusal))).await?;
-            return Err(HandshakeError::Rejected(refusal));
-        }
+        send(connection, &gate.verdict(b"server", &transcript, Some(refusal))).await?;
+        return Err(HandshakeError::Rejected(refusal));
     }
     let peer_key = gate.prover(b"client", &transcript, &verdict)?;
     if let Some(refusal) = verdict.refused {
@@ -227,6 +223,10 @@ pub(crate) async fn respond(connection: &mut Connection, dialer: &Dialer, ready:
     } else {
         admit_caller(dialer, hello.from, hello.purpose).await
     };
+    if refused == Some(Refusal::Protocol) {
+        // A build without TLS ends this node's own calls before the hello, so only its call shows what is wrong.
+        dialer.report_failure(hello.from.node, &HandshakeError::Rejected(Refusal::Protocol));
+    }
     send(connection, &gate.verdict(b"server", &transcript, refused)).await?;
     if let Some(refusal) = refused {
         return Err(HandshakeError::Rejected(refusal));

@@ -11,7 +11,7 @@ use crate::wire::frame::Message;
 /// First bytes of every hello.
 pub(crate) const MAGIC: [u8; 8] = *b"HOLDFAST";
 
-/// The peer protocol version of the builds that know [`Level::L0_FIRST_RELEASE`] only. Those builds accept no other version.
+/// The peer protocol version of the first release.
 pub(crate) const FIRST_PROTOCOL: u16 = 3;
 
 /// The peer protocol version of this build. Each level has its own version, so the handshake reveals the newest level that a build knows.
@@ -20,12 +20,6 @@ pub(crate) const PROTOCOL: u16 = FIRST_PROTOCOL + Level::NEWEST.0;
 /// The newest level that a build of this peer protocol knows; none if it is too old to talk to.
 pub(crate) fn level_of(protocol: u16) -> Option<Level> {
     protocol.checked_sub(FIRST_PROTOCOL).map(Level)
-}
-
-/// Whether, in this protocol version, nodes of two different clusters both send their verdicts. In older versions the handshake ends with
-/// the first refusal.
-pub(super) fn exchanges_verdicts(protocol: u16) -> bool {
-    level_of(protocol) >= Some(Level::PEERS_EXCHANGE_VERDICTS)
 }
 
 /// What a connection is for. Each purpose has its own connection, so that a snapshot never delays a heartbeat; the price is more
@@ -152,9 +146,9 @@ pub(crate) enum Refusal {
     Fault,
     /// The member was removed.
     Removed,
-    /// The connection is unencrypted, although both builds support TLS. Older builds are never sent this refusal.
+    /// The connection is unencrypted, although the refusing node has a secret.
     Plain,
-    /// The refusing node's cluster was restored from a backup to replace the other's cluster. Older builds are never sent this refusal.
+    /// The refusing node's cluster was restored from a backup to replace the other's cluster.
     Superseded,
 }
 
@@ -193,7 +187,10 @@ impl Refusal {
     /// What is wrong with the other side, for the log of the refusing node.
     pub(crate) fn of_peer(self) -> &'static str {
         match self {
-            Refusal::Protocol => "its build is too old for this cluster, or too new: see the page on upgrading",
+            Refusal::Protocol => {
+                "its build is too old for this cluster. Upgrade a node of 0.8.0. From an earlier release, stop all nodes and start this \
+                 build on each"
+            }
             Refusal::WrongNode => "a peer address leads to the wrong node: correct the configured addresses",
             Refusal::WrongCluster | Refusal::Superseded => "it belongs to another cluster",
             Refusal::NotMember => "it is not a member of this cluster",

@@ -3,7 +3,6 @@
 //! | file | holds |
 //! |---|---|
 //! | `bootstrap` | how the founders of a new cluster agree on its roster: the cluster id and the disk of each founder |
-//! | `founding` | the first entries of a new cluster: its parameters and its level |
 //! | `hello`, `proof`, `handshake` | the messages of the handshake (the *hello*); proof of the shared secret; the exchange |
 //! | `gate` | this node's identity, and the checks of a peer's |
 //! | `dial`, `contacts` | outgoing connections: TCP, TLS, then the hello; the result of the last attempt to reach each peer |
@@ -21,7 +20,6 @@
 pub(crate) mod bootstrap;
 mod contacts;
 mod dial;
-pub(crate) mod founding;
 mod gate;
 mod handshake;
 mod hello;
@@ -45,11 +43,11 @@ pub(crate) use contacts::Contact;
 pub(crate) use dial::Dialer;
 pub(crate) use gate::Gate;
 pub(crate) use handshake::{HandshakeError, Peer, respond};
+pub(crate) use hello::Purpose;
 #[cfg(test)]
-pub(crate) use hello::{FIRST_PROTOCOL, MAGIC, NodeIdentity, SeenStart};
+pub(crate) use hello::{FIRST_PROTOCOL, MAGIC, NodeIdentity, Refusal, SeenStart};
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) use hello::{Hello, Verdict, Welcome};
-pub(crate) use hello::{Purpose, Refusal};
 pub(crate) use levels::Levels;
 pub(crate) use proof::ClusterKeys;
 pub(crate) use roll::{Known, Roll};

@@ -15,7 +15,7 @@ pub(crate) struct Roll(watch::Sender<Known>);
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Known {
     pub(crate) at: LogIndex,
-    /// Empty below [`Level::L2_MEMBERS`](holdfast_inventory::Level::L2_MEMBERS).
+    /// Empty until the cluster is founded, or the data of the first release is raised.
     pub(crate) records: Arc<MemberRecords>,
     /// The peer addresses in the membership of Raft.
     pub(crate) peers: Arc<BTreeMap<NodeId, String>>,

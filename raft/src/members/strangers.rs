@@ -85,7 +85,7 @@ pub(crate) async fn record(data: DataDir, mut stored: Succession, mut known: wat
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::members::hello::{FIRST_PROTOCOL, PROTOCOL};
+    use crate::members::hello::PROTOCOL;
     use crate::members::pair::{Pair, encrypted, plain};
 
     const CLUSTERS: [ClusterId; 2] = [ClusterId(8), ClusterId(9)];
@@ -93,24 +93,22 @@ mod tests {
 
     /// Runs a handshake between nodes of two clusters. The node at index `new` supersedes the cluster `named`. Returns, for each node,
     /// whether it has recorded the contact and whether it now regards its own cluster as superseded.
-    async fn meeting(secrets: [&'static str; 2], new: usize, named: ClusterId, protocol: u16) -> [(bool, bool); 2] {
+    async fn meeting(secrets: [&'static str; 2], new: usize, named: ClusterId) -> [(bool, bool); 2] {
         let pair = Pair::of(CLUSTERS, secrets.map(|secret| (secret, None)));
         pair.gates[new].strangers.learn(Succession { supersedes: Some(named), superseded_by: None });
         let mut connections = if secrets[0].is_empty() { plain().await } else { encrypted().await };
-        assert!(pair.hello(&mut connections, protocol).await.iter().all(Result::is_err));
+        assert!(pair.hello(&mut connections, PROTOCOL).await.iter().all(Result::is_err));
         pair.gates.each_ref().map(|gate| (gate.strangers.met().is_some(), gate.strangers.succession().superseded_by.is_some()))
     }
 
     #[tokio::test]
     async fn only_the_named_cluster_stops_and_only_for_its_own_secret() {
-        let older = FIRST_PROTOCOL + holdfast_inventory::Level::L10_SEATS.0;
         let (alarm, stop, nothing) = ((true, false), (true, true), (false, false));
-        assert_eq!(meeting([SECRET; 2], 1, CLUSTERS[0], PROTOCOL).await, [stop, alarm], "the old cluster calls");
-        assert_eq!(meeting([SECRET; 2], 0, CLUSTERS[1], PROTOCOL).await, [alarm, stop], "the new cluster calls");
-        assert_eq!(meeting([SECRET; 2], 1, ClusterId(7), PROTOCOL).await, [alarm; 2]);
-        assert_eq!(meeting([SECRET, "the secret of a thief"], 1, CLUSTERS[0], PROTOCOL).await, [nothing; 2]);
-        assert_eq!(meeting(["", ""], 1, CLUSTERS[0], PROTOCOL).await, [alarm; 2], "anybody can prove no secret");
-        assert_eq!(meeting([SECRET; 2], 1, CLUSTERS[0], older).await, [alarm; 2], "an older build cannot read the verdict");
+        assert_eq!(meeting([SECRET; 2], 1, CLUSTERS[0]).await, [stop, alarm], "the old cluster calls");
+        assert_eq!(meeting([SECRET; 2], 0, CLUSTERS[1]).await, [alarm, stop], "the new cluster calls");
+        assert_eq!(meeting([SECRET; 2], 1, ClusterId(7)).await, [alarm; 2]);
+        assert_eq!(meeting([SECRET, "the secret of a thief"], 1, CLUSTERS[0]).await, [nothing; 2]);
+        assert_eq!(meeting(["", ""], 1, CLUSTERS[0]).await, [alarm; 2], "anybody can prove no secret");
     }
 
     #[test]

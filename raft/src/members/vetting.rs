@@ -22,8 +22,6 @@
 //! * If a copy starts while no member that has seen a later start is up, it is accepted as the real disk. The original is refused from then
 //!   on, until `holdfast readmit` overrules that.
 //! * A copy on a new address whose configuration names the real peers cannot be told from a member that moves, unless the original answers.
-//! * In an inquiry, a peer of release 0.4.0 or earlier reports only which start of this node it has seen. `pings::rollback` asks it for the
-//!   term and the log index that it remembers, but on an ordinary connection, for which the peer records this node's start.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -150,7 +148,7 @@ impl Dialer {
                     }
                 }
                 Err(WireError::Io(error)) if error.kind() == ErrorKind::TimedOut => return Err(WireError::Io(error).into()),
-                // An older build closes the connection instead of responding. So does a starting peer, which remembers nothing.
+                // A starting peer remembers nothing, and closes the connection instead of responding.
                 Err(_) => {}
             }
         }

@@ -2,8 +2,7 @@
 //!
 //! Each voter sends every other voter a small and a large ping once a second. A member without a vote pings only the leader. A ping has a
 //! connection of its own, and its response waits for neither consensus nor the disk. So its round trip measures only the link and the wait
-//! for a processor. The pings cost 36 kB a second between two voters. Builds below [`Level::L11_CHANGES`] get no pings, so the links to
-//! them are not rated as good or bad.
+//! for a processor. The pings cost 36 kB a second between two voters.
 //!
 //! | file | holds |
 //! |---|---|
@@ -20,7 +19,6 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use holdfast_inventory::Level;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -93,9 +91,8 @@ impl Pings {
         }
     }
 
-    /// Sends one small ping now. Returns `None` if the peer does not answer `within` that time, or if its build does not support pings.
+    /// Sends one small ping now. Returns `None` if the peer does not answer `within` that time.
     pub(crate) async fn ask(&self, peer: u64, within: Duration) -> Option<Pong> {
-        self.knows_pings(peer).filter(|knows| *knows)?;
         let (request, address) = (ControlRequest::Ping(bytes::Bytes::new()), self.address(peer));
         match timeout(within, control::request(&self.spares, peer, &address, &request)).await {
             Ok(Ok(ControlResponse::Pong(pong))) => Some(pong),
@@ -123,13 +120,8 @@ impl Pings {
     fn targets(&self) -> Vec<u64> {
         let (own, voters): (Vec<u64>, Vec<u64>) = self.members().voter_ids().partition(|voter| *voter == self.own());
         let leader = self.consensus.metrics().borrow_watched().current_leader;
-        let is_target = |voter: &u64| (!own.is_empty() || Some(*voter) == leader) && self.knows_pings(*voter) != Some(false);
+        let is_target = |voter: &u64| !own.is_empty() || Some(*voter) == leader;
         voters.into_iter().filter(is_target).collect()
-    }
-
-    /// Whether the peer's build supports pings. `None` before the first handshake with the peer.
-    fn knows_pings(&self, peer: u64) -> Option<bool> {
-        self.spares.dialer.known_level(peer).map(|level| level >= Level::PEER_PINGS)
     }
 
     /// Pings `peer` for as long as it is among the targets. Returns `peer`, so that the caller knows which loop ended.
@@ -137,7 +129,10 @@ impl Pings {
         let mut connection = None;
         while self.targets().contains(&peer) {
             let began = Instant::now();
-            let (grade, pong) = self.measure(peer, &mut connection).await.unwrap_or_else(|fault| (Grade::Bad(fault), None));
+            let (grade, pong) = match self.measure(peer, &mut connection).await {
+                Ok((grade, pong)) => (grade, Some(pong)),
+                Err(fault) => (Grade::Bad(fault), None),
+            };
             let since = self.links.record(peer, grade, began, Instant::now());
             let inbound = pong.as_ref().and_then(|pong| pong.fault);
             self.links.told(peer, inbound, Instant::now());
@@ -156,7 +151,7 @@ impl Pings {
     }
 
     /// Sends a small and a large ping, and grades the link. Stores the connection in `kept` only if no response is outstanding on it.
-    async fn measure(&self, peer: u64, kept: &mut Option<Connection>) -> Result<(Grade, Option<Pong>), LinkFault> {
+    async fn measure(&self, peer: u64, kept: &mut Option<Connection>) -> Result<(Grade, Pong), LinkFault> {
         // After a failed dial to this peer, ping over a new connection. A firewall that blocks new connections usually lets established
         // ones through, so the kept connection would hide the fault.
         let must_dial = self.spares.take_failure(peer);
@@ -167,9 +162,6 @@ impl Pings {
             let dialled = self.timed(peer, LinkFault::Unreachable, Box::pin(self.spares.dialer.dial(peer, &address, Purpose::Control)));
             dialled.await?.0.0
         };
-        if self.knows_pings(peer) != Some(true) {
-            return Ok((Grade::Fair, None));
-        }
         let (pong, small) = self.timed(peer, LinkFault::Unreachable, ping(&mut connection, 0)).await?;
         let large = if small < self.timing.too_slow() {
             self.timed(peer, LinkFault::LosesLarge, ping(&mut connection, limits::PING_BYTES)).await?.1
@@ -177,7 +169,7 @@ impl Pings {
             small
         };
         *kept = Some(connection);
-        Ok((Grade::of(small, large, self.timing), Some(pong)))
+        Ok((Grade::of(small, large, self.timing), pong))
     }
 
     /// Runs `step` (a dial or a ping), and returns its result and its duration. While the step is overdue, the link to `peer` is recorded

@@ -6,7 +6,7 @@
 //! that finds lower values on its own disk stops.
 //!
 //! A starting node first makes this check in an inquiry, a connection on which the peer does not record the start (`members::vetting`). The
-//! pings here cover peers with older builds, and a machine that is rolled back together with its memory.
+//! pings here cover a machine that is rolled back together with its memory.
 //!
 //! The remembered values are not persisted. An image is recognised as long as one member that saw the later state is running: the leader
 //! knows of every commit, and the other members know of the commits up to their last ping.
@@ -24,15 +24,16 @@ use crate::types::{LogId, log_index};
 use crate::wire::{Confirmed, Pong};
 
 impl Pings {
-    /// Asks the reachable members what they remember of this node's disk. Must run before this node votes or accepts entries, which would
-    /// hide what the disk lacks.
+    /// Asks the members that have answered the inquiry what they remember of this node's disk. Only on such a connection do they refuse an
+    /// unknown disk. Must run before this node votes or accepts entries, which would hide what the disk lacks.
     pub(crate) async fn check_own_disk(&self) {
         let check = async |peer: u64| {
             if let Some(pong) = self.ask(peer, Duration::from_millis(limits::INQUIRY_MS)).await {
                 self.check_disks(peer, &pong).await;
             }
         };
-        join_all(self.spares.dialer.others().into_iter().map(check)).await;
+        let dialer = &self.spares.dialer;
+        join_all(dialer.others().into_iter().filter(|peer| dialer.known_level(*peer).is_some()).map(check)).await;
     }
 
     /// Records the term and the index that the peer reports of its own disk. Stops this node if its disk has a lower term or index than the

@@ -27,8 +27,7 @@ use crate::{MemberError, Service, Timing, limits};
 
 /// Answers requests about the members, once the node runs.
 pub(crate) trait Members: Send + Sync {
-    /// Handles a membership request as the leader. `MemberRequest::History` also works on any other node, because it only asks for that
-    /// node's own order history.
+    /// Handles a membership request as the leader. Any node handles those that only ask about itself.
     fn lead(&self, request: MemberRequest) -> BoxFuture<'static, MemberAnswer>;
 
     /// Has the leader give a new node its member record, or record the new addresses of a member that moved.

@@ -161,7 +161,7 @@ pub(crate) enum ControlRequest {
     PreVote(Candidacy),
     /// Transfers leadership.
     Transfer(Transfer),
-    /// Measures the link, with this padding. Sent only to builds that know [`Level::L11_CHANGES`].
+    /// Measures the link, with this padding.
     Ping(Bytes),
 }
 
@@ -270,7 +270,7 @@ pub(crate) enum CallBody {
     Members(MemberRequest),
 }
 
-/// A request about the members. Any node answers `History`. Only the leader answers the others.
+/// A request about the members. Any node answers `History` and `Level`. Only the leader answers the others.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) enum MemberRequest {
     /// How much of the history of orders the node has.
@@ -296,6 +296,8 @@ pub(crate) enum MemberRequest {
         /// Whether the change may leave fewer than three voters.
         no_spare: bool,
     },
+    /// To which level the node lets the cluster rise.
+    Level,
 }
 
 /// The response to a [`MemberRequest`].
@@ -312,6 +314,8 @@ pub(crate) enum MemberReply {
     Done(MemberDone),
     /// The response to `Transfer`: the node that leads now.
     Leads(NodeId),
+    /// The response to `Level`.
+    Offers(Level),
 }
 
 /// The history of orders that a member has.

@@ -75,7 +75,7 @@ impl Tls {
         Ok(Self { connector: Arc::new(client).into(), acceptor: Arc::new(server).into() })
     }
 
-    /// Runs the client side of the TLS handshake. An older build without TLS closes the connection.
+    /// Runs the client side of the TLS handshake.
     pub(crate) async fn connect(&self, stream: Stream) -> io::Result<Connection> {
         let name = ServerName::try_from("holdfast").map_err(io::Error::other)?;
         // Boxed, because the large TLS state would otherwise be part of every future that dials a peer.

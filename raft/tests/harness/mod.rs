@@ -16,7 +16,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use holdfast_inventory::{
-    Applied, Command, CommandOutcome, CreateSku, Level, LogIndex, Millis, NodeId, Params, SettingsPatch, SkuName, Stamp, codec,
+    Applied, Command, CommandOutcome, CreateSku, LogIndex, Millis, NodeId, Params, SettingsPatch, SkuName, Stamp, codec,
 };
 use holdfast_raft::{
     Fatal, Join, Observer, PeerNode, ProposeError, RaftConfig, RaftNode, Service, SnapshotPolicy, StampSource, StartError, Timing,
@@ -90,8 +90,8 @@ pub struct Cluster {
     pub running: BTreeMap<NodeId, Running>,
     pub secret: String,
     pub other_secret: Option<String>,
-    /// The level of a new cluster: 0 unless a test asks for more, so that tests also cover raising the level.
-    pub founding_level: Level,
+    /// The nodes that hold the upgrade back, from their next start on.
+    pub holding: Vec<NodeId>,
     /// The time of all nodes.
     pub clock: Arc<Counter>,
     pub timing: Timing,
@@ -115,7 +115,7 @@ impl Cluster {
             running: BTreeMap::new(),
             secret: "a secret for tests".into(),
             other_secret: None,
-            founding_level: Level::L0_FIRST_RELEASE,
+            holding: Vec::new(),
             clock: Arc::default(),
             timing: CALM,
             snapshots: SnapshotPolicy::default(),
@@ -124,7 +124,7 @@ impl Cluster {
         }
     }
 
-    /// Starts a new cluster, and waits until every node has applied the bootstrap command.
+    /// Starts a new cluster, and waits until every node may serve.
     pub async fn started(size: u64) -> Self {
         let mut cluster = Self::new(size);
         cluster.start_all(true).await;
@@ -174,11 +174,10 @@ impl Cluster {
             bootstrap,
             join: None,
             params: Params::default(),
-            founding_level: self.founding_level,
+            hold_upgrade: self.holding.contains(&id),
             cluster_name: "test".into(),
             cluster_secret: self.secret.clone(),
             other_secret: self.other_secret.clone(),
-            tls_only: false,
             ignore_successor: None,
             timing: self.timing,
             snapshots: self.snapshots,
@@ -231,18 +230,11 @@ impl Cluster {
     }
 
     pub async fn founded(&self) {
-        eventually("parameters everywhere", || {
-            let founded = |running: &Running| running.node.inventory().read().unwrap().is_bootstrapped();
+        eventually("a founded cluster everywhere", || {
+            let founded = |running: &Running| running.node.may_serve();
             self.running.values().all(founded).then_some(())
         })
         .await;
-    }
-
-    /// Raises the level as far as this build knows, on all running nodes.
-    pub async fn raise_to_newest(&self) {
-        let node = &self.running[&self.leader().await].node;
-        let (index, ..) = node.propose(codec::encode(&node.raising(Level::NEWEST)).into()).await.unwrap();
-        self.everyone_has(index).await;
     }
 
     /// Creates a SKU through the current leader.

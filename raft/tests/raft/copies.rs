@@ -9,7 +9,6 @@ use crate::harness::{self, Cluster, Running, refused};
 /// Three voters that have all applied and synced an entry. Node 1 leads.
 async fn production() -> Cluster {
     let mut cluster = Cluster::new(3);
-    cluster.founding_level = holdfast_inventory::Level::NEWEST;
     cluster.start_all(true).await;
     cluster.founded().await;
     cluster.node(1).transfer_leader(Some(NodeId(1))).await.unwrap();

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use holdfast_inventory::*;
 use holdfast_raft::backup::BackupChunks;
-use holdfast_raft::{History, RaftNode, ScrubError, SnapshotPolicy, replay, scrub};
+use holdfast_raft::{RaftNode, ScrubError, SnapshotPolicy, scrub};
 use holdfast_storage::ClusterId;
 
 use crate::harness::{Cluster, DEADLINE, eventually, opened};
@@ -15,17 +15,12 @@ const SECRET: &[u8] = b"-secret";
 
 /// A cluster at the newest level, with a SKU.
 async fn started(size: u64, snapshots: SnapshotPolicy) -> Cluster {
-    started_at(Level::NEWEST, size, snapshots).await
-}
-
-async fn started_at(level: Level, size: u64, snapshots: SnapshotPolicy) -> Cluster {
     let mut cluster = Cluster::new(size);
     cluster.snapshots = snapshots;
     cluster.start_all(true).await;
     cluster.founded().await;
-    propose(&cluster, cluster.node(cluster.leader().await.0).raising(level)).await;
     // The raise seals what came before it, and that would mask an order that is erased meanwhile.
-    for id in (1..=size).filter(|_| level >= Level::L13_JOURNALS) {
+    for id in 1..=size {
         eventually("a journal", || cluster.node(id).orders().is_journaled().then_some(())).await;
     }
     cluster.create_sku("tee").await;
@@ -97,44 +92,16 @@ async fn until_cleaned(cluster: &Cluster) {
     }
 }
 
-/// Runs at level 11, where only the scrub of a stopped node cleans the order log. Node 2 is scrubbed before it has made any snapshot, and
-/// node 1 after it has cleaned its Raft log. Node 3 is down during the erasure, and must not get the texts when it catches up.
+/// Node 3 is down during the erasure, and must not get the texts when it catches up.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_texts_leave_every_file_and_do_not_come_back_from_a_peer() {
-    let mut cluster = started_at(Level::L11_CHANGES, 3, SnapshotPolicy::default()).await;
+    let mut cluster = started(3, SnapshotPolicy::default()).await;
     cluster.stop(NodeId(3)).await;
     let order = buy_and_erase(&cluster).await;
-    assert!([1, 2].iter().all(|id| is_masked(cluster.node(*id), order) && cluster.node(*id).cleanliness().orders.due_since.is_some()));
-    for id in [2, 1] {
-        cluster.stop(NodeId(id)).await;
-        let data = opened(cluster.dirs[&NodeId(id)].path()).await;
-        assert!(parts_with_texts(&cluster, id).contains("orders"));
-        let scrubbed = scrub(&data, &mut |_| ()).unwrap();
-        assert_eq!((scrubbed.erased_orders, scrubbed.orders.pages), (1, 1));
-        assert_eq!(parts_with_texts(&cluster, id).contains("log"), !scrubbed.is_log_clean);
-        assert!(matches!(replay(&data).unwrap().history, History::Whole(_)));
-        drop(data);
-        cluster.try_start(NodeId(id), false).await.unwrap();
-        tick(&cluster, 1).await;
-        until_cleaned(&cluster).await;
-        assert_eq!((parts_with_texts(&cluster, id), cluster.node(id).cleanliness().orders.due_since), (BTreeSet::new(), None));
-        if id == 2 {
-            assert_eq!(parts_with_texts(&cluster, 1), ["orders".to_owned()].into());
-            cluster.try_start(NodeId(3), false).await.unwrap();
-            tick(&cluster, 1).await;
-            eventually("the history on node 3", || cluster.node(3).orders().missing().is_empty().then_some(())).await;
-            assert!(is_masked(cluster.node(3), order));
-        }
-    }
-    cluster.stop(NodeId(3)).await;
-    drop(opened(cluster.dirs[&NodeId(3)].path()).await);
-    assert_eq!(parts_with_texts(&cluster, 3), BTreeSet::new());
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn from_level_12_on_running_nodes_scrub_their_order_logs() {
-    let cluster = started(3, SnapshotPolicy::default()).await;
-    let order = buy_and_erase(&cluster).await;
+    until_cleaned(&cluster).await;
+    cluster.try_start(NodeId(3), false).await.unwrap();
+    tick(&cluster, 1).await;
+    eventually("the history on node 3", || cluster.node(3).orders().missing().is_empty().then_some(())).await;
     until_cleaned(&cluster).await;
     for id in 1..=3 {
         eventually("a scrubbed order log", || cluster.node(id).cleanliness().orders.due_since.is_none().then_some(())).await;

@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use holdfast_inventory::{Level, NodeId};
-use holdfast_raft::{PeerTraffic, Timing};
+use holdfast_inventory::NodeId;
+use holdfast_raft::Timing;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
@@ -58,29 +58,23 @@ impl Tap {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn with_a_secret_no_text_is_on_the_wire_at_any_level() {
-    let cases = [
-        ("", Level::NEWEST, PeerTraffic::Plain),
-        ("a secret for tests", Level::L0_FIRST_RELEASE, PeerTraffic::Preferred),
-        ("a secret for tests", Level::NEWEST, PeerTraffic::Encrypted),
-    ];
-    for (secret, level, traffic) in cases {
+async fn with_a_secret_no_text_is_on_the_wire() {
+    for secret in ["", "a secret for tests"] {
         let mut cluster = Cluster::new(3);
-        (cluster.secret, cluster.founding_level) = (secret.into(), level);
+        cluster.secret = secret.into();
         let tap = Tap::before_far(&mut cluster, Duration::ZERO).await;
         cluster.start_all(true).await;
         cluster.founded().await;
         cluster.everyone_has(cluster.create_sku("a-telling-name").await).await;
-        assert_eq!([tap.saw("HOLDFAST"), tap.saw("a-telling-name")], [secret.is_empty(); 2], "{traffic:?}");
+        assert_eq!([tap.saw("HOLDFAST"), tap.saw("a-telling-name")], [secret.is_empty(); 2]);
         let links = cluster.node(3).links();
-        assert_eq!((links.traffic, links.older_peers, links.accepts_other_secret), (traffic, Vec::new(), false));
+        assert_eq!((links.is_encrypted, links.accepts_other_secret), (!secret.is_empty(), false));
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_node_gets_entries_at_every_step_of_a_rotation() {
     let mut cluster = Cluster::started(3).await;
-    cluster.raise_to_newest().await;
     let (old, new) = (cluster.secret.clone(), String::from("the secret from now on"));
     for (step, secrets) in [(old.clone(), Some(new.clone())), (new.clone(), Some(old)), (new, None)].into_iter().enumerate() {
         (cluster.secret, cluster.other_secret) = secrets;

@@ -12,7 +12,6 @@ async fn a_lost_disk_is_replaced_and_never_comes_back() {
     cluster.create_sku("before").await;
     cluster.stop(NodeId(2)).await;
     cluster.add(4);
-    // The level rises once the replaced node has been silent for some seconds.
     cluster.try_join(4, replacing(2)).await.expect("it is admitted");
     settled(&cluster, &[1, 3, 4], &[1, 3, 4]).await;
     all_agree(&cluster, "after").await;
@@ -25,7 +24,7 @@ async fn a_lost_disk_is_replaced_and_never_comes_back() {
     all_agree(&cluster, "still").await;
 }
 
-/// The new node has the lost node's address. The cluster's first membership change contacts the lost node there, and the new node answers
+/// The new node has the lost node's address. The leader calls the lost node there, and the new node answers
 /// instead. The replacement must still complete.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_disk_is_replaced_on_the_same_machine() {
@@ -56,14 +55,17 @@ async fn a_wiped_founder_whose_fellow_founders_are_gone_is_refused_by_those_who_
     all_agree(&cluster, "after").await;
 }
 
-/// Node 3 was down while the level rose, so it has stored no member records, and the others know only its original address. They must still
-/// learn its new one.
+/// Node 3 has stored no member records, and the others know only its original address. They must still learn its new one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_founder_that_moved_while_the_level_rose_is_found_again() {
+async fn a_founder_that_moved_before_it_had_member_records_is_found_again() {
     let mut cluster = Cluster::started(3).await;
     cluster.stop(NodeId(3)).await;
+    let path = cluster.dirs[&NodeId(3)].path().to_owned();
+    drop(opened(&path).await);
+    // The node writes the file some time after it has applied the records.
+    drop(std::fs::remove_file(path.join("members")));
     cluster.add(4);
-    cluster.try_join(4, LEARNER).await.expect("the level rises once node 3 has been silent for some seconds");
+    cluster.try_join(4, LEARNER).await.expect("it is admitted");
     cluster.relocate(NodeId(3));
     let peer = cluster.members[&NodeId(3)].peer.clone();
     cluster.try_start(NodeId(3), false).await.expect("it is a member");

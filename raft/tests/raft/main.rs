@@ -10,6 +10,7 @@ mod harness;
 mod copies;
 mod erasing;
 mod identity;
+mod levels;
 mod links;
 mod lost_members;
 mod member_storm;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use holdfast_inventory::{Level, MemberRecords, MemberRefusal, NodeId, RecordChange, Standing, Who};
+use holdfast_inventory::{MemberRecords, MemberRefusal, NodeId, RecordChange, Standing, Who};
 use holdfast_raft::{MemberError, SnapshotPolicy};
 
 use crate::harness::members::{LEARNER, VOTER, all_agree, four, is_known_at, refusal, replacing, set, settled};
@@ -14,7 +14,6 @@ async fn a_node_joins_and_is_promoted_and_demoted_and_everyone_restarts_after_ea
     cluster.add(4);
     cluster.try_join(4, LEARNER).await.expect("it is admitted");
     settled(&cluster, &[1, 2, 3, 4], &[1, 2, 3]).await;
-    assert_eq!(cluster.node(1).inventory().read().expect("no holder panicked").level(), Level::L2_MEMBERS);
     restart_all(&mut cluster, "joined").await;
 
     // Ask the new node 4 to promote itself. It does not lead, so it must forward the request.
@@ -41,7 +40,6 @@ async fn a_node_joins_and_is_promoted_and_demoted_and_everyone_restarts_after_ea
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn history_names_the_operator_of_a_change() {
     let cluster = Cluster::started(3).await;
-    cluster.raise_to_newest().await;
     let leader = cluster.leader().await;
     for asked in 1..=3 {
         let who = Some(Who::new(&format!("anna.{asked}")));
@@ -138,22 +136,12 @@ async fn what_could_stop_the_cluster_is_refused_with_a_way_out() {
         cluster.node(1).remove_member(NodeId(9), false, None).await,
         Err(MemberError::Refused(MemberRefusal::Unknown { node: NodeId(9) }))
     );
-    assert_eq!(
-        cluster.node(1).inventory().read().expect("no holder panicked").level(),
-        Level::L0_FIRST_RELEASE,
-        "a refused command raised the level"
-    );
     cluster.leader().await;
     let silent = NodeId(cluster.leader().await.0 % 3 + 1);
     cluster.stop(silent).await;
     let asked = cluster.running.keys().next().expect("two run").0;
-    let older = cluster.node(asked).set_member(NodeId(asked), RecordChange::Weight(2), false, None).await;
-    assert_eq!(older, Err(MemberError::SilentMembers(vec![silent])));
-    cluster.try_start(silent, false).await.expect("it is a member");
-    cluster.leader().await;
     set(&cluster, asked, asked, RecordChange::Weight(2)).await;
 
-    cluster.stop(silent).await;
     let leader = cluster.leader().await;
     let other = cluster.running.keys().copied().find(|node| *node != leader).expect("two run");
     tokio::time::sleep(Duration::from_secs(1)).await;

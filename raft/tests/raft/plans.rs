@@ -23,7 +23,6 @@ async fn the_largest_plans_reach_every_member_and_a_backup() {
     cluster.snapshots = SnapshotPolicy { every_entries: 4, keep_entries: 0, ..SnapshotPolicy::default() };
     cluster.start_all(true).await;
     cluster.founded().await;
-    cluster.raise_to_newest().await;
     let leader = cluster.leader().await;
     let [follower, absent] = [1, 2].map(|step| NodeId((leader.0 + step - 1) % 3 + 1));
     cluster.stop(absent).await;

@@ -8,7 +8,6 @@ use std::time::Duration;
 use holdfast_inventory::{LogIndex, NodeId};
 use holdfast_raft::{CallError, ProposeError, RaftRole, Timing};
 use holdfast_storage::{DataSync, Disk, Syncer};
-use tokio::io::AsyncReadExt;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
@@ -136,9 +135,8 @@ async fn a_peer_that_is_down_is_not_dialled_without_pause() {
     let mut dials = 0;
     let counting = async {
         loop {
-            // Count only TLS handshakes (first byte 0x16). Each dial begins with one; at this level, two attempts without TLS follow.
-            let first = closing.accept().await.unwrap().0.read_u8().await;
-            dials += usize::from(first.is_ok_and(|first| first == 0x16));
+            drop(closing.accept().await.unwrap());
+            dials += 1;
         }
     };
     cluster.create_sku("ticket").await;

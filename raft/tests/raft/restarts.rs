@@ -1,6 +1,6 @@
-//! Three nodes that stop and start in every order, and in the middle of their founding.
+//! Three nodes that stop and start in every order.
 
-use holdfast_inventory::{Level, LogIndex, NodeId};
+use holdfast_inventory::{LogIndex, NodeId};
 
 use crate::harness::{Cluster, eventually};
 
@@ -58,46 +58,4 @@ async fn everyone_has(cluster: &Cluster, created: &[LogIndex]) {
         digests.windows(2).all(|pair| pair[0] == pair[1]).then_some(())
     })
     .await;
-}
-
-fn level(cluster: &Cluster, id: NodeId) -> Level {
-    cluster.node(id.0).inventory().read().expect("no holder panicked").level()
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_cluster_has_the_newest_level_before_anything_else() {
-    let mut cluster = Cluster::new(3);
-    cluster.founding_level = Level::NEWEST;
-    cluster.start_all(true).await;
-    cluster.everyone_has(cluster.create_sku("first").await).await;
-    assert_eq!([1, 2, 3].map(|id| level(&cluster, NodeId(id))), [Level::NEWEST; 3]);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_next_leader_finishes_a_founding_whose_leader_died_after_the_first_command() {
-    // With the founding level 0, the first leader logs only the parameters. That looks like a founding that stopped before the level.
-    let mut cluster = Cluster::started(3).await;
-    let first = cluster.leader().await;
-    cluster.founding_level = Level::NEWEST;
-    let others: Vec<NodeId> = [1, 2, 3].map(NodeId).into_iter().filter(|id| *id != first).collect();
-    for id in &others {
-        cluster.stop(*id).await;
-        cluster.try_start(*id, false).await.unwrap();
-    }
-    cluster.stop(first).await;
-    cluster.everyone_has(cluster.create_sku("first").await).await;
-    assert!(others.iter().all(|id| level(&cluster, *id) == Level::NEWEST));
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_in_use_keeps_its_level_when_all_nodes_start_with_a_build_that_founds_higher() {
-    let mut cluster = Cluster::started(3).await;
-    cluster.create_sku("before").await;
-    for id in [1, 2, 3].map(NodeId) {
-        cluster.stop(id).await;
-    }
-    cluster.founding_level = Level::NEWEST;
-    cluster.start_all(true).await;
-    cluster.everyone_has(cluster.create_sku("after").await).await;
-    assert_eq!([1, 2, 3].map(|id| level(&cluster, NodeId(id))), [Level::L0_FIRST_RELEASE; 3]);
 }

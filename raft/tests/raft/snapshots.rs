@@ -167,7 +167,6 @@ async fn propose_large_entries(cluster: &Cluster) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn pages_that_a_snapshot_skipped_are_fetched_from_a_peer_with_the_acts_of_operators() {
     let mut cluster = started(3).await;
-    cluster.raise_to_newest().await;
     cluster.stop(NodeId(3)).await;
     let policy = SetPolicy { if_version: 0, bytes: b"{}".to_vec(), action: AuditAction::new("access keys", "", "") };
     let leader = cluster.leader().await;
@@ -197,7 +196,6 @@ async fn pages_that_a_snapshot_skipped_are_fetched_from_a_peer_with_the_acts_of_
 async fn holds_from_a_snapshot_get_their_notes_back() {
     const HOLDS: usize = holdfast_raft::limits::NOTES_AT_ONCE + 9;
     let mut cluster = started(3).await;
-    cluster.propose(codec::encode(&cluster.node(cluster.leader().await.0).raising(Level::NEWEST)).into()).await;
     cluster.stop(NodeId(3)).await;
     let propose = async |command: Command<'_>| cluster.propose(codec::encode(&command).into()).await.0;
     propose(Command::CreateSku(CreateSku { name: SkuName::new("tee").unwrap(), stock: 9_999, settings: SettingsPatch::default() })).await;

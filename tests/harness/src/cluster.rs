@@ -140,7 +140,6 @@ impl Cluster {
             None => Command::new(&self.options.program),
         };
         command.arg("serve").arg("--config").arg(config).args(["--node", &id.to_string()]).arg("--data").arg(data);
-        command.args(self.options.founding_level.map(|level| format!("--founding-level={level}")));
         command
     }
 

@@ -50,8 +50,6 @@ pub struct ClusterOptions {
     pub data_roots: Vec<PathBuf>,
     /// Host of node *n*, at n − 1; absent: this machine.
     pub hosts: Vec<Host>,
-    /// The level at which the cluster begins; absent: the newest.
-    pub founding_level: Option<u16>,
     pub(crate) settings: Table,
 }
 
@@ -67,7 +65,6 @@ impl ClusterOptions {
             can_abort: false,
             data_roots: Vec::new(),
             hosts: Vec::new(),
-            founding_level: None,
             settings: Table::new(),
         }
         .set("http", "drain_timeout_ms", 1_000)
@@ -93,11 +90,10 @@ impl ClusterOptions {
         self
     }
 
-    /// Lets the cluster begin at `level`, as one that an earlier release has founded.
+    /// Keeps the cluster at the level of the previous release.
     #[must_use]
-    pub fn founded_at(mut self, level: u16) -> Self {
-        self.founding_level = Some(level);
-        self
+    pub fn hold_upgrade(self) -> Self {
+        self.set("cluster", "hold_upgrade", true)
     }
 
     /// Puts the data of node *n* on the disk at n − 1.

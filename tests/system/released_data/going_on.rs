@@ -13,16 +13,16 @@ use super::{Units, Written, get, read_flat, units_of};
 const MORE: usize = 300;
 
 pub(super) async fn sell_on(cluster: &Cluster, written: &Written) -> Result<()> {
-    let report = Sale::begin(cluster.apis(), SalePlan::new("plain", MORE).named("more")).finish().await?;
+    let report = Sale::begin(cluster.apis_up(), SalePlan::new("plain", MORE).named("more")).finish().await?;
     report.ensure_exactly(MORE, "")?;
     let before = written.skus["plain"];
     let units = units_of(cluster, 1, "plain").await?;
     ensure!(units == Units { held: before.held + MORE as u64, ..before }, "{MORE} units more were ordered of {before:?}: {units:?}");
 
-    Sale::begin(cluster.apis(), SalePlan::new("tiny", 10)).finish().await?.ensure_exactly(0, "sold-out")?;
+    Sale::begin(cluster.apis_up(), SalePlan::new("tiny", 10)).finish().await?.ensure_exactly(0, "sold-out")?;
     let buyer = written.orders.values().find(|order| order.lines[0].0 == "limited").context("no order of a limited SKU")?;
     let again = SalePlan::new("limited", 1).buyer(&buyer.buyer);
-    Sale::begin(cluster.apis(), again).finish().await?.ensure_exactly(0, "buyer-limit")
+    Sale::begin(cluster.apis_up(), again).finish().await?.ensure_exactly(0, "buyer-limit")
 }
 
 /// The same plan gets the same id. The train's seat that was sold from A to B is for sale only from B on.

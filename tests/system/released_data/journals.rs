@@ -5,7 +5,7 @@ use anyhow::Result;
 use super::volumes::opens_whole_after_a_raise_and_a_kill;
 use super::{Release, is_restored_whole, opens_whole_and_sells_on};
 
-const SIXTH: Release = ("d247f4d", 13);
+pub(super) const SIXTH: Release = "d247f4d";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stopped_cluster_opens_whole_and_sells_on() -> Result<()> {

@@ -11,7 +11,7 @@ use super::starting::{restore, start, unpack};
 use super::volumes::opens_whole_after_a_raise_and_a_kill;
 use super::{Release, get, includes, is_restored_whole, opens_whole_and_sells_on};
 
-const SEVENTH: Release = ("207d49d", 14);
+pub(super) const SEVENTH: Release = "207d49d";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stopped_cluster_opens_whole_and_sells_on() -> Result<()> {

@@ -1,15 +1,14 @@
 //! The data of release 0.5.0. Its stopped cluster has a volume, and a continuous backup in `clean.follow`. No database has a journal.
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use holdfast_inventory::Level;
-use holdfast_tests::command_line;
 use holdfast_tests::turn::Turn;
 
 use super::going_on::sell_on;
-use super::starting::{clock_of, spawn_all, start, unpack};
+use super::starting::{await_level, clock_of, spawn_all, start, unpack};
 use super::{Release, Written, ensure_verified, ensure_whole, is_restored_whole, opens_whole_and_sells_on};
 
-const FIFTH: Release = ("c5c77d5", 12);
+pub(super) const FIFTH: Release = "c5c77d5";
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stopped_cluster_opens_whole_and_sells_on() -> Result<()> {
@@ -42,8 +41,7 @@ pub(super) async fn opens_whole_after_a_raise_and_a_kill(release: Release) -> Re
     // Taken before the first start, so that the clocks do not go back at the second.
     let clock = clock_of(&dir)?;
     let mut cluster = start(&turn, &dir).await?;
-    let raised = command_line::ask(&cluster, 1, &["level", "raise", "--json"]).await?.json()?;
-    ensure!(raised["level"] == Level::NEWEST.0, "{raised}");
+    await_level(&cluster, Level::NEWEST).await?;
     cluster.kill_all().await?;
     spawn_all(&mut cluster, &clock).await?;
     for id in cluster.ids() {

@@ -34,6 +34,9 @@ pub struct ClusterSection {
     /// With this key set on all nodes, it sells again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ignore_successor: Option<String>,
+    /// Keeps the cluster at the level of the previous release, so that its program can be put back. One node with this key is enough.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub hold_upgrade: bool,
 }
 
 impl Default for ClusterSection {
@@ -46,6 +49,7 @@ impl Default for ClusterSection {
             other_secret: None,
             bind_host: None,
             ignore_successor: None,
+            hold_upgrade: false,
         }
     }
 }

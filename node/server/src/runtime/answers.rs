@@ -21,7 +21,7 @@ use holdfast_raft::{ProposeError, RaftNode, Service};
 use tokio::time::{Instant, sleep};
 
 use super::message::{self, Message, Reply};
-use super::{Runtime, limits};
+use super::{Runtime, level, limits};
 
 /// Lets the runtime handle the calls of other nodes, as the Raft layer's [`Service`].
 ///
@@ -57,8 +57,7 @@ impl Runtime {
             Ok(Message::Digest { index, digest }) => self.opinion(raft, from, index, digest).await,
             Ok(Message::Charges(charges)) => self.add_charges(&charges),
             Ok(Message::Status) => self.statuses(raft),
-            Ok(Message::RaiseLevel(to)) => self.log_level(raft, to, None).await,
-            Ok(Message::RaiseLevelBy(to, by)) => self.log_level(raft, to, Some(by)).await,
+            Ok(Message::RaiseLevel(to) | Message::RaiseLevelBy(to, _)) => level::answer_raise(raft, to),
             Ok(Message::Space { is_short }) => self.take_space(from, Resource::Disk, is_short),
             Ok(Message::Memory { is_short }) => self.take_space(from, Resource::Memory, is_short),
             Err(error) => Reply::Refused(error.to_string()),

@@ -14,9 +14,6 @@ use super::peer_reports::NO_WALL;
 use super::readiness::lossy_link_to_leader;
 use super::{AppliedReadIndex, Runtime, limits};
 
-/// The module's former path. Log lines show it, and operators' log filters may name it.
-const LOG_TARGET: &str = "holdfast_node_server::runtime::errands";
-
 /// When this node last checked why it has no majority (or when it started), and the cause that it found.
 struct Warned {
     at: Instant,
@@ -157,21 +154,21 @@ impl Runtime {
         let Some(raft) = self.consensus() else { return };
         let is_due = warned.at.elapsed() >= limits::NO_MAJORITY_WARNING_EVERY;
         match (had_majority, has_recent_read_index) {
-            (false, true) => tracing::info!(target: LOG_TARGET, "a majority of the members answers"),
+            (false, true) => tracing::info!("a majority of the members answers"),
             (true, false) if is_behind => {
-                tracing::warn!(target: LOG_TARGET, "this node is behind what a majority has committed: it sells nothing until it has caught up");
+                tracing::warn!("this node is behind what a majority has committed: it sells nothing until it has caught up");
             }
             (_, false) if had_majority || is_due && !is_behind => {
                 let cause = raft.why_no_leader();
                 if had_majority || cause != warned.cause {
-                    tracing::warn!(target: LOG_TARGET, cause, "no majority of the members answers: this node sells nothing until one does");
+                    tracing::warn!(cause, "no majority of the members answers: this node sells nothing until one does");
                 }
                 *warned = Warned { at: Instant::now(), cause };
             }
             (true, true) if is_due => {
                 warned.at = Instant::now();
                 for advice in raft.alarms().into_iter().chain(self.link_alarms(raft)) {
-                    tracing::warn!(target: LOG_TARGET, "alarm: {advice}");
+                    tracing::warn!("alarm: {advice}");
                 }
             }
             _ => {}

@@ -10,7 +10,7 @@ use super::message::{Message, Reply};
 use super::{Runtime, limits};
 
 impl Runtime {
-    /// The counters of the members that answer in time. An older build refuses the message, and is left out too.
+    /// The counters of the members that answer in time.
     pub(crate) async fn counters(&self, raft: &RaftNode) -> Vec<NodeCounters> {
         let members = read(raft.inventory()).members().to_vec();
         join_all(members.into_iter().map(|node| self.counters_of(raft, node))).await.into_iter().flatten().collect()

@@ -10,7 +10,7 @@ use holdfast_inventory::{Level, NodeId};
 use holdfast_node_http::Gate;
 use holdfast_node_http::port::SentFacts;
 use holdfast_node_process::locks::{locked, read};
-use holdfast_raft::{PeerTraffic, RaftNode};
+use holdfast_raft::RaftNode;
 use tokio::time::timeout;
 
 use super::message::{Message, Reply};
@@ -25,8 +25,7 @@ impl Runtime {
         self.gate.get_or_init(|| Arc::downgrade(gate));
     }
 
-    /// The facts (configuration and machine) of each member that answers `within` the given time. A member of an older build refuses the
-    /// message, and is left out too.
+    /// The facts (configuration and machine) of each member that answers `within` the given time.
     pub(crate) async fn facts(&self, raft: &RaftNode, within: Duration) -> Vec<(NodeId, NodeFacts)> {
         let mut members = read(raft.inventory()).members().to_vec();
         members.retain(|node| *node != self.config.node);
@@ -97,8 +96,7 @@ impl Runtime {
 fn add_consensus(facts: &mut NodeFacts, raft: &RaftNode) {
     let (links, clean) = (raft.links(), raft.cleanliness());
     let micros = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
-    facts.has_cluster_secret = !matches!(links.traffic, PeerTraffic::Plain);
-    facts.peers_encrypted = matches!(links.traffic, PeerTraffic::Encrypted);
+    (facts.has_cluster_secret, facts.peers_encrypted) = (links.is_encrypted, links.is_encrypted);
     (facts.accepts_other_secret, facts.sync_us) = (links.accepts_other_secret, links.sync.map(micros));
     facts.round_trips = links.round_trips.iter().map(|(node, time)| RoundTrip::new(node.0, micros(*time))).collect();
     facts.lags = raft.status().members.iter().filter_map(|(node, member)| Some(MemberLag::new(node.0, member.lag_ms?))).collect();

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
-use holdfast_inventory::{Level, NodeId};
+use holdfast_inventory::NodeId;
 use holdfast_node_http::port::{Condition, HealthReply};
 use holdfast_node_process::locks::{locked, read};
 use holdfast_raft::{BadLink, LinkFault, RaftNode};
@@ -34,18 +34,8 @@ impl Runtime {
         if node == self.config.node {
             return HealthReply::Received(self.condition(raft).await);
         }
-        let knows_question = || raft.known_level(node) >= Some(Level::PEERS_TELL_HEALTH);
-        // If the member's build may be too old for `Health`, send `Status` first. Every build knows that message, and the handshake of
-        // its connection reveals which build the member runs now.
-        if !knows_question() && self.ask_node(raft, node, &Message::Status, HEALTH_TIMEOUT).await.is_err() {
-            return HealthReply::Missing;
-        }
-        if !knows_question() {
-            return HealthReply::OlderBuild;
-        }
         match self.ask_node(raft, node, &Message::Health, HEALTH_TIMEOUT).await {
             Ok(Reply::Health(condition)) => HealthReply::Received(condition),
-            Ok(Reply::Refused(_)) => HealthReply::OlderBuild,
             Ok(_) | Err(_) => HealthReply::Missing,
         }
     }

@@ -1,60 +1,46 @@
-//! Raises the [`Level`] of the cluster: on the leader, once every member runs a build that knows the new one.
+//! The level during a rolling upgrade from 0.8.0, whose nodes raise it only on request. A leader of this build raises it by itself, in
+//! `holdfast_raft`.
 
-use holdfast_inventory::{Level, NodeId, Who, codec};
-use holdfast_node_http::port::{RaiseError, Unavailable};
+use std::sync::Arc;
+
+use holdfast_inventory::{Level, NodeId};
 use holdfast_node_process::locks::{locked, read};
 use holdfast_raft::RaftNode;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
-use super::links::NoReply;
-use super::message::{Message, Reply};
-use super::{Runtime, answers, limits};
+use super::message::{Message, Reply, WireOutcome};
+use super::{Runtime, limits};
 
 impl Runtime {
-    /// Raises the cluster to level `to`, and returns the level that this node has applied.
-    pub(crate) async fn raise_level(&self, to: Level, by: Option<Who>) -> Result<Level, RaiseError> {
-        let until = Instant::now() + limits::COMMAND_TIMEOUT;
-        let message = by.map_or(Message::RaiseLevel(to), |by| Message::RaiseLevelBy(to, by));
-        loop {
-            let left = until.saturating_duration_since(Instant::now());
-            match self.ask_leader(&message, left).await {
-                Ok(Reply::Applied { index, .. }) => {
-                    let raft = self.raft()?;
-                    let is_applied = raft.await_applied(index, limits::AWAIT_APPLIED).await;
-                    return if is_applied { Ok(read(raft.inventory()).level()) } else { Err(Unavailable::Unknown.into()) };
-                }
-                Ok(Reply::OlderMembers(members)) => return Err(RaiseError::OlderMembers(members)),
-                // A leader that cannot decode the message runs a build that is itself too old.
-                Ok(Reply::Refused(_)) => return Err(RaiseError::OlderMembers(self.raft()?.leader().borrow().leader.into_iter().collect())),
-                Ok(Reply::NotLeader(_)) | Err(NoReply::NotSent) if !left.is_zero() => sleep(limits::LEADER_PAUSE).await,
-                Ok(Reply::NotLeader(_)) | Err(NoReply::NotSent) => return Err(Unavailable::NoLeader.into()),
-                Ok(_) | Err(NoReply::Unknown) => return Err(Unavailable::Unknown.into()),
+    /// Asks the leader for the lowest level at which this node serves, until the cluster has it.
+    pub(super) async fn run_level(self: Arc<Self>) {
+        while self.consensus().is_some_and(|raft| !raft.may_serve()) {
+            // A leader of 0.8.0 founds a cluster by itself.
+            if self.state().is_some_and(|state| state.is_bootstrapped()) {
+                let reply = self.ask_current_leader(&Message::RaiseLevel(Level::PREVIOUS), limits::COMMAND_TIMEOUT).await;
+                *locked(&self.level_awaits) = if let Ok(Reply::OlderMembers(members)) = reply { members } else { Vec::new() };
             }
+            sleep(limits::LEVEL_ASKED_EVERY).await;
         }
     }
 
-    /// Logs the new level, or names the members that could not follow: they are down or run an older build.
-    pub(crate) async fn log_level(&self, raft: &RaftNode, to: Level, by: Option<Who>) -> Reply {
-        let view = *raft.leader().borrow();
-        if !view.is_self {
-            return Reply::NotLeader(view.leader);
-        }
-        // A node that is behind may ask for a level that the cluster has already reached. No member can be too old for that level.
-        let is_reached = read(raft.inventory()).level() >= to;
-        let behind = if is_reached { Vec::new() } else { self.members_below(raft, to) };
-        if !behind.is_empty() {
-            return Reply::OlderMembers(behind);
-        }
-        match raft.propose(codec::encode(&raft.raising(to).by(by)).into()).await {
-            Ok((index, stamp, outcome)) => Reply::Applied { index, stamp, outcome: outcome.into() },
-            Err(error) => answers::refused(error),
-        }
+    /// Why this node does not serve a state of an older release yet.
+    pub(super) fn why_too_old(&self) -> String {
+        let awaited: Vec<String> = locked(&self.level_awaits).iter().map(|NodeId(node)| format!("node {node}")).collect();
+        let cause = if awaited.is_empty() {
+            "the leader is about to raise it, and waits some seconds for a member that is down".to_owned()
+        } else {
+            format!("the leader runs 0.8.0, and needs {} to raise it: start that node, or upgrade the leader", awaited.join(" and "))
+        };
+        format!("the cluster's data has the level of an older release: {cause}")
     }
+}
 
-    fn members_below(&self, raft: &RaftNode, level: Level) -> Vec<NodeId> {
-        let members = read(raft.inventory()).members().to_vec();
-        let (now, reports) = (self.clock.moment(), locked(&self.reports));
-        let is_up = |node| node == self.config.node || reports.recent(node, now).is_some();
-        members.into_iter().filter(|&node| !is_up(node) || raft.known_level(node).is_none_or(|known| known < level)).collect()
+/// Answers [`Message::RaiseLevel`], which raises nothing here. The sender asks again until the level has risen.
+pub(super) fn answer_raise(raft: &RaftNode, to: Level) -> Reply {
+    let state = read(raft.inventory());
+    if state.level() < to {
+        return Reply::NotLeader(None);
     }
+    Reply::Applied { index: state.last_index(), stamp: state.clock(), outcome: WireOutcome::Done }
 }

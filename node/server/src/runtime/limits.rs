@@ -40,6 +40,9 @@ pub const STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 pub const COUNTERS_TIMEOUT: Duration = Duration::from_millis(500);
 /// Pause before the next request to the leader while there is none.
 pub const LEADER_PAUSE: Duration = Duration::from_millis(20);
+
+/// How often a node asks the leader for the lowest level at which it serves, while the cluster is below that.
+pub const LEVEL_ASKED_EVERY: Duration = Duration::from_millis(200);
 /// Shortest time between two reports of a node to the leader.
 pub const REPORT_AT_LEAST: Duration = Duration::from_millis(2);
 /// Time that a node waits for the leader's answer to a report.

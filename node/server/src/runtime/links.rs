@@ -64,7 +64,10 @@ impl Runtime {
         let until = Instant::now() + limits::COMMAND_TIMEOUT;
         loop {
             let left = until.saturating_duration_since(Instant::now());
-            match self.ask_leader(&Message::Command(bytes.clone()), left).await {
+            // A leader of 0.8.0 would take the command at any level.
+            let may_serve = self.raft()?.may_serve();
+            let reply = if may_serve { self.ask_leader(&Message::Command(bytes.clone()), left).await } else { Err(NoReply::NotSent) };
+            match reply {
                 Ok(Reply::Applied { index, stamp, outcome }) => {
                     let here = self.raft()?.await_applied(index, limits::AWAIT_APPLIED).await;
                     return if here { Ok((index, stamp, outcome.into())) } else { Err(Unavailable::Unknown) };

@@ -28,23 +28,23 @@ pub(crate) enum Message {
     Report(NodeReport),
     /// Requests the status of all members, for `GET /v1/cluster`.
     Status,
-    /// Requests a higher level of the cluster.
+    /// Asks a leader of 0.8.0 for a higher level of the cluster.
     RaiseLevel(Level),
-    /// Like `RaiseLevel`, but records the operator in the audit log. Sent only at [`Level::L3_ACCESS`] or above.
+    /// Like `RaiseLevel`, with the operator for the audit log. Only a node of 0.8.0 sends it.
     RaiseLevelBy(Level, Who),
     /// Requests the receiver's counters, for `GET /v1/overview`.
     Counters,
-    /// How much of the rate limits the sender's callers have used. Sent to every member, and only at [`Level::L3_ACCESS`] or above.
+    /// How much of the rate limits the sender's callers have used. Sent to every member.
     Charges(Vec<Charge>),
-    /// Whether the sender's disk is nearly full. An older build answers [`Reply::Refused`].
+    /// Whether the sender's disk is nearly full.
     Space { is_short: bool },
-    /// Requests the receiver's readiness, gaps and alarms. Sent only to builds that know [`Level::L5_REPAIRS`].
+    /// Requests the receiver's readiness, gaps and alarms.
     Health,
-    /// Requests facts about the receiver's configuration and machine. An older build answers [`Reply::Refused`].
+    /// Requests facts about the receiver's configuration and machine.
     Facts,
-    /// The sender's digest at an index, with the request for the receiver's. An older build answers [`Reply::Refused`].
+    /// The sender's digest at an index, with the request for the receiver's.
     Digest { index: LogIndex, digest: u128 },
-    /// Whether the sender is short of memory. An older build answers [`Reply::Refused`].
+    /// Whether the sender is short of memory.
     Memory { is_short: bool },
 }
 
@@ -124,7 +124,7 @@ pub(crate) enum Reply {
     Unknown,
     /// The message is too long for the log, or this build cannot decode it. It had no effect.
     Refused(String),
-    /// The level was not raised, because these members are down or run a build that does not know the new level.
+    /// A leader of 0.8.0 has not raised the level, because these members are down or run a build that does not know the new level.
     OlderMembers(Vec<NodeId>),
     /// The reply to [`Message::Counters`].
     Counters {

@@ -16,7 +16,7 @@
 //! | `clock`, `steering`, `alarm` | time and how the leader keeps it; timers |
 //! | `charges`, `delay` | shares the counts of rate limits; measures the load |
 //! | `port`, `status`, `counters` | the interface of the HTTP handlers, and the cluster's status |
-//! | `readiness`, `health`, `level` | whether this node can sell; asks the members how they are; raises the cluster's level |
+//! | `readiness`, `health`, `level` | whether this node can sell; asks the members how they are; asks a leader of 0.8.0 for the level |
 //! | `facts`, `settings` | what each node reports of its set-up; warns of settings that differ from its file |
 //! | `digests`, `outvoted` | compares the state with that of the other members; stops a node that differs |
 //! | `space`, `memory` | stopping new orders before disks or memory are full |
@@ -169,6 +169,8 @@ pub struct Runtime {
     outvoted_listed: OnceLock<LogIndex>,
     /// The HTTP gate. The reference is weak, because the gate owns the runtime.
     gate: OnceLock<Weak<Gate<Serving>>>,
+    /// The members for which a leader of 0.8.0 waits before it raises the level.
+    level_awaits: Mutex<Vec<NodeId>>,
     leads: AtomicBool,
     /// Whether the node had a majority at the last check.
     had_majority: AtomicBool,
@@ -243,6 +245,7 @@ impl Runtime {
             readiness: OnceLock::new(),
             outvoted_listed: OnceLock::new(),
             gate: OnceLock::new(),
+            level_awaits: Mutex::default(),
             leads: AtomicBool::new(false),
             had_majority: AtomicBool::new(false),
             is_behind: AtomicBool::new(false),
@@ -280,6 +283,7 @@ impl Runtime {
         self.spawn(Self::run_proposer(Arc::clone(self), intake.proposals));
         self.spawn(Self::run_group(Arc::clone(self)));
         self.spawn(Self::run_dropped(Arc::clone(self), intake.dropped));
+        self.spawn(Self::run_level(Arc::clone(self)));
         self.spawn(Self::run_sessions(Arc::clone(self)));
         self.spawn(Self::run_retirement(Arc::clone(self)));
         self.spawn(Self::run_probes(Arc::clone(self)));

@@ -6,7 +6,7 @@ use holdfast_inventory::{LogIndex, Millis, MonotonicTime, NodeId, SkuId, Stamp};
 
 use super::limits;
 
-/// The wall clock in the report of a member that does not vouch for it. A leader of an older build takes it for a clock that is behind.
+/// The wall clock in the report of a member that does not vouch for it.
 pub(super) const NO_WALL: Stamp = Stamp(0);
 
 /// The last reports of the members.

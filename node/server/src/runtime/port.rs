@@ -66,7 +66,8 @@ impl Port for Serving {
 
     async fn linearize(&self) -> Result<LogIndex, Unavailable> {
         let index = self.runtime.read_index().await?;
-        if self.raft.await_applied(index, limits::AWAIT_APPLIED).await { Ok(index) } else { Err(Unavailable::Stale) }
+        let is_applied = self.raft.await_applied(index, limits::AWAIT_APPLIED).await;
+        if is_applied && self.raft.may_serve() { Ok(index) } else { Err(Unavailable::Stale) }
     }
 
     async fn await_applied(&self, index: LogIndex) -> bool {
@@ -202,7 +203,8 @@ impl Port for Serving {
     }
 
     async fn raise_level(&self, level: Level, by: Option<Who>) -> Result<Level, RaiseError> {
-        self.runtime.raise_level(level, by).await
+        _ = (level, by);
+        Ok(self.inventory().level())
     }
 
     async fn counters(&self) -> Vec<NodeCounters> {

@@ -27,6 +27,9 @@ impl Runtime {
         if !state.is_bootstrapped() {
             return Err("the cluster is still being set up".into());
         }
+        if !raft.may_serve() {
+            return Err(self.why_too_old());
+        }
         if state.member_records().get(own).is_some_and(|record| record.drained) {
             return Err(format!("an operator has drained this node: `holdfast member resume {own}` lets it sell again"));
         }

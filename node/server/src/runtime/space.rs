@@ -5,16 +5,15 @@
 //! the voters that have space are no longer a majority. All other requests are still served, so that holds can be paid.
 //!
 //! Each node tells the leader whether it is short of space, and copies what the leader knows. So the next leader begins with the same
-//! knowledge. None of this is in the Raft log, so it needs no cluster level, and orders resume by themselves when there is space again. A
-//! member of an older build counts as having space.
+//! knowledge. None of this is in the Raft log, so it needs no cluster level, and orders resume by themselves when there is space again.
 //!
-//! Memory works the same way. It has a message of its own, because an older build would blame the disk.
+//! Memory works the same way.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::{Level, Millis, MonotonicTime, NodeId};
+use holdfast_inventory::{Millis, MonotonicTime, NodeId};
 use holdfast_node_http::port::Resource;
 use holdfast_node_process::locks::locked;
 use serde::{Deserialize, Serialize};
@@ -135,9 +134,6 @@ impl Runtime {
                         locked(&self.space).of(resource).look(&members, |node| locked(&self.reports).recent(node, now).is_some());
                     }
                     Ok(Reply::Space(rooms)) => *locked(&self.space).of(resource) = rooms,
-                    // A leader of an older build refuses the message, and would never report that there is room again. So forget the
-                    // shortages.
-                    Ok(Reply::Refused(_)) => *locked(&self.space).of(resource) = Rooms::default(),
                     _ => {}
                 }
             }
@@ -181,12 +177,7 @@ impl Runtime {
         if !self.leads.load(Ordering::Acquire) {
             return Reply::NotLeader(None);
         }
-        // A member that was put back to an older build would never report that it has memory again.
-        let is_older = self.consensus().and_then(|raft| raft.known_level(from)).is_some_and(|level| level < Level::PEERS_TELL_MEMORY);
         let mut space = locked(&self.space);
-        if is_older {
-            space.memories.note(from, false);
-        }
         space.of(resource).note(from, is_short);
         Reply::Space(space.of(resource).clone())
     }

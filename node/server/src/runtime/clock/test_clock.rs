@@ -11,7 +11,7 @@ use std::os::fd::AsFd;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::{Command, Level, Stamp};
+use holdfast_inventory::{Command, Stamp};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UnixStream;
 use tokio::time::sleep;
@@ -37,8 +37,7 @@ impl Runtime {
 
     async fn advance_to(&self, target: Stamp) {
         // Each node waits for its own entry, because any wall clock may move cluster time.
-        let has_outages = || self.state().is_some_and(|state| state.level() >= Level::OUTAGES);
-        while has_outages() && self.command(&Command::SkipTime { until: target }).await.is_err() {
+        while self.command(&Command::SkipTime { until: target }).await.is_err() {
             sleep(limits::LEADER_PAUSE).await;
         }
         self.clock.advance_wall_to(target);
