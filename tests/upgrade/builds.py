@@ -69,6 +69,9 @@ class Builds:
             self.hands_over(leader, next(node for node in NODES if self.of[node] == build))
         raise RuntimeError(f"no {build} node is elected")
 
+    def let_lead(self, node: int) -> None:
+        until("a transfer", lambda: (leader := self.cluster.leader()) == node or self.hands_over(leader, node))
+
     def sells(self, what: str, act: Callable[[], object]) -> None:
         began = time.monotonic()
         act()

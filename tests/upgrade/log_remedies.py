@@ -135,7 +135,8 @@ def box_office(c: Calls) -> None:
     c.buy("bob", {gig: 1}, "merchant", entered={"pass": ["presale"]})
     c.line(gig, max_quantity=1)
     place = c.waits(gig, "cy")
-    expect(c.order("cy", {gig: 1}, "merchant", confirm=True, entered={"pass": ["hours"]}), "in-line")
+    # From level 15 on, a line keeps only the units that its buyers need.
+    expect(c.order("di", {gig: 2 if c.level >= 15 else 1}, "merchant", confirm=True, entered={"pass": ["hours", "limit"]}), "in-line")
     c.buy("cy", {gig: 1}, "merchant", entered={"pass": ["hours", "line"]})
     c.has(f"places/{place}", status="served" if c.level >= 14 else "waiting")
     c.has(f"skus/{gig}/line", passed=1)

@@ -55,7 +55,7 @@ class Walk:
             (13, 1, self.bar),
             (14, 2, self.take_back),
             (15, 2, self.honour),
-            (15, 1, self.choose),
+            (15, 2, self.choose),
         ]
         return [move for level, weight, move in table if level <= self.c.level for _ in range(weight)]
 
@@ -229,6 +229,9 @@ class Walk:
         return self.note(self.c.step(order["id"], "honour", "merchant", **fields))
 
     def choose(self) -> Answer:
-        place = self.recent(self.places, "none")
-        chosen = self.c.send("GET", f"places/{place}").body.get("choices", [])
-        return self.c.post(f"places/{place}/choices", "shop", choices=list(dict.fromkeys([*chosen, self.random.choice(self.goods[:-1])])))
+        """Most places are served at once, so it looks for one that waits."""
+        places = (self.c.send("GET", f"places/{place}").body for place in reversed(self.places[-10:]))
+        place: dict[str, Any] = next((place for place in places if place["status"] == "waiting"), {"id": "none"})
+        chosen = place.get("choices", [])
+        more = [sku for sku in self.goods[:-1] if sku not in chosen]
+        return self.c.post(f"places/{place['id']}/choices", "shop", choices=[*chosen, *self.random.sample(more, min(len(more), 1))])

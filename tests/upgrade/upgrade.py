@@ -9,7 +9,6 @@
 
 import argparse
 import os
-import re
 import shutil
 import ssl
 import time
@@ -24,7 +23,6 @@ from load import check_digests, under_load
 from upgrade_history import History
 
 DIRECTORY_REFUSED = 4
-RAISED = re.compile(rf"level\b.*\b{NEWEST}\b")
 
 
 @contextmanager
@@ -40,8 +38,8 @@ def old_cluster(args: argparse.Namespace, checks: Checks, *options: str) -> Iter
 
 def records_of_the_raise(cluster: Cluster) -> tuple[list[str], list[str]]:
     """The lines of the nodes' logs and of the audit log."""
-    logged = [line for node in NODES for line in cluster.log(f"node-{node}").splitlines() if "raise" in line and RAISED.search(line)]
-    return logged, [line for line in cluster.run("audit", "log", "--limit=1000").splitlines() if RAISED.search(line)]
+    logged = [line for node in NODES for line in cluster.log(f"node-{node}").splitlines() if "the upgrade is finished" in line]
+    return logged, [line for line in cluster.run("audit", "log", "--limit=1000").splitlines() if f"level raise {NEWEST}" in line]
 
 
 def level_rises(builds: Builds) -> None:
@@ -87,7 +85,7 @@ def forward_with_faults(builds: Builds, features: Features) -> None:
     builds.start(builds.next_for("new"), "new")
     # The hold counts wherever the leader is.
     for leader in (holder, holder % len(NODES) + 1):
-        until("a transfer", lambda: builds.cluster.leader() == leader or builds.hands_over(builds.cluster.leader(), leader))  # noqa: B023
+        builds.let_lead(leader)
         time.sleep(MIXED_SECONDS)
         builds.is_at(PREVIOUS)
 
