@@ -113,23 +113,6 @@ tests:
     input_series:
       - {series: 'up{job="holdfast",node="1"}', values: '1x30'}
       - {series: 'holdfast_last_backup_timestamp_seconds{node="1"}', values: '0x9 600+60x5'}
-      - {series: 'holdfast_level{node="1"}', values: '12x15'}
-    alert_rule_test:
-      - {eval_time: 6m, alertname: HoldfastBackupBehind, exp_alerts: []}
-      - eval_time: 8m
-        alertname: HoldfastBackupBehind
-        exp_alerts:
-          - exp_labels: {severity: page}
-            exp_annotations:
-              summary: "The continuous backup has stopped: a disaster would lose the newest orders."
-              manual: "docs/operating/alerts.md#holdfastbackupbehind"
-      - {eval_time: 12m, alertname: HoldfastBackupBehind, exp_alerts: []}
-  # At level 11 the last base is three hours old at minute 5. From minute 10 on it is an hour old.
-  - interval: 1m
-    input_series:
-      - {series: 'up{job="holdfast",node="1"}', values: '1x30'}
-      - {series: 'holdfast_last_backup_timestamp_seconds{node="1"}', values: '-10500x9 -3000x5'}
-      - {series: 'holdfast_level{node="1"}', values: '11x15'}
     alert_rule_test:
       - {eval_time: 6m, alertname: HoldfastBackupBehind, exp_alerts: []}
       - eval_time: 8m
@@ -485,19 +468,10 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'holdfast_raft_has_leader{cluster="a",node="1"}', values: '1x30'}
-      - {series: 'holdfast_level{cluster="a",node="1"}', values: '13x30'}
       - {series: 'holdfast_raft_has_leader{cluster="a",node="2"}', values: '1x30'}
-      - {series: 'holdfast_level{cluster="a",node="2"}', values: '13x30'}
       - {series: 'holdfast_raft_has_leader{cluster="a",node="3"}', values: '1x30'}
-      - {series: 'holdfast_level{cluster="a",node="3"}', values: '13x30'}
       - {series: 'holdfast_raft_has_leader{cluster="a",node="4"}', values: '1x30'}
-      - {series: 'holdfast_level{cluster="a",node="4"}', values: '13x30'}
       - {series: 'holdfast_raft_has_leader{cluster="alone",node="1"}', values: '1x30'}
-      - {series: 'holdfast_level{cluster="alone",node="1"}', values: '13x30'}
-      - {series: 'holdfast_raft_has_leader{cluster="old",node="1"}', values: '1x30'}
-      - {series: 'holdfast_level{cluster="old",node="1"}', values: '12x30'}
-      - {series: 'holdfast_raft_has_leader{cluster="old",node="2"}', values: '1x30'}
-      - {series: 'holdfast_level{cluster="old",node="2"}', values: '12x30'}
       - {series: 'holdfast_digest_agreed_index{cluster="a",node="1",member="3"}', values: '0+60x30'}
       - {series: 'holdfast_digest_agreed_index{cluster="a",node="3",member="1"}', values: '0 60 120x22 1500+60x5'}
       - {series: 'holdfast_digest_differs_index{cluster="a",node="4",member="1"}', values: '7x30'}
@@ -575,20 +549,20 @@ tests:
               summary: "A sale has been paused for an hour."
               manual: "docs/operating/alerts.md#holdfastsalepaused"
       - {eval_time: 64m, alertname: HoldfastSalePaused, exp_alerts: []}
-  # The level is raised after 63 minutes.
+  # The level is raised after a day and three minutes.
   - interval: 1m
     input_series:
-      - {series: 'holdfast_level{node="1"}', values: '12x62 13x2'}
+      - {series: 'holdfast_level{node="1"}', values: '15x1442 16x2'}
     alert_rule_test:
-      - {eval_time: 59m, alertname: HoldfastLevelUnsafe, exp_alerts: []}
-      - eval_time: 61m
+      - {eval_time: 23h59m, alertname: HoldfastLevelUnsafe, exp_alerts: []}
+      - eval_time: 24h1m
         alertname: HoldfastLevelUnsafe
         exp_alerts:
           - exp_labels: {severity: ticket}
             exp_annotations:
-              summary: "The cluster is at level 12, at which a power cut in a rush can destroy orders."
+              summary: "The upgrade has not finished for a day: the cluster still follows the rules of level 15."
               manual: "docs/operating/alerts.md#holdfastlevelunsafe"
-      - {eval_time: 64m, alertname: HoldfastLevelUnsafe, exp_alerts: []}
+      - {eval_time: 24h4m, alertname: HoldfastLevelUnsafe, exp_alerts: []}
   # A rush sheds nine of ten orders and sells on. Ten seconds of an election fail at minute 1.
   - interval: 5s
     input_series:
@@ -646,7 +620,6 @@ tests:
       - {series: 'up{job="holdfast",node="1"}', values: '1x15'}
       - {series: 'holdfast_raft_has_leader{job="holdfast",node="1"}', values: '0x15'}
       - {series: 'holdfast_ready{job="holdfast",node="1"}', values: '0x15'}
-      - {series: 'holdfast_level{job="holdfast",node="1"}', values: '13x15'}
       - {series: 'holdfast_last_backup_timestamp_seconds{job="holdfast",node="1"}', values: '0x15'}
       - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="webhook",name="a"}', values: '60x15'}
       - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="offsite",name="b"}', values: '60x15'}
@@ -719,7 +692,6 @@ tests:
       - {series: 'holdfast_memory_orders_stopped{job="holdfast",node="1"}', values: '1x48'}
       - {series: 'holdfast_disk_orders_stopped{job="holdfast",node="1"}', values: '0x48'}
       - {series: 'holdfast_orders_total{job="holdfast",node="1",outcome="internal"}', values: '0+50x48'}
-      - {series: 'holdfast_level{job="holdfast",node="1"}', values: '13x48'}
       - {series: 'holdfast_last_backup_timestamp_seconds{job="holdfast",node="1"}', values: '0x48'}
       - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="webhook",name="a"}', values: '60x48'}
       - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="offsite",name="b"}', values: '60x48'}
@@ -766,7 +738,6 @@ tests:
     input_series:
       - {series: 'up{job="holdfast",node="1"}', values: '1x48'}
       - {series: 'holdfast_disk_orders_stopped{job="holdfast",node="1"}', values: '1x48'}
-      - {series: 'holdfast_level{job="holdfast",node="1"}', values: '13x48'}
       - {series: 'holdfast_last_backup_timestamp_seconds{job="holdfast",node="1"}', values: '0x48'}
       - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="webhook",name="a"}', values: '60x48'}
       - {series: 'holdfast_monitor_due_timestamp_seconds{job="holdfast",node="1",kind="offsite",name="b"}', values: '60x48'}

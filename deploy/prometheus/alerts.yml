@@ -201,9 +201,8 @@ groups:
           manual: docs/operating/alerts.md#holdfastnodesdiffer
 
       - alert: HoldfastNodeNotCompared
-        # Below level 13 a member may run a release that does not compare.
         expr: >-
-          (holdfast_raft_has_leader == 1 and holdfast_level >= 13)
+          holdfast_raft_has_leader == 1
           and on (job, cluster) count by (job, cluster) (holdfast_raft_has_leader == 1) > 1
           unless on (job, cluster, node, instance) (changes(holdfast_digest_agreed_index[5m]) > 0 or holdfast_digest_differs_index)
         for: 15m
@@ -453,11 +452,10 @@ groups:
           manual: docs/operating/alerts.md#holdfastdamagesetaside
 
       - alert: HoldfastBackupBehind
-        # A continuous backup reports every 30 seconds, and below level 12 once an hour. Below level 9 the cluster records nothing.
-        # Nor does one that commits nothing, which has paged already. So have full disks, which a local backup may share.
+        # A continuous backup reports every 30 seconds. A cluster that commits nothing records none, and has paged already. So have full
+        # disks, which a local backup may share.
         expr: >-
-          (time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 300 and max by (job, cluster) (holdfast_level) >= 12
-          or time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 3 * 3600 and max by (job, cluster) (holdfast_level) >= 9)
+          time() - max by (job, cluster) (holdfast_last_backup_timestamp_seconds) > 300
           unless on (job, cluster) (holdfast:stops_commits or holdfast:disks_full)
         for: 2m
         labels: { severity: page }
@@ -537,11 +535,11 @@ groups:
           manual: docs/operating/alerts.md#holdfastversionsdiffer
 
       - alert: HoldfastLevelUnsafe
-        expr: max by (job, cluster) (holdfast_level) < 13
-        for: 1h
+        expr: max by (job, cluster) (holdfast_level) < 16
+        for: 1d
         labels: { severity: ticket }
         annotations:
-          summary: "The cluster is at level {{ $value }}, at which a power cut in a rush can destroy orders."
+          summary: "The upgrade has not finished for a day: the cluster still follows the rules of level {{ $value }}."
           manual: docs/operating/alerts.md#holdfastlevelunsafe
 
       - alert: HoldfastMemoryLow
