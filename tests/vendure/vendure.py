@@ -21,7 +21,7 @@ ORDER = "... on Order { id code state holdfastExpiresAt }"
 # As a proxy would allow.
 IN_FLIGHT = threading.Semaphore(32)
 RELEASE_0_4 = "c2ccf60"
-PACKAGES = ("@vendure/core", "@vendure/payments-plugin", "stripe", "@mollie/api-client", "nock")
+PACKAGES = ("@vendure/core", "@vendure-community/stripe-plugin", "@vendure-community/mollie-plugin", "stripe", "@mollie/api-client", "nock")
 
 
 class Failed(OSError):

@@ -18,8 +18,8 @@ import {
   TransactionalConnection,
   VendurePlugin,
 } from "@vendure/core";
-import { MolliePlugin } from "@vendure/payments-plugin/package/mollie";
-import { StripePlugin } from "@vendure/payments-plugin/package/stripe";
+import { MolliePlugin } from "@vendure-community/mollie-plugin";
+import { StripePlugin } from "@vendure-community/stripe-plugin";
 import { HoldfastPlugin, type HoldfastPluginOptions } from "holdfast-vendure";
 import { configOf, open, type Store } from "../example/store.js";
 import { mockProviders } from "./providers.js";
