@@ -5,7 +5,7 @@ from holdfast import AsyncHoldfast
 from .stand_ins import provider
 
 SKU, CENTS_A_PAIR = "socks", 1200
-CHECKOUT, NOTICE = timedelta(minutes=30), timedelta(minutes=5)
+CHECKOUT, NOTICE = timedelta(minutes=31), timedelta(minutes=4)
 
 
 async def check_out(holdfast: AsyncHoldfast, buyer: str, cart: str, pairs: int) -> str | None:

@@ -2,7 +2,7 @@ import { holdfast } from "./holdfast";
 import * as provider from "./stand-ins/provider";
 
 export const [SKU, CENTS_A_PAIR] = ["socks", 1200];
-const [CHECKOUT_MS, NOTICE_MS] = [30 * 60_000, 5 * 60_000];
+const [CHECKOUT_MS, NOTICE_MS] = [31 * 60_000, 4 * 60_000];
 
 /** Holds the pairs, and returns the address of their checkout. Returns nothing if this cart's order is paid or has ended. */
 export async function checkOut(buyer: string, cart: string, pairs: number): Promise<string | undefined> {

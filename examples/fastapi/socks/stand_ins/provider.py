@@ -22,6 +22,8 @@ class Payment:
 
 def open_checkout(order: str, units: int, cents: int, ends_at: datetime) -> str:
     """Returns the address to which the shop sends the buyer."""
+    if ends_at.timestamp() < time.time() + 30 * 60:
+        raise ValueError("A checkout must last 30 minutes or more, as at Stripe.")
     payment_id = f"pay-{uuid.uuid4()}"
     database.insert("provider-checkouts", payment_id, {"order": order, "units": units, "cents": cents, "ends_at": ends_at.timestamp()})
     return f"/provider/{payment_id}"

@@ -19,6 +19,7 @@ export interface Refund {
 
 /** Returns the address to which the shop sends the buyer. */
 export async function openCheckout(terms: Omit<Payment, "id" | "isPaid">): Promise<string> {
+  if (terms.endsAt < Date.now() + 30 * 60_000) throw new Error("A checkout must last 30 minutes or more, as at Stripe.");
   const id = `pay-${crypto.randomUUID()}`;
   await database.insert("provider-checkouts", id, { ...terms, id });
   return `/provider/${id}`;
