@@ -28,15 +28,15 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: sudo apt-get update && sudo apt-get install --yes buildah dpkg-dev
       - run: rustup toolchain install && rustup component add llvm-tools
       - run: deploy/package/release.sh ${TAG:+--tag "$TAG"} --repository "${IMAGE,,}" --out files program
       - run: sudo apt-get install --yes ./files/*.deb && PYTHONPATH=tests/support python3 tests/deploy/installed.py /usr/bin/holdfast
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
           path: files
@@ -44,15 +44,15 @@ jobs:
   portable:
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: azure/setup-helm@v4
+      - uses: azure/setup-helm@v5
       - run: deploy/package/release.sh ${TAG:+--tag "$TAG"} --repository "${IMAGE,,}" --out files libraries chart
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: portable
           path: files
@@ -67,10 +67,10 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
           path: files
           merge-multiple: true

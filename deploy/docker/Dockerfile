@@ -1,6 +1,6 @@
 # From the top of the repository: docker build -f deploy/docker/Dockerfile -t holdfast .
-ARG BUILDER=docker.io/library/rust:1.100.1-bookworm
-ARG BASE=docker.io/library/debian:bookworm-slim
+ARG BUILDER=docker.io/library/rust:1.100.1-trixie
+ARG BASE=docker.io/library/debian:trixie-slim
 
 FROM ${BUILDER} AS build
 # "no" builds once, for daily work, instead of twice with a sale in between.

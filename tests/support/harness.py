@@ -90,7 +90,7 @@ def arguments(purpose: str | None, with_image: bool = False) -> argparse.Argumen
     parser.add_argument("holdfast", type=lambda path: Path(path).resolve(), help="path of the program")
     parser.add_argument("--base-port", type=int, default=os.environ.get("HOLDFAST_TEST_PORT", "21000"), help="the first of 100 free ports")
     if with_image:
-        parser.add_argument("--image", default="docker.io/library/debian:bookworm-slim", help="a Debian image for buildah")
+        parser.add_argument("--image", default="docker.io/library/debian:trixie-slim", help="a Debian image for buildah")
     return parser
 
 

@@ -122,7 +122,7 @@ prometheus:
 # The public shop page: nginx behind the Service NAME-shop, which passes on only what buyers need.
 shop:
   enabled: false
-  image: docker.io/library/nginx:1.28
+  image: docker.io/library/nginx:1.30
   replicas: 2
   # The page's settings.json: see docs/shop-page.md.
   settings: {}
