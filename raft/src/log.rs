@@ -212,6 +212,15 @@ impl RaftLogStorage<TypeConfig> for Log {
     }
 }
 
+/// Purges a log that ends before `snapshot`, as it does after a crash between the install of a snapshot and its purge.
+///
+/// openraft's own repair compares log ids, which are ordered by term first. It would keep a shorter log that ends in uncommitted entries of
+/// a higher term, and the next append would then leave a gap.
+pub(crate) fn purge_if_shorter(store: &LogStore, snapshot: &LogId) -> io::Result<()> {
+    let is_shorter = store.bounds().last.is_some_and(|(last, _)| last < snapshot.index());
+    if is_shorter { store.purge(snapshot.index(), to_disk(&LogIdV1::from(snapshot))) } else { Ok(()) }
+}
+
 /// Index of the last entry that the log of a stopped node marks as committed.
 pub(crate) fn committed_in(store: &LogStore) -> io::Result<Option<u64>> {
     Ok(committed_id(store)?.map(|id| id.index))

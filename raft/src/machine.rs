@@ -203,8 +203,8 @@ impl Machine {
     /// Replaces the state with that of a snapshot. Before the state changes, the file is durable and in the list of snapshots, and the
     /// order log has recorded the history that it skips as a gap. After a crash in between, the next start installs the stored file again.
     pub(crate) async fn install(&mut self, meta: &SnapshotMeta, file: SnapshotFile) -> io::Result<()> {
-        // openraft has truncated a log that contradicts the snapshot. The truncation must be durable before the snapshot is listed: a start
-        // that finds the snapshot beside the old log would take the two for corruption.
+        // openraft has truncated a log that has another entry at the snapshot's index. That must be durable before the snapshot is listed:
+        // a start that finds the snapshot beside the old log would take the two for corruption. For a shorter log see `purge_if_shorter`.
         self.replica.log.barrier().await?;
         let file = if self.last.is_some() { snapshot::ensure_memory(&self.replica, file).await? } else { file };
         let (snapshots, orders) = (self.replica.snapshots.clone(), self.replica.orders.clone());

@@ -7,8 +7,9 @@ use holdfast_storage::{DATABASE_HANGS, DataDir, DiskId, Identity, Loaded, LogSto
 
 use crate::alarm::Alarm;
 use crate::blocking::blocking;
+use crate::log::purge_if_shorter;
 use crate::mirror::{SnapshotMetaV1, VoteV1, from_disk};
-use crate::snapshot::read_state;
+use crate::snapshot::{newest, read_state};
 use crate::types::Vote;
 use crate::wire::Confirmed;
 use crate::{Fatal, StartError, threads};
@@ -29,9 +30,17 @@ impl Stores {
             let identity = Self::begin(&data, node)?;
             let (damage, stores) = Self::read_after(&data, || data.suspect_orders())?;
             stores.refuse(&identity, &data)?;
-            Ok((identity, stores.mend(&data, damage)?))
+            let stores = stores.mend(&data, damage)?;
+            stores.finish_install().map_err(|error| StartError::Raft(format!("cannot purge the log up to the snapshot: {error}")))?;
+            Ok((identity, stores))
         });
         opening.await.map_err(|error| StartError::Raft(error.to_string()))?
+    }
+
+    /// Does the purge that follows the install of a snapshot, if a crash has prevented it.
+    fn finish_install(&self) -> std::io::Result<()> {
+        let last = newest(&self.snapshots)?.and_then(|snapshot| snapshot.meta.last_log_id);
+        last.map_or(Ok(()), |last| purge_if_shorter(&self.log, &last))
     }
 
     /// Increments the incarnation, and validates the small metadata files of the directory by reading them.

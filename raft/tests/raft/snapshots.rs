@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 
 use holdfast_inventory::*;
 use holdfast_raft::{SnapshotPolicy, StartError};
+use holdfast_storage::{LogRecord, LogStore};
 
 use crate::harness::{self, Cluster, eventually};
 
@@ -104,6 +105,53 @@ async fn a_follower_that_lags_behind_the_log_gets_a_snapshot() {
     cluster.stop(NodeId(3)).await;
     cluster.try_start(NodeId(3), false).await.unwrap();
     cluster.everyone_has(last).await;
+}
+
+/// Node 3 gets the disk of a node that was killed between listing a received snapshot and purging its log. That log is shorter than the
+/// snapshot, and ends in an uncommitted entry of a higher term.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_with_a_snapshot_over_a_shorter_log_of_a_higher_term_starts_and_catches_up() {
+    let mut cluster = started(3).await;
+    cluster.everyone_has(cluster.create_sku("first").await).await;
+    cluster.stop(NodeId(3)).await;
+    let last = create_skus(&cluster, 0..2 * EVERY + EVERY / 4).await;
+    settled(&cluster, 1, last).await;
+    stop_two(&mut cluster).await;
+    let snapshot = harness::newest_snapshot(&snapshots(&cluster, 1)).unwrap();
+    std::fs::copy(&snapshot, snapshots(&cluster, 3).join(snapshot.file_name().unwrap())).unwrap();
+
+    // A restart begins a higher term, which supplies the entry and the vote.
+    start_two(&mut cluster).await;
+    cluster.everyone_has(cluster.create_sku("of-a-higher-term").await).await;
+    stop_two(&mut cluster).await;
+    {
+        let open = async |id| harness::opened(cluster.dirs[&NodeId(id)].path()).await.log().unwrap();
+        let (from, to) = (open(1).await, open(3).await);
+        let end = |log: &LogStore| log.bounds().last.unwrap().0;
+        let entry = from.read(end(&from), u64::MAX, 0).unwrap().remove(0);
+        to.save_vote(from.vote().unwrap(), Box::new(|saved| saved.unwrap()));
+        to.append(vec![LogRecord { index: end(&to) + 1, ..entry }], Box::new(|saved| saved.unwrap()));
+    }
+
+    start_two(&mut cluster).await;
+    cluster.leader().await;
+    let back = cluster.try_start(NodeId(3), false).await.unwrap();
+    cluster.everyone_has(cluster.create_sku("last").await).await;
+    assert_eq!(*back.node.fatal().borrow(), None);
+    assert_eq!(back.observed.installed.load(Ordering::SeqCst), 1, "it needed a second snapshot");
+    assert_eq!(back.node.inventory().read().unwrap().skus().count() as u64, 2 * EVERY + EVERY / 4 + 3);
+}
+
+async fn stop_two(cluster: &mut Cluster) {
+    for id in [1, 2] {
+        cluster.stop(NodeId(id)).await;
+    }
+}
+
+async fn start_two(cluster: &mut Cluster) {
+    for id in [1, 2] {
+        cluster.try_start(NodeId(id), false).await.unwrap();
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
