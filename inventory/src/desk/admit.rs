@@ -35,7 +35,8 @@ impl<W> Desk<W> {
             self.refuse_early(now, pending, refusal, records);
             return;
         }
-        match self.decide_placement(now, &pending, records) {
+        let placement = self.decide_placement(now, &pending, records);
+        match self.unless_repeated(&mut pending, placement, records) {
             Placement::Refuse(refusal) => self.refuse_early(now, pending, refusal, records),
             // `give_up` looks up the idempotency key first: a retry whose order exists must not get the response "no effect".
             _ if self.is_full_for(&pending) || pending.deadline <= now => self.give_up(now, pending, records),

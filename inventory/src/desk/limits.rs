@@ -33,6 +33,8 @@ pub const MAX_UNREACHED_READ_INDEXES: usize = 4;
 pub const MAX_KNOWN_ROOMS: usize = 32_768;
 /// Divisor for the part of a sliced SKU's pool that a node may sell without first asking the leader for a refill: 8 means one eighth.
 pub const POOL_SHARE: u64 = 8;
+/// A repeated order reserves none of this many last units of a SKU, which is one for each order of the largest call.
+pub const SCARCE_UNITS: u64 = 8_192;
 /// Length of the windows over which the sale rate is measured.
 pub const RATE_WINDOW: Millis = Millis(100);
 /// A node asks for a refill when its slice would run out within this time at the current rate of sales.

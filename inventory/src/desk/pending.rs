@@ -17,8 +17,8 @@ pub(super) struct Pending<W> {
     pub(super) waits_since: Option<MonotonicTime>,
     /// Whether the request waits for a read index rather than for units.
     pub(super) waits_for_read_index: bool,
-    /// Whether the request reserves units. An ordinary order always does. A confirm of an expired hold, a replacement or an order for
-    /// house seats does so only after `apply` has refused it for lack of units in the slice.
+    /// Whether the request reserves units. An ordinary order does, unless it is a known repeat. A confirm of an expired hold, a
+    /// replacement or an order for house seats does so only after `apply` has refused it for lack of units in the slice.
     pub(super) draws: bool,
     /// Extra data if the request is an order in a sale or a presale, or an order for seats.
     pub(super) in_sale: Option<Box<InSale>>,

@@ -3,6 +3,7 @@
 //! An order that would be refused anyway (sale closed, buyer's limit, too many orders) requests no refill. It waits for a read index
 //! that confirms the local state, and is then refused.
 
+use crate::desk::limits::SCARCE_UNITS;
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, Effect, Records};
 use crate::{LogIndex, MonotonicTime, Refusal, SkuId, SkuView, Stamp};
@@ -74,6 +75,25 @@ impl<W> Desk<W> {
             },
             (None, placement) => placement,
         }
+    }
+
+    /// Sends a repeated order to the log without units, and otherwise returns `placement`. A repeat that waited for units or reserved them
+    /// would keep them from the new orders behind it, on every attempt. It still passes the log, so that its response shows the order as
+    /// it is now.
+    ///
+    /// The lookup misses the processor's cache, so it is left out while there are enough units for all.
+    pub(super) fn unless_repeated(&self, pending: &mut Pending<W>, placement: Placement, records: &impl Records) -> Placement {
+        let left = |sku| self.sku_cache.get(sku).map_or(0, |cached| cached.view.available().saturating_sub(cached.provisional));
+        let competes = match placement {
+            Placement::Fits => pending.lines().any(|line| left(line.sku) < SCARCE_UNITS + u64::from(line.units)),
+            Placement::WaitForUnits(_) => true,
+            Placement::WaitForReadIndex(_) | Placement::Refuse(_) => false,
+        };
+        if !competes || recorded(pending, records).is_none() {
+            return placement;
+        }
+        (pending.draws, pending.in_sale) = (false, None);
+        Placement::Fits
     }
 
     /// Carries out a [`Placement`]: adds the request to the next batch, or to the queue of the SKU that it waits for. While this node has

@@ -2,7 +2,7 @@
 
 // A test fails by panicking; helpers outside of test functions are no exception.
 
-use holdfast_inventory::{Command, Millis, Params};
+use holdfast_inventory::{Command, Millis, Params, SkuId};
 
 use crate::bench::{self, Bench};
 
@@ -129,4 +129,30 @@ fn no_refill_is_requested_for_an_order_that_its_limit_or_the_sale_would_refuse()
     bench.pass(5);
     bench.prove();
     assert_eq!(bench.transcript(), "b: refused Closed at 10");
+}
+
+#[test]
+fn repeated_orders_leave_the_last_units_to_the_new_orders_behind_them() {
+    let mut bench = Bench::ready(6, 2);
+    for key in ["a", "b", "c", "d"] {
+        bench.sell_elsewhere(key, 1);
+    }
+    bench.ask_each(["a", "b", "c", "d", "x", "y"]);
+    assert_eq!(bench.desk.provisional(SkuId(0)), 2, "only the new orders reserve units");
+    bench.commit_proposal(0);
+    bench.pass(10);
+    bench.commit_proposal(1);
+    let transcript = bench.transcript();
+    let answers = transcript.lines().filter(|line| line.find(':') == Some(1)).filter_map(|line| line.split(" at ").next());
+    assert_eq!(answers.collect::<Vec<_>>(), ["a: Replayed", "b: Replayed", "c: Replayed", "d: Replayed", "x: accepted", "y: accepted"]);
+}
+
+#[test]
+fn a_repeated_order_waits_for_no_refill() {
+    let mut bench = Bench::ready(100_000, 0);
+    bench.sell_elsewhere("a", 1);
+    bench.grant_elsewhere(99_999);
+    bench.ask("a", 1);
+    bench.commit_proposal(0);
+    assert_eq!(bench.transcript(), "propose session 4 seq 1: a\na: Replayed");
 }
