@@ -79,12 +79,15 @@ async fn one_clock_that_is_a_year_ahead_sets_no_time_at_the_founding_or_after_a_
     cluster.end().await
 }
 
-/// Restarts all nodes two hours ahead, beside a time service that says what the file `said` has.
-async fn boot_ahead(cluster: &mut Cluster, said: &str) -> Result<()> {
-    let (dir, program) = (cluster.dir().display().to_string(), cluster.dir().join("timedatectl"));
+/// Restarts all nodes two hours ahead. `timedatectl` says what the file `said` has, and `systemctl` finds only the unit `active` running.
+async fn boot_ahead(cluster: &mut Cluster, said: &str, active: &str) -> Result<()> {
+    let dir = cluster.dir().display().to_string();
     fs::write(cluster.dir().join("said"), said)?;
-    fs::write(&program, format!("#!/bin/sh\n/bin/cat '{dir}/said'\n"))?;
-    fs::set_permissions(&program, fs::Permissions::from_mode(0o755))?;
+    let is_active = format!("case \"$*\" in is-active*{active}*) exit 0;; *) exit 3;; esac");
+    for (program, script) in [("timedatectl", format!("/bin/cat '{dir}/said'")), ("systemctl", is_active)] {
+        fs::write(cluster.dir().join(program), format!("#!/bin/sh\n{script}\n"))?;
+        fs::set_permissions(cluster.dir().join(program), fs::Permissions::from_mode(0o755))?;
+    }
     cluster.kill_all().await?;
     let how = Start { under: vec!["env".into(), format!("PATH={dir}")], more: vec![format!("--clock-offset-ms={}", 2 * HOUR_MS)] };
     cluster.ids().into_iter().try_for_each(|id| cluster.spawn_as(id, &how))
@@ -100,16 +103,26 @@ async fn cluster_time_does_not_jump_to_clocks_that_their_time_service_has_not_co
         let says_so = async || ask(cluster, 1, &["status"]).await.ok().filter(|said| said.stdout.contains("for their time services"));
         wait::until("a leader that waits", READY_WITHIN, says_so).await
     };
-    boot_ahead(&mut cluster, "NTP=yes\nNTPSynchronized=no\n").await?;
+    boot_ahead(&mut cluster, "NTP=no\nNTPSynchronized=no\n", "ntpsec").await?;
     waiting(&cluster).await?;
     cluster.kill_all().await?;
     cluster.start_all().await?;
     ensure!(hours_ahead(&cluster, "bob").await? == 0, "the wrong clocks have left a trace");
 
-    boot_ahead(&mut cluster, "NTP=yes\nNTPSynchronized=no\n").await?;
+    boot_ahead(&mut cluster, "NTP=yes\nNTPSynchronized=no\n", "chrony").await?;
     waiting(&cluster).await?;
     fs::write(cluster.dir().join("said"), "NTP=yes\nNTPSynchronized=yes\n")?;
     ensure!(hours_ahead(&cluster, "cyd").await? == 2, "the cluster had really stood still for two hours");
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_without_a_time_service_believes_its_clock() -> Result<()> {
+    let turn = Turn::share().await?;
+    let mut cluster = Cluster::start(&turn, crate::options()).await?;
+    operator::create_sku(cluster.admin(1), "mug", 10).await?;
+    boot_ahead(&mut cluster, "NTP=no\nNTPSynchronized=no\n", "cron").await?;
+    ensure!(hours_ahead(&cluster, "ann").await? == 2);
     cluster.end().await
 }
 

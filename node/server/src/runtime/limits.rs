@@ -119,7 +119,7 @@ pub const TIME_SERVICE_WAIT: Duration = Duration::from_mins(2);
 pub const TIME_SERVICE_LOOK: Duration = Duration::from_secs(1);
 /// Interval at which a node that has stopped waiting asks, to end its alarm.
 pub const TIME_SERVICE_LATER_LOOK: Duration = Duration::from_secs(15);
-/// Longest wait for the answer of `timedatectl`.
+/// Longest wait for the answer of `timedatectl` or `systemctl`.
 pub const TIME_SERVICE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Credentials also follow the voters' wall clocks if cluster time is further from them than this.
 pub const CREDENTIAL_SKEW: Millis = Millis(5_000);

@@ -19,6 +19,8 @@ use crate::runtime::{Runtime, limits};
 
 /// systemd-timesyncd has this directory while it runs.
 const TIMESYNCD: &str = "/run/systemd/timesync";
+/// Succeeds if any of these runs. `timedatectl` knows only the services in `ntp-units.d`, where Debian 12 lists neither.
+const IS_OTHER_SERVICE_ACTIVE: [&str; 3] = ["is-active", "ntpsec.service", "openntpd.service"];
 const UNCONFIRMED: &str = "its time service has not synchronized its clock, and it has stopped waiting for that: if the clock is wrong, \
                            sales open and holds end at wrong times. Check `timedatectl`: docs/operating/failures.md#a-clock-is-wrong";
 
@@ -78,18 +80,21 @@ impl Runtime {
     }
 }
 
-/// Whether a time service runs, and has not synchronized the clock. `timedatectl` knows chrony and ntpd too, but needs D-Bus.
+/// Whether a time service runs, and has not synchronized the clock. Both commands need D-Bus.
 async fn is_unsynchronized() -> bool {
-    let mut command = Command::new("timedatectl");
-    command.args(["show", "--property=NTP", "--property=NTPSynchronized"]).stdin(Stdio::null()).kill_on_drop(true);
-    match timeout(limits::TIME_SERVICE_TIMEOUT, command.output()).await {
-        Ok(Ok(shown)) if shown.status.success() => says_unsynchronized(&String::from_utf8_lossy(&shown.stdout)),
-        _ => Path::new(TIMESYNCD).exists() && !Path::new(TIMESYNCD).join("synchronized").exists(),
-    }
+    let Some(shown) = output("timedatectl", &["show", "--property=NTP", "--property=NTPSynchronized"]).await else {
+        return Path::new(TIMESYNCD).exists() && !Path::new(TIMESYNCD).join("synchronized").exists();
+    };
+    let says = |wanted| shown.lines().any(|line| line == wanted);
+    says("NTPSynchronized=no") && (says("NTP=yes") || output("systemctl", &IS_OTHER_SERVICE_ACTIVE).await.is_some())
 }
 
-fn says_unsynchronized(shown: &str) -> bool {
-    ["NTP=yes", "NTPSynchronized=no"].iter().all(|wanted| shown.lines().any(|line| line == *wanted))
+/// What a command prints, if it succeeds in time.
+async fn output(program: &str, args: &[&str]) -> Option<String> {
+    let mut command = Command::new(program);
+    command.args(args).stdin(Stdio::null()).kill_on_drop(true);
+    let ended = timeout(limits::TIME_SERVICE_TIMEOUT, command.output()).await.ok()?.ok()?;
+    ended.status.success().then(|| String::from_utf8_lossy_owned(ended.stdout))
 }
 
 #[cfg(test)]
@@ -130,7 +135,5 @@ mod tests {
             clock.await_synchronization(async || is_unsynchronized).await;
             assert!(began.elapsed().is_zero() && clock.vouched_wall().is_some() && clock.alarm().is_none());
         }
-        let shown = ["NTP=yes\nNTPSynchronized=no\n", "NTP=no\nNTPSynchronized=no\n", "NTP=yes\nNTPSynchronized=yes\n", ""];
-        assert_eq!(shown.map(says_unsynchronized), [true, false, false, false]);
     }
 }
