@@ -9,10 +9,22 @@ use crate::output::{self, or_dash, word};
 /// Prints each time on a line that begins with `label`.
 pub(super) fn note(label: &str, times: &[MovedTime]) {
     for time in times {
-        let presale = time.presale.as_ref().map_or_default(|name| format!("the presale {name} of "));
-        let verb = if is_opening(time) { "opens" } else { "closes" };
-        output::warning(&format!("{label}: {presale}{} {verb} at {} (before: {})", time.sku, time.after, or_dash(time.before)));
+        output::warning(&format!("{label}: {} at {} (before: {})", event(time), time.after, or_dash(time.before)));
     }
+}
+
+/// What happens at a time, such as "tour closes".
+pub(super) fn event(time: &MovedTime) -> String {
+    let presale = time.presale.as_ref().map_or_default(|name| format!("the presale {name} of "));
+    format!("{presale}{} {}", time.sku, if is_opening(time) { "opens" } else { "closes" })
+}
+
+/// The command that sets these times, which belong to one SKU or one presale.
+pub(super) fn command(times: &[MovedTime]) -> String {
+    let name = word(&times[0].sku);
+    let command = times[0].presale.as_ref().map_or_else(|| format!("sku set {name}"), |presale| format!("presale set {name} {presale}"));
+    let flags: Vec<_> = times.iter().map(|time| format!("--{} {}", time.field.replace('_', "-"), time.after)).collect();
+    format!("holdfast {command} {}", flags.join(" "))
 }
 
 /// Warns of the hours that a running pause has overrun.
@@ -42,14 +54,10 @@ pub(super) fn revives(time: &MovedTime, now: Time) -> bool {
 /// After a pause, names the commands that move the hours that it has overrun.
 pub(super) fn offer(overrun: &[MovedTime]) {
     for times in by_sku(overrun) {
-        let name = word(&times[0].sku);
         let unless = if times.iter().any(|time| time.presale.is_some()) { ", unless buyers have joined its line" } else { "" };
         output::warning(&format!("warning: {} has passed during the pause. To give that time back{unless}:", end_of(times)));
         for one in times.chunk_by(|one, next| one.presale == next.presale) {
-            let command =
-                one[0].presale.as_ref().map_or_else(|| format!("sku set {name}"), |presale| format!("presale set {name} {presale}"));
-            let flags: Vec<_> = one.iter().map(|time| format!("--{} {}", time.field.replace('_', "-"), time.after)).collect();
-            output::warning(&format!("  holdfast {command} {}", flags.join(" ")));
+            output::warning(&format!("  {}", command(one)));
         }
     }
 }

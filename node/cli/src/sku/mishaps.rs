@@ -5,7 +5,7 @@ use holdfast_client::Client;
 use holdfast_client::api::{LineOrder, Postpone, SaleState, SkuInfo, Time};
 use holdfast_inventory::Level;
 
-use super::{hours, open, show};
+use super::{daylight, hours, open, show};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::level::warn_below;
@@ -96,6 +96,7 @@ impl PostponeArgs {
         let sku = client.postpone_sku(&self.sku, &asked).await.map_err(Failure::of_newer_call)?;
         show(&sku, self.endpoints.json)?;
         hours::note(if self.dry_run { "would move" } else { "moved" }, &sku.moved);
+        daylight::warn(&sku.moved, self.to);
         warn_below(client, Level::POSTPONING_SPARES_PAST, "a sale that has opened is put off from its old opening").await;
         note_line(client, &sku).await;
         if sku.stopped {

@@ -5,6 +5,7 @@ mod audit;
 mod audits;
 mod block;
 mod create;
+mod daylight;
 pub(crate) mod hazards;
 mod hours;
 pub(crate) mod import;
