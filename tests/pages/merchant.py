@@ -171,6 +171,7 @@ def another_browser_finishes_an_incomplete_sale_and_deletes_it(stage: Stage) -> 
     says(page, "This SKU exists already in half")
     stage.look(page, "merchant-add")
     enter(page, {"Sizes or ticket kinds": "S, 1\nM, 2"})
+    says(page, "1 item with 2 units. 1 line left out.")
     act(page, "Add the items")
     says(page, "This is a draft")
     assert under(stage, "half") == [("half-s", "S", 1), ("half-m", "M", 2)]

@@ -2,10 +2,11 @@
 """After a bad night, staff honour expired orders, list refunds, count stock, and read of an outage. Needs chromium and axe-core."""
 
 import time
+from datetime import datetime, timedelta
 from typing import Any
 
 from harness import NODES, call, http, until
-from office import act, console, enter, exported, follow, heads, says, tick, visit
+from office import act, console, enter, exported, follow, heads, says, sign_in, tick, visit
 from playwright.sync_api import Route, expect
 from stage import Stage, staged
 from trade import key_of, merchant, sell
@@ -122,13 +123,19 @@ def the_overview_and_status_report_an_outage(stage: Stage) -> None:
     time.sleep(13)
     stage.revive(*NODES)
     until("the report", lambda: "last_outage" in stage.call("GET", "/v1/cluster/health"))
-    sentence = stage.call("GET", "/v1/cluster/health")["last_outage"]["sentence"]
-    assert sentence in stage.run("status")
-    page = console(stage, "", stage.operator_key)
+    outage = stage.call("GET", "/v1/cluster/health")["last_outage"]
+    assert outage["sentence"] in stage.run("status")
+    before, after = outage["sentence"].split(outage["ended_at"])
+    in_tokyo = datetime.fromisoformat(outage["ended_at"]) + timedelta(hours=9)
+    page = stage.page(zone="Asia/Tokyo")
+    page.goto(f"{stage.url(1, 'admin')}/console")
+    sign_in(page, stage.operator_key)
+    heads(page, "Sales")
     for view in ("cluster", "sales"):
         visit(page, view)
         heads(page, view.title())
-        says(page, f"Last outage: {sentence}.")
+        says(page, f"Last outage: {before}{in_tokyo.day} ")
+        says(page, f"{in_tokyo:%Y, %H:%M:%S} UTC+9{after}.")
     stage.look(page, "owed-outage")
 
 

@@ -113,7 +113,7 @@ def files_in_any_encoding(stage: Stage) -> None:
     says(page, "choose the “Column of the units”")
     enter(page, {"Column of the SKUs": "Code", "Column of the titles": "Ware", "Column of the units": "Zahl"})
     enter(page, {"Decimal mark": "Comma: 1.000 is a thousand"})
-    says(page, "its encoding is uncertain")
+    says(page, "It was read as windows-1251, which is a guess")
     enter(page, {"Encoding": "Cyrillic: windows-1251"})
     says(page, "1 item with 1,200 units")
     expect(titles).to_have_text(["Шарф"])
@@ -188,15 +188,18 @@ def files_that_are_too_large_go_to_the_command_line(stage: Stage) -> None:
 def only_wrong_lines_that_were_shown_are_left_out(stage: Stage) -> None:
     page = console(stage, "new")
     tick(page, "Separate items")
-    give_file(page, b"SKU,Stock\ngood,1\nbad,x\ndemo,5\n")
+    give_file(page, b"SKU,Stock\ngood,1\nbad,x\ndemo,5\nnewer,20\n")
+    says(page, "2 items with 21 units. 2 wrong lines.")
+    says(page, "This SKU exists already, and is not changed.")
     tick(page, "Leave out the wrong lines")
     tick(page, "At once")
+    stage.call("POST", "/v1/skus", {"sku": "newer", "stock": 7})
     act(page, "Create the items")
-    says(page, "The preview shows 2 wrong lines")
+    says(page, "The preview shows 3 wrong lines")
     tick(page, "Leave out the wrong lines")
     act(page, "Create the items")
     heads(page, "Sales")
-    assert {sku["sku"]: sku["stock"] for sku in stage.call("GET", "/v1/skus")["skus"]} == {"demo": 10000, "good": 1}
+    assert {sku["sku"]: sku["stock"] for sku in stage.call("GET", "/v1/skus")["skus"]} == {"demo": 10000, "good": 1, "newer": 7}
 
 
 def a_late_answer_never_stands_for_a_newer_list(stage: Stage) -> None:

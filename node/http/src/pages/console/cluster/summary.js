@@ -3,7 +3,7 @@
 import { find, h, patch, say } from "../ui/dom.js";
 import { link, notice } from "../ui/parts.js";
 import { counted } from "../ui/words.js";
-import { clock } from "../ui/zones.js";
+import { clock, moment } from "../ui/zones.js";
 import { sells } from "./nodes.js";
 import { live } from "./watch.js";
 
@@ -59,6 +59,9 @@ export function drawLost(detail) {
 export function outageNotice() {
   const outage = live.overview?.health.last_outage;
   if (!outage) return undefined;
-  const text = h("p", { id: "outage" }, h("b", {}, "Last outage:"), ` ${outage.sentence}.`);
+  // The node writes its times in UTC.
+  const times = [outage.ended_at, ...outage.missed.map(({ at }) => at)];
+  const sentence = times.reduce((text, time) => text.replaceAll(time, moment(time, true, true)), outage.sentence);
+  const text = h("p", { id: "outage" }, h("b", {}, "Last outage:"), ` ${sentence}.`);
   return notice(outage.missed_count > 0 ? "warn" : "info", text);
 }

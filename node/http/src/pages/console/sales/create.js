@@ -32,8 +32,8 @@ const itemOf = ({ sku, title = "", stock }) => [sku, title, stock ?? null];
 /** @param {Plan} plan */
 export const start = (plan) => go(jobAddress(startJob(plan), plan));
 
-/** Marks the entries whose names are taken. @param {string} [sale] that they are for */
-const comparing = (sale) => async (/** @type {Entry[]} */ entries) => {
+/** Marks the entries whose names are taken. @param {Entry[]} entries @param {string} [sale] that they are for */
+async function compare(entries, sale) {
   const present = await existing(entries.map(({ sku }) => sku));
   for (const entry of entries) {
     const found = present.get(entry.sku);
@@ -46,7 +46,7 @@ const comparing = (sale) => async (/** @type {Entry[]} */ entries) => {
       });
     else if (entry.sku === sale) Object.assign(entry, { action: "wrong", note: "This is the SKU of the sale itself." });
   }
-};
+}
 
 /** The title and the SKU of a new sale. The SKU follows the title until it is edited. */
 export function nameFields() {
@@ -93,7 +93,7 @@ export function createView() {
   const hold = holdField(undefined, true);
   const skuOfSale = () => (isSale() ? name.text().normalize() : "");
   const seating = seatingFields(skuOfSale, true);
-  const items = itemsInput(() => ({ prefix: skuOfSale(), mayLackUnits: isSeated() || (isSale() && capacity.text() !== "") }));
+  const items = itemsInput(() => ({ prefix: skuOfSale(), mayLackUnits: isSeated() || (isSale() && capacity.text() !== "") }), compare);
   const itemsCard = card("Items", items.element);
   const schedule = scheduleFields({ opens_at: DRAFT });
   const names = pair(title, name);
@@ -123,11 +123,11 @@ export function createView() {
     if (isSeated() && seating.hasFile()) return createFromPlanFile();
     const sale = await readName();
     const seats = isSeated() ? await seating.readPlan() : { stock: capacity.read() ?? undefined };
-    const entries = await items.read((all) => {
-      if (all.length > MAX_SALE_SKUS)
-        throw new Wrong(`A sale can have ${MAX_SALE_SKUS} items, not ${number(all.length)}. Choose “Separate items”, or split the list.`);
-      return comparing(sale)(all);
-    });
+    const entries = await items.read();
+    if (entries.length > MAX_SALE_SKUS)
+      throw new Wrong(
+        `A sale can have ${MAX_SALE_SKUS} items, not ${number(entries.length)}. Choose “Separate items”, or split the list.`,
+      );
     if (entries.length === 0) throw new Wrong("The list has no item to create.");
     if (sale !== skuOfSale()) throw new Wrong(CHANGED);
     const creates = { title: title.text(), per_buyer_limit: limit.read(), ...seats };
@@ -136,7 +136,7 @@ export function createView() {
   }
 
   async function createSeparately() {
-    const entries = await items.read(comparing());
+    const entries = await items.read();
     if (entries.length === 0) throw new Wrong("The list has no item to create.");
     const shared = { per_buyer_limit: limit.read(), hold_ttl_ms: hold.read() ?? undefined, ...schedule.read() };
     start({ label: counted(entries.length, "item"), shared, items: entries.map(itemOf) });
@@ -173,7 +173,7 @@ export async function addTab(row, sale) {
   const whole = await wholeSale(sale);
   const lacksSeats = isBesideSeats(whole, sale.sku);
   const seatless = lacksSeats && notice("warn", h("p", {}, `New items get no seats, so each needs its units. ${aboutPrices(whole)}`));
-  const items = itemsInput(() => ({ prefix: sale.sku, mayLackUnits: !isLimitless(sale) && !lacksSeats }));
+  const items = itemsInput(() => ({ prefix: sale.sku, mayLackUnits: !isLimitless(sale) && !lacksSeats }), compare);
   const hold = holdField(present.find(({ kind }) => !kind)?.hold_ttl_ms, true);
   const most = row.line ? MAX_LINE_SKUS : MAX_SALE_SKUS;
   const effect = isIncomplete(sale)
@@ -185,7 +185,7 @@ export async function addTab(row, sale) {
     [card("Add items", effect && notice("info", h("p", {}, effect)), seatless, items.element, pair(hold))],
     async () => {
       const shared = { hold_ttl_ms: hold.read() ?? undefined };
-      const entries = await items.read(comparing(sale.sku));
+      const entries = await items.read();
       if (present.length + entries.length > most) throw new Wrong(`This sale can have ${most} items, and has ${present.length}.`);
       if (entries.length === 0 && !(isIncomplete(sale) && present.length > 0)) throw new Wrong("The list has no item to create.");
       const schedule = isIncomplete(sale) ? { opens_at: DRAFT } : undefined;

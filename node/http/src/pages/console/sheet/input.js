@@ -81,8 +81,16 @@ const OPTIONS = {
   },
 };
 
-/** @param {() => {prefix: string, mayLackUnits: boolean}} context what the rest of the form says */
-export function itemsInput(context) {
+/** @param {Entry[]} entries @param {Entry["action"]} action */
+const having = (entries, action) => entries.filter((entry) => entry.action === action);
+
+/**
+ * @param {() => {prefix: string, mayLackUnits: boolean}} context what the rest of the form says
+ * @param {(entries: Entry[], sale?: string) => Promise<void>} compare marks those that the cluster has already
+ */
+export function itemsInput(context, compare) {
+  /** The entries of each answer, as last compared with the cluster. @type {WeakMap<ItemsPreview, Entry[]>} */
+  const compared = new WeakMap();
   const typed = field(
     "Sizes or ticket kinds",
     h("textarea", { rows: 6, spellcheck: "false", placeholder: "EU 41, 80\nEU 42, 120\nEU 43, 100" }),
@@ -97,6 +105,7 @@ export function itemsInput(context) {
     options: OPTIONS,
     given: () => [`--prefix=${context().prefix}`, ...(context().mayLackUnits ? ["--units-optional"] : [])],
     typed: () => typed.control.value,
+    prepare,
     notes: ({ entries }) => entries.map(({ note }) => note),
     draw,
   });
@@ -105,10 +114,18 @@ export function itemsInput(context) {
   let wrongShown = "";
   typed.control.oninput = list.follow;
 
-  /** @param {ItemsPreview | undefined} read */
-  function draw(read) {
+  /** @param {ItemsPreview} answer */
+  async function prepare(answer) {
+    const entries = structuredClone(answer.entries);
+    await compare(having(entries, "new"), context().prefix || undefined);
+    compared.set(answer, entries);
+  }
+
+  /** @param {ItemsPreview | undefined} answer */
+  function draw(answer) {
+    const read = answer && { ...answer, entries: compared.get(answer) ?? [] };
     typed.element.hidden = list.hasFile();
-    const wrong = read?.entries.filter(({ action }) => action === "wrong") ?? [];
+    const wrong = having(read?.entries ?? [], "wrong");
     const lines = JSON.stringify(wrong.map(({ line, note }) => [line, note]));
     // Nobody has agreed to leave out other lines.
     if (lines !== wrongShown) leavesOut.control.checked = false;
@@ -117,23 +134,22 @@ export function itemsInput(context) {
     shown.draw(read);
   }
 
-  /**
-   * The items to create. Throws a `Wrong` unless the list is as the preview shows it, and right.
-   * @param {(entries: Entry[]) => Promise<void>} compare marks those that the cluster has already
-   */
-  async function read(compare) {
+  /** The items to create. Throws a `Wrong` unless the list is as the preview shows it, and right. */
+  async function read() {
     const { read: answer, wasShown, isUnchanged } = await list.read();
     if (!answer) throw typed.wrong("Enter at least one, or choose a file.");
-    const entries = structuredClone(answer.entries);
-    const having = (/** @type {Entry["action"]} */ action) => entries.filter((entry) => entry.action === action);
-    await compare(having("new"));
+    const seen = JSON.stringify(compared.get(answer));
+    // Somebody may have created an item since the preview.
+    await prepare(answer);
     if (!isUnchanged()) throw new Wrong(CHANGED);
-    draw({ ...answer, entries });
-    if (having("wrong").length > 0 && !leavesOut.control.checked)
-      throw new Wrong(`The preview shows ${counted(having("wrong").length, "wrong line")}. Nothing was created.`);
+    draw(answer);
+    const entries = compared.get(answer) ?? [];
+    const wrong = having(entries, "wrong").length;
+    if (wrong > 0 && !leavesOut.control.checked) throw new Wrong(`The preview shows ${counted(wrong, "wrong line")}. Nothing was created.`);
+    if (seen !== JSON.stringify(entries)) throw new Wrong("The items that exist have changed. Check the preview, and try again.");
     // Only a typed list that leaves no doubt needs no second look.
-    if (!wasShown && (list.hasFile() || answer.entries.some(({ note }) => note))) throw new Wrong(NOT_READY);
-    return having("new");
+    if (!wasShown && (list.hasFile() || entries.some(({ note }) => note))) throw new Wrong(NOT_READY);
+    return having(entries, "new");
   }
 
   const parts = [typed.element, list.picker.element, list.fileLine, list.options, list.status, shown.element, leavesOut.element];

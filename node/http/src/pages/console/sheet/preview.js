@@ -60,7 +60,7 @@ function method(read) {
     lacksHeadings(read) ? "The list has no headings." : `The units are from ${name(stock_column)}.`,
     !sku_column && " The SKUs are made from the titles.",
     unread.length > 0 && ` Not read: ${unread.slice(0, MOST_UNREAD_NAMED).map(name).join(", ")}${more}.`,
-    guessed_encoding && " The encoding is a guess: if a name looks wrong, choose another.",
+    guessed_encoding && ` It was read as ${guessed_encoding}, which is a guess: if a name looks wrong, choose another encoding.`,
   ];
 }
 

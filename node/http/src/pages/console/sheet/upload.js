@@ -18,6 +18,7 @@ import { lacksHeadings, optionFields } from "./options.js";
  * @property {Record<string, Option<R>>} options
  * @property {(chosen: string[]) => string[]} given the options that the rest of the form gives
  * @property {() => string} [typed] what is read without a file
+ * @property {(read: R) => Promise<void>} [prepare] asks the cluster what else the preview needs
  * @property {(read: R) => string[]} notes
  * @property {(read: R | undefined) => void} draw
  * @property {() => void} [forget] what was chosen for another table
@@ -136,7 +137,7 @@ export function upload(kind) {
 }
 
 /** @template {Reading} R @param {Kind<R>} kind @param {Input} input @returns {Promise<{read?: R, failure?: string}>} */
-async function ask({ path, command, options: known }, { source, options }) {
+async function ask({ path, command, options: known, prepare }, { source, options }) {
   const blob = new Blob([source]);
   if (blob.size > MAX_UPLOAD_BYTES)
     return { failure: `This is more than ${MAX_UPLOAD_BYTES >> 20} MiB. Import it on the command line, with \`holdfast ${command}\`.` };
@@ -145,7 +146,9 @@ async function ask({ path, command, options: known }, { source, options }) {
   if (NO_TABLE.test(atob(file.slice(0, 16))))
     return { failure: "This is an image or a PDF, not a sheet or a plan that can be read. Remove it, and choose a CSV or Excel file." };
   try {
-    return { read: await insist(() => call(path, { method: "POST", body: { file, options }, within: UPLOAD_WITHIN_MS })) };
+    const read = await insist(() => call(path, { method: "POST", body: { file, options }, within: UPLOAD_WITHIN_MS }));
+    await prepare?.(read);
+    return { read };
   } catch (error) {
     if (!isFailure(error)) throw error;
     const [, name, advice] = error.message.match(/ for '--([a-z-]+) .*?': (.*)"/) ?? [];
