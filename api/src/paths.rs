@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
 /// Create and list SKUs.
 pub const SKUS: &str = "/v1/skus";
 /// Read, patch and remove a SKU.
@@ -191,32 +193,13 @@ pub fn fill(pattern: &str, value: &str) -> String {
 
 /// `value` as one segment of a path or one value of a query: percent-encodes everything except unreserved characters.
 pub fn encode(value: &str) -> String {
-    const HEX: &[u8; 16] = b"0123456789ABCDEF";
-    let mut out = String::with_capacity(value.len());
-    for byte in value.bytes() {
-        if byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'.' | b'_' | b'~') {
-            out.push(char::from(byte));
-        } else {
-            out.push('%');
-            out.push(char::from(HEX[usize::from(byte >> 4)]));
-            out.push(char::from(HEX[usize::from(byte & 15)]));
-        }
-    }
-    out
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(value, RESERVED).to_string()
 }
 
-/// The text of one segment of a path: the inverse of [`encode`]. `None` if its percent-encoding is not that of a text.
+/// The text of one segment of a path: the inverse of [`encode`]. `None` if the decoded bytes are not UTF-8.
 pub fn decode(segment: &str) -> Option<Cow<'_, str>> {
-    if !segment.contains('%') {
-        return Some(Cow::Borrowed(segment));
-    }
-    let mut bytes = Vec::with_capacity(segment.len());
-    let mut rest = segment.bytes();
-    let digit = |byte: Option<u8>| char::from(byte?).to_digit(16).and_then(|digit| u8::try_from(digit).ok());
-    while let Some(byte) = rest.next() {
-        bytes.push(if byte == b'%' { digit(rest.next())? << 4 | digit(rest.next())? } else { byte });
-    }
-    String::from_utf8(bytes).ok().map(Cow::Owned)
+    percent_decode_str(segment).decode_utf8().ok()
 }
 
 #[cfg(test)]
@@ -234,9 +217,10 @@ mod tests {
         for text in ["tee-m", "BLK/42 EU", "Größe #5 (100%)", "a%2Fb", "+"] {
             assert_eq!(decode(&encode(text)).as_deref(), Some(text));
         }
-        for bad in ["%", "%2", "%zz", "%ff", "%+1"] {
-            assert_eq!(decode(bad), None, "{bad}");
+        for no_escape in ["%", "%2", "%zz", "%+1"] {
+            assert_eq!(decode(no_escape).as_deref(), Some(no_escape));
         }
+        assert_eq!(decode("%ff"), None);
     }
 
     #[test]

@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 use std::io::{self, Write};
 
+use holdfast_client::bench::report::Table;
 use holdfast_node_process::systemd::{self, Level};
 use holdfast_node_process::terminal;
 use serde::Serialize;
@@ -53,14 +54,24 @@ pub fn table<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> Result<()
 
 /// The lines that [`table`] writes.
 pub(crate) fn table_lines<const N: usize>(head: [&str; N], rows: &[[String; N]]) -> Vec<String> {
-    let head = head.map(String::from);
-    let width = |column: usize| rows.iter().chain([&head]).map(|row| terminal::one_line(&row[column]).chars().count()).max().unwrap_or(0);
-    let widths: Vec<usize> = (0..N).map(width).collect();
-    let aligned = |row: &[String; N]| {
+    aligned(&head, rows)
+}
+
+/// Writes a table of a benchmark below an empty line.
+pub(crate) fn figures(table: &Table) -> Result<(), Failure> {
+    line(&format!("\n{}", aligned(&table.head, &table.rows).join("\n")))
+}
+
+fn aligned(head: &[&str], rows: &[impl AsRef<[String]>]) -> Vec<String> {
+    let head: Vec<String> = head.iter().copied().map(String::from).collect();
+    let rows = || [&head[..]].into_iter().chain(rows.iter().map(AsRef::as_ref));
+    let width = |column: usize| rows().map(|row| terminal::one_line(&row[column]).chars().count()).max().unwrap_or(0);
+    let widths: Vec<usize> = (0..head.len()).map(width).collect();
+    let line = |row: &[String]| {
         let cells: Vec<String> = row.iter().zip(&widths).map(|(cell, width)| format!("{:width$}", terminal::one_line(cell))).collect();
         cells.join("  ").trim_end().to_owned()
     };
-    [&head].into_iter().chain(rows).map(aligned).collect()
+    rows().map(line).collect()
 }
 
 /// Like [`table_lines`], without the last column if no row has anything in it.

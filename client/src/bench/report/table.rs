@@ -178,30 +178,3 @@ fn yes_no(yes: bool) -> String {
 pub(super) fn dash() -> String {
     "-".to_owned()
 }
-
-impl fmt::Display for Table {
-    /// Makes columns as wide as their widest cell. No line end after the last row.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let head: Vec<String> = self.head.iter().map(|name| (*name).to_owned()).collect();
-        let rows: Vec<&Vec<String>> = std::iter::once(&head).chain(&self.rows).collect();
-        let widths: Vec<usize> =
-            (0..head.len()).map(|column| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0)).collect();
-        for (number, row) in rows.into_iter().enumerate() {
-            let cells: Vec<String> = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:width$}")).collect();
-            let line = cells.join("  ");
-            write!(f, "{}{}", if number > 0 { "\n" } else { "" }, line.trim_end())?;
-        }
-        Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn columns_are_as_wide_as_their_widest_cell() {
-        let table = Table { head: vec!["A", "LONG"], rows: vec![vec!["wide".into(), "1".into()], vec!["x".into(), "2".into()]] };
-        assert_eq!(table.to_string(), "A     LONG\nwide  1\nx     2");
-    }
-}

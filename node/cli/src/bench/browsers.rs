@@ -118,7 +118,7 @@ pub(super) fn report(rehearsal: &Rehearsal, json: bool) -> Result<(), Failure> {
     if json {
         output::json(rehearsal)?;
     } else {
-        rehearsal.tables().iter().try_for_each(|table| output::line(&format!("\n{table}")))?;
+        rehearsal.tables().iter().try_for_each(output::figures)?;
         let stopped = rehearsal.interrupted.then_some("the run was stopped early");
         rehearsal.notes.iter().map(String::as_str).chain(stopped).try_for_each(|note| output::line(&format!("note: {note}")))?;
     }

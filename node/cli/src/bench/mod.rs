@@ -282,7 +282,7 @@ fn show(report: &Report, tables: &[(&str, Table)]) -> Result<(), Failure> {
         output::line(&format!("plateau: {:.0} orders/s{at}", plateau.per_second))?;
     }
     for (_, table) in tables {
-        output::line(&format!("\n{table}"))?;
+        output::figures(table)?;
     }
     if let Some(check) = &report.check {
         let (calls, orders) = (check.calls, check.orders);

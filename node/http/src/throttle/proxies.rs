@@ -5,48 +5,33 @@
 
 use std::net::{IpAddr, Ipv6Addr};
 
+use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
 /// An address or a network, such as `10.0.0.7` or `10.0.0.0/24`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
-pub struct Network {
-    address: IpAddr,
-    prefix: u32,
-}
-
-impl Network {
-    fn contains(self, address: IpAddr) -> bool {
-        match (self.address, address) {
-            (IpAddr::V4(own), IpAddr::V4(other)) => (own.to_bits() ^ other.to_bits()).leading_zeros() >= self.prefix,
-            (IpAddr::V6(own), IpAddr::V6(other)) => (own.to_bits() ^ other.to_bits()).leading_zeros() >= self.prefix,
-            _ => false,
-        }
-    }
-}
+pub struct Network(IpNet);
 
 impl TryFrom<String> for Network {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
-        let wrong = || format!("{text:?} is neither an address nor a network such as \"10.0.0.0/24\"");
-        let (address, prefix) = text.split_once('/').map_or((text.as_str(), None), |(address, prefix)| (address, Some(prefix)));
-        let address = address.parse::<IpAddr>().map_err(|_| wrong())?.to_canonical();
-        let bits = if address.is_ipv4() { 32 } else { 128 };
-        let prefix = prefix.map_or(Ok(bits), str::parse).ok().filter(|prefix| *prefix <= bits).ok_or_else(wrong)?;
-        Ok(Self { address, prefix })
+        let network = text.parse().ok().or_else(|| text.parse::<IpAddr>().ok().map(|address| address.to_canonical().into()));
+        let network = network.and_then(|network: IpNet| IpNet::new(network.addr().to_canonical(), network.prefix_len()).ok());
+        network.map(Self).ok_or_else(|| format!("{text:?} is neither an address nor a network such as \"10.0.0.0/24\""))
     }
 }
 
 impl From<Network> for String {
     fn from(network: Network) -> Self {
-        format!("{}/{}", network.address, network.prefix)
+        network.0.to_string()
     }
 }
 
 /// Whether `address` belongs to a trusted proxy.
 pub(crate) fn is_trusted(trusted: &[Network], address: IpAddr) -> bool {
-    trusted.iter().any(|network| network.contains(address.to_canonical()))
+    trusted.iter().any(|network| network.0.contains(&address.to_canonical()))
 }
 
 /// Finds the client address to rate-limit, from `peer` and the values of `X-Forwarded-For`. An IPv6 address is cut to its /64 prefix,

@@ -18,9 +18,10 @@ pub(super) const MARK: char = '\u{feff}';
 /// A byte order mark before UTF-8 stays in the text, because earlier releases read it as part of a secret, and all nodes must agree.
 pub(super) fn read(file: &Path) -> io::Result<String> {
     let bytes = bounded_file::read(file, MAX_SMALL_FILE_BYTES).map_err(|error| explained(file, error))?;
+    let damaged = |_| invalid("it is damaged UTF-16: save the file as UTF-8".into());
     match &bytes[..] {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
+        [0xff, 0xfe, rest @ ..] => String::from_utf16le(rest).map_err(damaged),
+        [0xfe, 0xff, rest @ ..] => String::from_utf16be(rest).map_err(damaged),
         _ => String::from_utf8(bytes).map_err(|error| {
             let good = &error.as_bytes()[..error.utf8_error().valid_up_to()];
             let line = String::from_utf8_lossy(good).matches('\n').count() + 1;
@@ -35,12 +36,6 @@ pub(super) fn read_lines(file: &Path) -> io::Result<String> {
     let text = text.strip_prefix(MARK).unwrap_or(&text);
     // Old editors end lines with a carriage return alone.
     Ok(if text.contains('\n') { text.to_owned() } else { text.replace('\r', "\n") })
-}
-
-fn utf16(bytes: &[u8], read: fn([u8; 2]) -> u16) -> io::Result<String> {
-    let (pairs, rest) = bytes.as_chunks::<2>();
-    let text: Result<String, _> = char::decode_utf16(pairs.iter().map(|pair| read(*pair))).collect();
-    text.ok().filter(|_| rest.is_empty()).ok_or_else(|| invalid("it is damaged UTF-16: save the file as UTF-8".into()))
 }
 
 fn invalid(reason: String) -> io::Error {
