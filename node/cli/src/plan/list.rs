@@ -1,7 +1,7 @@
 //! Finds runs of adjacent seats in a sheet with one seat per line. Such a sheet marks no aisles, so adjacency follows from the seat
 //! numbers.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use super::limits::MAX_FILE_SEATS;
 use super::ranges::{self, numbered};
@@ -45,10 +45,16 @@ impl SeatList {
             if is_unordered(&seats) {
                 seats.sort_by_cached_key(|listed| rank(&listed.seat.name).map(|(prefix, number)| (prefix.to_owned(), number)));
             }
-            let step = step(&seats);
-            let (mut seats, mut run) = (seats.into_iter().peekable(), Vec::new());
-            while let Some(listed) = seats.next() {
-                let goes_on = seats.peek().is_some_and(|next| next.category == listed.category && are_neighbours(&listed, next, step));
+            let mut joins = joins(&seats);
+            if !draft.joins_sides
+                && let [at, ..] = part_sides(&seats, &mut joins)[..]
+            {
+                let [one, next] = [at, at + 1].map(|at| &seats[at].seat.name);
+                draft.note(format!("{row}-{one} and {row}-{next} may lie on opposite sides of their row, so they are not side by side."));
+            }
+            let (mut seats, mut run) = (seats.into_iter().zip(joins).peekable(), Vec::new());
+            while let Some((listed, is_joined)) = seats.next() {
+                let goes_on = is_joined && seats.peek().is_some_and(|(next, _)| next.category == listed.category);
                 run.push(listed.seat);
                 if !goes_on {
                     draft.add(&row, &listed.category, std::mem::take(&mut run))?;
@@ -72,10 +78,32 @@ fn gap(one: &Listed, other: &Listed) -> Option<u32> {
     (prefix == other_prefix).then(|| number.abs_diff(other_number))
 }
 
-/// Whether two seats are adjacent: their numbers differ by the row's `step`, or by 1. A difference of 1 counts even if `step` is 2, because
-/// a row may be numbered `5 3 1 2 4 6`.
-fn are_neighbours(one: &Listed, other: &Listed, step: u32) -> bool {
-    gap(one, other).is_some_and(|gap| gap == 1 || gap == step)
+/// For each seat, whether its number differs from the next one's by the row's [`step`], or by 1.
+fn joins(seats: &[Listed]) -> Vec<bool> {
+    let step = step(seats);
+    seats.windows(2).map(|pair| gap(&pair[0], &pair[1]).is_some_and(|gap| gap == 1 || gap == step)).chain([false]).collect()
+}
+
+/// Clears the `joins` between an odd and an even seat that may lie on opposite sides of the row, and returns their positions.
+///
+/// Many halls have odd seats on the left and even ones on the right. A file lists them by section, so `6 8` may be followed by `9 11`.
+/// The sides meet only in the middle, as in `3 1 2 4` and `1 3 5 6 4 2`.
+fn part_sides(seats: &[Listed], joins: &mut [bool]) -> Vec<usize> {
+    let number = |at: usize| numbered(&seats.get(at)?.seat.name).map(|(prefix, number, _)| (prefix, number));
+    let (all, is_by_twos): (HashSet<_>, _) = ((0..seats.len()).filter_map(number).collect(), step(seats) == 2);
+    // These take the position of a seat, and describe it together with the next one.
+    let lower = |at: usize, by: u32| number(at).min(number(at + 1)).filter(|_| gap(&seats[at], &seats[at + 1]) == Some(by));
+    let is_side = |at: usize| lower(at, 2).is_some_and(|(prefix, low)| is_by_twos || all.contains(&(prefix, low + 1)));
+    let is_plain = |at: usize| lower(at, 1).is_some() && !is_side(at + 1) && !at.checked_sub(1).is_some_and(is_side);
+    let is_in_block = |at: usize| is_plain(at) && (!is_by_twos || is_plain(at + 1) || at.checked_sub(1).is_some_and(is_plain));
+    let are_first =
+        |one: usize, other: usize| number(one).zip(number(other)).is_some_and(|((_, a), (_, b))| a.min(b) % 100 == 1 && a.abs_diff(b) == 1);
+    let is_middle = |at: usize| are_first(at, at + 1) || are_first(0, seats.len() - 1);
+    let parted: Vec<usize> = (0..seats.len()).filter(|at| lower(*at, 1).is_some() && !is_in_block(*at) && !is_middle(*at)).collect();
+    for at in &parted {
+        joins[*at] = false;
+    }
+    parted
 }
 
 /// The difference between adjacent seat numbers: 2 in a row of only odd or even numbers, otherwise 1.

@@ -87,6 +87,8 @@ pub(super) struct Draft {
     pub(super) ranking: Ranking,
     /// Whether to parse as releases before 0.5.0 did, including their mistakes, to recognize the plans that they imported.
     pub(super) is_as_released: bool,
+    /// Whether to join odd and even seats from opposite sides of a row, as releases before 0.9.0 did, to recognize their plans.
+    pub(super) joins_sides: bool,
     /// Each category or status given with `--off-sale`, and whether it has been found in the file.
     off_sale: Vec<(String, bool)>,
     pub(super) blocked: Blocked,

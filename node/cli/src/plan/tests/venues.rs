@@ -22,6 +22,13 @@ fn seats_on_lines_of_their_own_are_side_by_side_where_their_numbers_follow_each_
         ("1 2 3 5 6", "1 2 3|5 6"),
         ("5 3 1 2 4 6", "5 3 1 2 4 6"),
         ("1 3 5 2 4 6", "1 3 5|2 4 6"),
+        ("1 3 5 6 4 2", "1 3 5 6 4 2"),
+        ("1 3 5 7 2 4 6 8 9 11 13 10 12 14", "1 3 5 7|2 4 6 8|9 11 13|10 12 14"),
+        ("7 5 3 1 2 4 6 8 9 10", "7 5 3 1 2 4 6 8|9|10"),
+        ("13 11 9 10 12 14", "13 11 9|10 12 14"),
+        ("1 3 2 4 5 7 6 8", "1 3|2 4|5 7|6 8"),
+        ("1 2 3 4 5 6 7 9 8 10", "1 2 3 4 5 6|7|9|8|10"),
+        ("9 7 5 3 1 104 105 106 2 4 6 8", "9 7 5 3 1|104 105 106|2 4 6 8"),
         ("10 11 7 8 9", "7 8 9 10 11"),
         ("4 1 5 2 6 3", "1 2 3 4 5 6"),
         ("A C D F", "A|C D|F"),
@@ -102,6 +109,17 @@ fn an_import_that_left_sold_seats_out_can_be_repeated() {
     let repeated = file.as_imported(manifest, &now, &[&before.categories[0].id]).unwrap();
     assert_eq!((&repeated.categories[0].id, repeated.categories[0].blocked.len()), (&before.categories[0].id, 0));
     assert!(file.as_imported(manifest, &now, &[&now.categories[0].id]).is_none());
+}
+
+#[test]
+fn an_import_that_joined_the_sides_of_a_row_can_be_repeated() {
+    let manifest = format!("Row,Seat\nG,{}", "1 3 5 7 2 4 6 8 9 11 13 10 12 14".replace(' ', "\nG,"));
+    let (file, released) = (PlanFile::default(), "467b596433f1d0dde1549b048d708d1f");
+    let now = file.parse(manifest.as_bytes()).unwrap();
+    assert!(has_note(&now, "G-8 and G-9 may lie on opposite sides"));
+    let repeated = file.as_imported(manifest.as_bytes(), &now, &[released]).unwrap();
+    assert_eq!(repeated.categories[0].id, released);
+    assert!(runs(&repeated).contains(&"seats/G:2 4 6 8 9 11 13".to_owned()));
 }
 
 #[test]
