@@ -63,6 +63,9 @@ pub(crate) struct PlanFile {
     /// If set, parse as an earlier release did, with this way of detecting aisles.
     #[arg(skip)]
     released: Option<Aisles>,
+    /// Whether to join the two sides of a row, as releases before 0.9.0 did.
+    #[arg(skip)]
+    joins_sides: bool,
     /// Whether the plan omits the seats that the file marks as sold or reserved, instead of including them as blocked seats.
     #[arg(skip)]
     omits_blocked: bool,
@@ -103,15 +106,16 @@ impl PlanFile {
         Self { omits_blocked: true, ..self.clone() }
     }
 
-    /// Parses the file as release 0.5.0, 0.4.0 or 0.3.0 did, so that repeating an import made with that release gives the same plan ids.
+    /// Parses the file as an earlier release did, so that repeating an import made with that release gives the same plan ids.
     ///
     /// `stored` has plan ids from the cluster, and `venue` is the file as parsed today. Returns `None` if the older rules produce no stored
     /// id beyond those that `venue` has.
     pub(super) fn as_imported(&self, bytes: &[u8], venue: &Venue, stored: &[&str]) -> Option<Venue> {
         let has = |venue: &Venue, plan: &str| venue.categories.iter().any(|category| category.id == plan);
         let others: Vec<&&str> = stored.iter().filter(|plan| !has(venue, plan)).collect();
-        let read = |aisles| Self { file_order: true, released: Some(aisles), ..self.without_blocked() };
-        let readings = [self.without_blocked(), read(Aisles::Judged), read(Aisles::Usual)];
+        let joined = Self { joins_sides: true, ..self.clone() };
+        let read = |aisles| Self { file_order: true, released: Some(aisles), ..joined.without_blocked() };
+        let readings = [joined.clone(), self.without_blocked(), joined.without_blocked(), read(Aisles::Judged), read(Aisles::Usual)];
         let earlier = readings.into_iter().filter(|_| !others.is_empty()).filter_map(|file| file.parse(bytes).ok());
         // Several releases may reproduce the same plan. Take the release that reproduces the most stored plans.
         let known = |earlier: &Venue| others.iter().filter(|plan| has(earlier, plan)).count();
@@ -138,7 +142,7 @@ impl PlanFile {
         if !decoded.text.trim_start().starts_with('{') {
             return self.parse_sheet(|reading, draft| sheet::read_text(&decoded, reading, draft));
         }
-        if decoded.guess.is_some() {
+        if decoded.is_guessed {
             return Err(FileError::JsonNotUtf8);
         }
         if self.columns.names_any() || !self.blocked.is_empty() {
@@ -168,6 +172,7 @@ impl PlanFile {
         draft.ranking = if self.file_order || self.focus.is_some() { Ranking::File } else { ranking };
         draft.blocked = Blocked::new(&self.blocked, self.omits_blocked);
         draft.is_as_released = self.released.is_some();
+        draft.joins_sides = self.joins_sides;
         let venue = read(&mut draft).and_then(|()| draft.finish(self.focus, self.stage.as_deref()).map_err(|fault| vec![fault]));
         venue.map_err(|faults| FileError::Faults(faults.into_iter().map(|fault| fault.in_text(text)).collect()))
     }

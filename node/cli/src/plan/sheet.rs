@@ -13,7 +13,7 @@ use super::venue::{Draft, Fault, FileLocation, NO_CATEGORY, OFF_SALE, Seat};
 use super::{doubts, names, ranges, status, unread};
 use crate::output::word;
 use crate::sheet::cells::{FORMULA_ERRORS, shown};
-use crate::sheet::encoding::{Decoded, Guess};
+use crate::sheet::encoding::Decoded;
 use crate::sheet::header::Mismatch;
 use crate::sheet::limits::MAX_SHEET_ROWS;
 use crate::sheet::quotes::QuotesError;
@@ -79,7 +79,6 @@ impl SheetRowError {
 /// Reads the lines under a header.
 struct Reader<'a> {
     header: &'a Header,
-    guess: Option<Guess>,
     draft: &'a mut Draft,
     /// The state of merged cells in each column of [`NAMES`].
     merged: [Merged; 3],
@@ -92,10 +91,9 @@ pub(super) fn read_text(decoded: &Decoded, reading: Reading<'_>, draft: &mut Dra
     let rows = |separator: u8| text::rows(&decoded.text, separator);
     let found = header_in_text(&decoded.text, |row| Ok((row.written.map_or(b',', |it| it.separator), as_header(row, reading)?)));
     let (separator, header) = found.map_err(|_| of_file(reading.no_header()))?;
-    draft
-        .notes
-        .extend(decoded.guess.map(|_| format!("The file is not UTF-8. It was read as {}: check the names.", decoded.encoding.name())));
-    Reader::new(&header, decoded.guess, draft).read(rows(separator).map(Ok))
+    let advice = if decoded.is_guessed { " That is a guess: if names look wrong, add --encoding." } else { "" };
+    draft.notes.extend((!decoded.text.is_ascii()).then(|| format!("The file was read as {}.{advice}", decoded.encoding.name())));
+    Reader::new(&header, draft).read(rows(separator).map(Ok))
 }
 
 pub(super) fn read_workbook(
@@ -109,7 +107,7 @@ pub(super) fn read_workbook(
         found.map_err(|error| if let TableError::Header(_) = error { of_file(reading.no_header()) } else { of_file(error) })?;
     let has_hidden_rows = !workbook.hidden_rows(&name).is_empty();
     draft.notes.extend(has_hidden_rows.then(|| "Hidden and filtered lines count like the others.".to_owned()));
-    Reader::new(&header, None, draft).read(workbook.rows(&name).map_err(of_file)?)
+    Reader::new(&header, draft).read(workbook.rows(&name).map_err(of_file)?)
 }
 
 fn as_header(row: Row<'_>, reading: Reading<'_>) -> Result<Header, Mismatch> {
@@ -128,8 +126,8 @@ fn of_file(reason: impl Display) -> Vec<Fault> {
 }
 
 impl<'a> Reader<'a> {
-    fn new(header: &'a Header, guess: Option<Guess>, draft: &'a mut Draft) -> Self {
-        Self { header, guess, draft, merged: Default::default(), is_list: None, list: SeatList::default() }
+    fn new(header: &'a Header, draft: &'a mut Draft) -> Self {
+        Self { header, draft, merged: Default::default(), is_list: None, list: SeatList::default() }
     }
 
     fn read<'r>(mut self, rows: impl Iterator<Item = Result<Row<'r>, WorkbookError>>) -> Result<(), Vec<Fault>> {
@@ -171,9 +169,6 @@ impl<'a> Reader<'a> {
         header.check_shape(row)?;
         if header.used().all(|column| row.cell(column).is_empty()) {
             return Ok(());
-        }
-        for column in header.used() {
-            self.guess.map(|guess| guess.check(row.line, row.cell(column))).transpose().map_err(|error| Fault::from(error.to_string()))?;
         }
         let seats = header.cell(row, SEATS);
         let is_list = !seats.is_empty() && *self.is_list.get_or_insert_with(|| header.may_list_seats() && ranges::is_seat(seats));

@@ -30,7 +30,5 @@ pub(super) const MAX_SETTINGS_BYTES: u64 = 16 << 20;
 pub(super) const STYLE_BYTES: u64 = 512;
 /// Most sheets of a workbook that are searched for a header.
 pub(super) const MAX_WORKSHEETS: usize = 100;
-/// Most bytes from which an encoding is guessed.
-pub(super) const MAX_GUESSED_BYTES: usize = 256 << 10;
-/// A guessed encoding is trusted if the file's distinct words have at least this many non-ASCII bytes.
-pub(super) const SURE_GUESS_BYTES: usize = 40;
+/// The detection of an encoding ends after this many bytes in lines that are not ASCII.
+pub(super) const MAX_GUESSED_BYTES: usize = 64 << 10;

@@ -1,12 +1,12 @@
 //! Reads a text file of any size in blocks, and as often as needed. Memory holds one block and one row.
 
 use std::fs::File;
-use std::io::{self, BufRead as _, BufReader, Read as _, Seek as _};
+use std::io::{self, BufReader, Read as _, Seek as _};
 
-use encoding_rs::{Decoder, Encoding, UTF_8};
+use encoding_rs::{Decoder, Encoding};
 use thiserror::Error;
 
-use super::encoding::{EncodingError, Evidence, Guess, check_text, with_line_feeds};
+use super::encoding::{EncodingError, check_text, choose, with_line_feeds};
 use super::limits::{BLOCK_BYTES, MAX_STREAMED_ROW_BYTES};
 use super::{Row, text};
 
@@ -26,7 +26,7 @@ pub(crate) struct Stream {
     file: File,
     is_named: bool,
     pub(crate) encoding: &'static Encoding,
-    pub(crate) guess: Option<Guess>,
+    pub(crate) is_guessed: bool,
 }
 
 /// One pass over the file.
@@ -39,21 +39,10 @@ struct Blocks<'a> {
 }
 
 impl Stream {
-    /// Finds the encoding by the rules of [`decode`](super::encoding::decode).
     pub(crate) fn open(file: File, named: Option<&'static Encoding>) -> Result<Self, StreamError> {
         (&file).rewind()?;
-        let mut reader = BufReader::with_capacity(BLOCK_BYTES, &file);
-        let start = reader.fill_buf()?;
-        let known = Encoding::for_bom(start).map(|(encoding, _)| encoding).or(named);
-        let end = if start.contains(&b'\n') { b'\n' } else { b'\r' };
-        let (mut evidence, mut line, mut number) = (Evidence::default(), Vec::new(), 0);
-        while known.is_none() && reader.by_ref().take(MAX_STREAMED_ROW_BYTES as u64).read_until(end, &mut line)? > 0 {
-            number += 1;
-            evidence.add(number, line.strip_suffix(&[end]).unwrap_or(&line));
-            line.clear();
-        }
-        let guess = evidence.guess()?;
-        Ok(Self { file, is_named: named.is_some(), encoding: known.or(guess.map(Guess::encoding)).unwrap_or(UTF_8), guess })
+        let (encoding, is_guessed) = choose(BufReader::with_capacity(BLOCK_BYTES, &file), named)?;
+        Ok(Self { file, is_named: named.is_some(), encoding, is_guessed })
     }
 
     /// The text of the first block.

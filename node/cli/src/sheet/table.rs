@@ -10,7 +10,6 @@ use thiserror::Error;
 
 use super::Row;
 use super::cells::{shown, shown_list};
-use super::encoding::Guess;
 use super::header::Mismatch;
 use super::limits::{HEADER_WITHIN_ROWS, MAX_SHEET_BYTES};
 use super::stream::{Stream, StreamError};
@@ -101,10 +100,6 @@ impl Table {
         }
     }
 
-    pub(crate) fn guess(&self) -> Option<Guess> {
-        if let Form::Text { stream, .. } = &self.form { stream.guess } else { None }
-    }
-
     /// Describes the file's format.
     pub(crate) fn format(&self) -> String {
         match &self.form {
@@ -117,7 +112,7 @@ impl Table {
     pub(crate) fn remark(&self) -> Option<String> {
         match &self.form {
             Form::Text { stream, .. } => {
-                stream.guess.map(|_| format!("{} is a guess: if texts look wrong, add --encoding.", stream.encoding.name()))
+                stream.is_guessed.then(|| format!("{} is a guess: if texts look wrong, add --encoding.", stream.encoding.name()))
             }
             Form::Workbook { .. } => (!self.hidden.is_empty()).then(|| "Hidden and filtered rows count like the others.".to_owned()),
         }

@@ -34,7 +34,7 @@ struct Needs {
 pub(super) fn of(sheet: &Sheet, hints: &Hints, ledger: Option<&Ledger>) -> Vec<String> {
     let suggestion = Suggestion::of(sheet, hints, ledger);
     let header = suggestion.header();
-    let mut reader = Reader::new(&header, sheet.table.guess(), &suggestion.hints, Time(u64::MAX));
+    let mut reader = Reader::new(&header, &suggestion.hints, Time(u64::MAX));
     // The caller reports the error of a file that cannot be read to its end.
     drop(sheet.each_row(|row| {
         reader.dates.survey(row.cell(header.column(Part::Date)));

@@ -41,7 +41,7 @@ struct Survey {
 pub(super) fn orders(sheet: &Sheet, hints: &Hints, now: Time) -> Result<Orders, TableError> {
     let header = &sheet.header;
     header.check()?;
-    let mut reader = Reader::new(header, sheet.table.guess(), hints, now);
+    let mut reader = Reader::new(header, hints, now);
     let survey = Survey::of(sheet, &mut reader)?;
     let mut orders = Orders { changes: Spool::new()?, others: Spool::new()?, outside: BTreeSet::new() };
     let (mut current, mut waiting) = (None::<(String, Vec<OrderRow>)>, HashMap::<String, Vec<OrderRow>>::new());

@@ -16,7 +16,7 @@ use super::signs::{Meaning, Role, is_partial, is_set};
 use crate::output::word;
 use crate::seats::{self, read_names};
 use crate::sheet::cells::{self, FORMULA_ERRORS, flag, is_digits, shown};
-use crate::sheet::encoding::{Guess, is_decoded_twice};
+use crate::sheet::encoding::is_decoded_twice;
 use crate::sheet::header::folded;
 use crate::sheet::{Doubt, Row};
 
@@ -86,16 +86,15 @@ pub(super) struct Content {
 pub(super) struct Reader<'a> {
     pub(super) header: &'a Header,
     pub(super) hints: &'a Hints,
-    pub(super) guess: Option<Guess>,
     pub(super) dates: Dates,
     pub(super) now: Time,
     pub(super) hasher: RandomState,
 }
 
 impl<'a> Reader<'a> {
-    pub(super) fn new(header: &'a Header, guess: Option<Guess>, hints: &'a Hints, now: Time) -> Self {
+    pub(super) fn new(header: &'a Header, hints: &'a Hints, now: Time) -> Self {
         let dates = Dates::new(if header.is_own { Some(TimeZone::UTC) } else { hints.time_zone.clone() }, hints.date_order);
-        Self { header, hints, guess, dates, now, hasher: RandomState::new() }
+        Self { header, hints, dates, now, hasher: RandomState::new() }
     }
 
     /// The order's id, with numbers normalized. Programs turn `00123` into `123` or `123.0`, and a file that was saved again must not
@@ -307,7 +306,6 @@ impl<'a> Reader<'a> {
             }
             None => {}
         }
-        self.guess.map(|guess| guess.check(row.line, cell)).transpose().map_err(|error| error.to_string())?;
         let text = match row.written {
             Some(_) if self.header.is_own => csv::unguarded(cell),
             None if self.header.is_own => cell.to_owned(),

@@ -76,13 +76,8 @@ fn read_text(bytes: &[u8], hints: &Hints, found: &mut Found) -> Result<ImportPla
         });
         of_list.unwrap_or(Err(mismatch.into()))
     })?;
-    let mut plan = plan(text::rows(&decoded.text, header.separator.unwrap_or(b',')).map(Ok), &header, hints, found)?;
-    if let Some(guess) = decoded.guess {
-        for entry in plan.entries.iter_mut().filter(|entry| entry.action == Action::New) {
-            guess.check(entry.line, &entry.sku)?.inspect(|note| entry.add_note(note));
-        }
-    }
-    Ok(ImportPlan { encoding: decoded.encoding.name(), is_encoding_guessed: decoded.guess.is_some(), ..plan })
+    let plan = plan(text::rows(&decoded.text, header.separator.unwrap_or(b',')).map(Ok), &header, hints, found)?;
+    Ok(ImportPlan { encoding: decoded.encoding.name(), is_encoding_guessed: decoded.is_guessed, ..plan })
 }
 
 fn read_workbook(mut workbook: Workbook<'_>, hints: &Hints, found: &mut Found) -> Result<ImportPlan, SheetError> {

@@ -236,7 +236,8 @@ fn the_encoding_of_a_long_file_is_judged_by_all_of_it() {
     for bytes in [western.clone(), wide.encode_utf16().flat_map(u16::to_be_bytes).collect()] {
         assert_eq!(outline("", bytes).last(), Some(&last));
     }
-    assert!(entries("", [&western[..], "y,paid,cy,mütze,1\n".as_bytes()].concat()).unwrap_err().contains("two files were joined"));
+    let joined = outline("", [&western[..], "y,paid,cy,mütze,1\n".as_bytes()].concat());
+    assert!(joined.iter().any(|line| line.contains("garbled")), "{:?}", joined.last());
 }
 
 #[test]

@@ -1,5 +1,4 @@
-//! Tests that a name in any encoding is decoded correctly or refused. If its bytes form different words in two encodings, a note must show
-//! the alternative.
+//! Tests that a file is read in the encoding that was named or detected, and that the preview names it.
 
 use encoding_rs::{
     BIG5, EUC_KR, Encoding, GBK, ISO_8859_2, KOI8_R, MACINTOSH, SHIFT_JIS, UTF_8, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1253,
@@ -7,6 +6,7 @@ use encoding_rs::{
 };
 
 use super::*;
+use crate::sku::Terms;
 
 const RUSSIAN: &str = "шарф шапка футболка кружка плакат значок сумка куртка билет открытка";
 const WESTERN: &str = "mütze größe crème café niño SCHAL-GRÜN blå smørrebrød coração Käse-Öl città cœur 20€";
@@ -24,9 +24,8 @@ fn names(bytes: &[u8], encoding: Option<&'static Encoding>) -> Result<Vec<String
 }
 
 #[test]
-fn one_name_or_many_are_never_silently_garbled() {
+fn a_named_encoding_is_used_and_a_detected_one_is_called_a_guess() {
     let polish = "koszulka-żółta łódź książka pierścień płyta ręcznik";
-    let mut garbled = Vec::new();
     for (encoding, words) in [
         (WINDOWS_1251, RUSSIAN),
         (KOI8_R, RUSSIAN),
@@ -49,19 +48,28 @@ fn one_name_or_many_are_never_silently_garbled() {
         for meant in words.chunks(1).chain([&words[..]]) {
             let bytes = file(meant, encoding);
             assert_eq!(names(&bytes, Some(encoding)).unwrap(), meant);
-            let read = sheet::read(&bytes, &Hints::default())
-                .map_err(|error| error.to_string())
-                .and_then(|plan| plan.fault().map_or(Ok(plan.entries), Err));
-            match read {
-                Ok(entries) => garbled.extend(entries.into_iter().zip(meant).filter_map(|(entry, meant)| {
-                    let is_noted = entry.note.contains(&format!("{meant} with --encoding"));
-                    (entry.sku != *meant && !is_noted).then_some((encoding.name(), entry.sku))
-                })),
-                Err(error) => assert!(error.contains("--encoding"), "{error}"),
-            }
+            let plan = sheet::read(&bytes, &Hints::default()).unwrap();
+            let is_right = plan.entries.iter().map(|entry| &entry.sku).eq(meant);
+            let remark = format!("{} is a guess: if names or titles look wrong, add --encoding.", plan.encoding);
+            assert!(plan.remarks(&Terms::default(), false).contains(&remark) || is_right, "{meant:?} in {}", plan.encoding);
         }
     }
-    assert_eq!(garbled, []);
+}
+
+#[test]
+fn a_line_that_is_also_valid_utf_8_is_read_like_the_rest_of_its_file() {
+    let words = ["运动外套", "纪念海报", "限量唱片", "演唱会门票", "帆布背包", "女鞋"];
+    assert!(str::from_utf8(&file(&["女鞋"], GBK)).is_ok());
+    let plan = sheet::read(&file(&words, GBK), &Hints::default()).unwrap();
+    assert_eq!((plan.encoding, plan.is_encoding_guessed), ("GBK", true));
+    assert_eq!(names(&file(&words, GBK), None).unwrap(), words);
+}
+
+#[test]
+fn long_utf_8_is_no_guess() {
+    let names: Vec<String> = (0..10_000).map(|number| format!("帽子帽子-{number}")).collect();
+    let plan = sheet::read(&file(&names.iter().map(String::as_str).collect::<Vec<_>>(), UTF_8), &Hints::default()).unwrap();
+    assert_eq!((plan.encoding, plan.is_encoding_guessed), ("UTF-8", false));
 }
 
 #[test]
@@ -79,7 +87,7 @@ fn western_names_and_long_texts_need_no_option() {
 #[test]
 fn a_file_of_two_encodings_garbles_no_name() {
     let mixed = ["sku,title,stock\nmütze,,4\n".as_bytes(), b"cup,Th\xe9,5\n"].concat();
-    assert!(refusal(&mixed).contains("line 2 is UTF-8 and line 3 is not"));
+    assert!(entries(&mixed)[0].action == Action::Wrong && entries(&mixed)[0].note.contains("garbled"));
     assert_eq!(names(&mixed, Some(UTF_8)).unwrap(), ["mütze", "cup"]);
     let as_western = sheet::read(&mixed, &Hints { encoding: Some(WINDOWS_1252), ..Hints::default() }).unwrap();
     assert!(as_western.entries[0].action == Action::Wrong && as_western.entries[0].note.contains("garbled"));
