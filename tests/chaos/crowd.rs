@@ -26,7 +26,7 @@ pub struct Crowd {
     pub wires: Arc<Wires>,
     /// The nodes that it asks.
     pub nodes: Arc<Nodes>,
-    /// The shop's sale. It needs a newer level, so rounds that begin at level 0 lack it.
+    /// The shop's sale. Every round has one.
     pub tour: Option<Tour>,
     is_rushing: AtomicBool,
     /// The orders of all rushes so far.
@@ -64,7 +64,7 @@ impl Crowd {
     /// Buyers for these nodes, in a round with this plan. `seed` decides what they do.
     pub fn new(nodes: Arc<Nodes>, plan: Option<&RoundPlan>, seed: u64) -> Arc<Crowd> {
         let (wires, actor) = Wires::to(Arc::clone(&nodes), plan, seed);
-        let tour = plan.filter(|plan| !plan.begins_at_level_0()).map(|_| Tour::endless(BRIEF_HOLD_MS));
+        let tour = plan.map(|_| Tour::endless(BRIEF_HOLD_MS));
         Arc::new(Crowd { actor, wires, nodes, tour, is_rushing: AtomicBool::new(false), rushed: AtomicUsize::new(0) })
     }
 
@@ -107,8 +107,7 @@ impl Crowd {
                 while !*stop.borrow() {
                     if crowd.is_rushing.load(Ordering::Relaxed) {
                         crowd.rushed.fetch_add(life::RUSH_ORDERS, Ordering::Relaxed);
-                        // A round that begins at level 0 has no tour.
-                        life::rush(&buyer, crowd.tour.is_some()).await;
+                        life::rush(&buyer).await;
                         continue;
                     }
                     life::live(&buyer, &mut memory, crowd.tour.as_ref()).await;

@@ -10,7 +10,7 @@ use super::faults;
 use super::limits::{APART_EVERY_ROUNDS, PLAIN_EVERY_ROUNDS, SMALL_BATCHES_EVERY_ROUNDS};
 use super::machine::Machine;
 
-/// The routines of four rounds in a row. Keys, lines and sales raise the level, so the odd rounds, which begin at level 0, begin without them.
+/// The routines of four rounds in a row. The odd rounds have no past, so their faults hit a new cluster.
 /// Only one round drops history (F49), so that the others can check all of it at their end.
 const ROUTINES: [&[FaultKind]; 4] = [
     &[F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F50, F51],
@@ -99,11 +99,6 @@ impl RoundPlan {
     pub fn has_small_batches(&self) -> bool {
         self.has(FaultKind::F25) && self.number.is_multiple_of(SMALL_BATCHES_EVERY_ROUNDS)
     }
-
-    /// Whether the cluster is founded at level 0, as the released builds found theirs.
-    pub fn begins_at_level_0(&self) -> bool {
-        self.number % 2 == 1
-    }
 }
 
 fn has_secret(number: u64) -> bool {
@@ -140,7 +135,6 @@ mod tests {
             assert_eq!(plan.on_cables, plan.has(F27));
             assert_eq!([plan.has(F21), plan.has(F42)], [plan.has_secret(); 2]);
             assert_ne!(plan.on_cables, plan.has(F6));
-            assert!(!(plan.begins_at_level_0() && (plan.has(F28) || plan.has(F39) || plan.has(F45))));
             assert_eq!((plan.has(F40), plan.has(F41)), (plan.has(F39), plan.has_secret()));
         }
         assert_eq!(possible(&[F40], &Machine::default()).0, [F40, F39]);

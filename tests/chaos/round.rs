@@ -92,7 +92,7 @@ impl Round<'_> {
         tally.rounds[usize::from(!is_closed)] += 1;
         let mut callers = site.links.plain_callers().clone();
         callers.retain(|id| !missed_a_peer_before_admission(&std::fs::read_to_string(site.cluster.log(*id)).unwrap_or_default()));
-        if self.plan.has_secret() && !self.plan.begins_at_level_0() && (!callers.is_empty() || !is_closed) {
+        if self.plan.has_secret() && (!callers.is_empty() || !is_closed) {
             tally.violations.push(format!("a new cluster with a secret takes plain connections, or these nodes made one: {callers:?}"));
         }
         Ok(())

@@ -20,7 +20,6 @@ use crate::cables::Cables;
 use crate::cluster::{Cluster, Start};
 use crate::command_line;
 use crate::disk::PowerCutDisk;
-use crate::http::{self, Call};
 use crate::nodes::Nodes;
 use crate::options::ClusterOptions;
 use crate::turn::Turn;
@@ -77,9 +76,6 @@ impl Site {
             options = options.without_secret();
         }
         options.can_abort = plan.has(FaultKind::F2) || plan.has(FaultKind::F17);
-        if plan.begins_at_level_0() {
-            options = options.hold_upgrade();
-        }
         let cables = if on_cables { Some(Cables::join(HOSTS).await?) } else { None };
         options.hosts = cables.as_ref().map_or_default(Cables::hosts);
         let cluster = Cluster::prepare(turn, Protection::configure(plan, options))?;
@@ -100,19 +96,7 @@ impl Site {
             let how = Start { more: vec![format!("--clock-offset-ms=-{}", PAST.as_millis())], ..Start::default() };
             self.ids().into_iter().try_for_each(|id| self.cluster.spawn_as(id, &how))?;
         }
-        self.cluster.start_all().await?;
-        let level = self.level_at(1).await?;
-        ensure!(
-            (level == u64::from(holdfast_inventory::Level::PREVIOUS.0)) == plan.begins_at_level_0(),
-            "the cluster of round {} begins at level {level}",
-            plan.number
-        );
-        Ok(())
-    }
-
-    /// The level of the cluster, as far as node `id` has applied the log.
-    pub async fn level_at(&self, id: u64) -> Result<u64> {
-        Ok(http::call(self.cluster.admin(id), &Call::get("/v1/cluster")).await?.expect(200)?["level"].as_u64().unwrap_or(0))
+        self.cluster.start_all().await
     }
 
     /// Ids of all members.

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use holdfast_inventory::Level;
 use rand::RngExt;
 use rand::rngs::StdRng;
 
@@ -13,17 +12,14 @@ use crate::chaos::limits::RUSH_MS;
 use crate::chaos::site::Site;
 
 /// Cuts the power of one node, a majority or all. File systems go first, so that processes cannot write any more.
-///
-/// Below level 13 one node keeps its power: there a cut can destroy a node's history, which it must then fetch from a peer.
 pub(super) async fn cut(site: &mut Site, crowd: &Crowd, random: &mut StdRng) -> Result<Made> {
     if site.disks.is_empty() {
         return Ok(Made::not_run("the nodes of this round have no disks of their own"));
     }
     let spared = site.any(random);
-    let has_journals = site.level_at(spared).await? >= Level::L13_JOURNALS.0.into();
     let (victims, variant): (Vec<u64>, _) = match random.random_range(0..3) {
         0 => (vec![spared], "one"),
-        2 if has_journals => (site.ids(), "all"),
+        2 => (site.ids(), "all"),
         _ => (site.ids().into_iter().filter(|id| *id != spared).collect(), "a majority"),
     };
     let (lasting, from_us) = (Duration::from_millis(random.random_range(RUSH_MS)), crowd.recorder.now_us());

@@ -1,5 +1,5 @@
 //! F40: a stopped node is scrubbed after an erasure. Before the scrub that completes, one may be killed and one may lose its power.
-//! From level 12 on the running node may have been faster.
+//! The running node may have been faster.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

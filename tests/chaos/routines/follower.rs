@@ -1,7 +1,6 @@
 //! F31: a continuous backup that runs through all faults of a round. In the end its folder must reach every acknowledged order.
 
 use anyhow::{Context, Result, ensure};
-use holdfast_inventory::Level;
 
 use super::Routines;
 use super::backups::Taken;
@@ -21,12 +20,9 @@ pub(super) struct Follower(Process, Vec<Node>);
 
 impl Follower {
     pub(super) fn start(routines: &Routines) -> Result<Self> {
-        Self::with(routines, FOLLOWED_BASE_EVERY)
-    }
-
-    fn with(routines: &Routines, base_every: &str) -> Result<Self> {
         let nodes = routines.crowd.nodes.all();
-        let command = routines.command.against(&nodes, &["backup", "--follow", FOLDER, "--every", SECOND, "--base-every", base_every]);
+        let command =
+            routines.command.against(&nodes, &["backup", "--follow", FOLDER, "--every", SECOND, "--base-every", FOLLOWED_BASE_EVERY]);
         Ok(Self(Process::start(command, &routines.command.dir.join(LOG))?, nodes))
     }
 
@@ -46,11 +42,6 @@ impl Follower {
         let began_us = recorder.now_us();
         let newest = acknowledged_before(&recorder.book().history, began_us).iter().map(|(_, index)| *index).max().unwrap_or(0);
         let check = async || routines.command.run(&[], &["restore", "--check", "--json", FOLDER]).await?.json();
-        if check().await.is_ok_and(|found| found["level"].as_u64() < Some(Level::L12_CHAINS.0.into())) {
-            // It may take only bases.
-            follower.0.kill().await?;
-            follower = Self::with(routines, SECOND)?;
-        }
         let reaches = async || check().await.ok().filter(|found| found["index"].as_u64() >= Some(newest));
         let waited = wait::until("the continuous backup to reach the last order", 2 * INSISTED_FOR, reaches).await;
         waited.with_context(|| format!("I20: {}", tail(&routines.command.dir.join(LOG), 5)))?;

@@ -254,10 +254,6 @@ async fn check_sales(crowd: &Crowd, restored: &Cluster, index: u64) -> Result<()
             && let Some(at) = postponed_after(&mut old, name, index).await?
         {
             due = postponed(sku, &was["opens_at"], at)?;
-            // Below level 14 the past moves too.
-            if due["presales"] != was["presales"] {
-                due = postponed(sku, &was["opens_at"], Time(0))?;
-            }
         }
         // A presale is set together with the opening, after the creation.
         let hours = ["opens_at", "presales"].into_iter().filter(|_| !sku["opens_at"].is_null());

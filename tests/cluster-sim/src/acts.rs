@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use holdfast_client::api::{MemberList, MemberSeat, Standing};
-use holdfast_inventory::Level;
 use rand::rngs::SmallRng;
 use rand::{RngExt, SeedableRng};
 
@@ -137,29 +136,15 @@ pub(crate) struct PlannedAction {
 /// Most new nodes in a run.
 pub(crate) const SPARES: u64 = 3;
 
-/// The level at which the cluster of a seed begins. Half of them begin as one that an older release has left, and raise it when they need to.
-pub(crate) fn founding_level(seed: u64) -> Level {
-    match SmallRng::seed_from_u64(!seed ^ STREAM).random_range(0..6) {
-        0..2 => Level::L0_FIRST_RELEASE,
-        2 => Level::L4_LINES,
-        _ => Level::NEWEST,
-    }
-}
-
 /// The acts of a seed, in order.
 pub(crate) fn draw(seed: u64) -> Vec<PlannedAction> {
     let mut random = SmallRng::seed_from_u64(seed ^ STREAM);
-    // The first change may raise the level, which a silent member delays by 15 seconds. So mostly it happens before the faults.
-    let raise =
-        PlannedAction { pause: Duration::ZERO, act: MemberAction::Weight(2), whom: Whom::Any(0), waits: false, strike: None, loss: None };
-    let first = (random.random_range(0..4) > 0).then_some(raise);
     let count = random.random_range(3..=12);
-    let mut acts: Vec<PlannedAction> = first.into_iter().chain((0..count).map(|_| planned(&mut random))).collect();
+    let mut acts: Vec<PlannedAction> = (0..count).map(|_| planned(&mut random)).collect();
     if random.random() {
         // A run has time for few acts, so one that loses machines begins with a new node.
         let fate = [Fate::Well, Fate::Dead, Fate::Wiped, Fate::Wiped][random.random_range(0..4)];
-        acts[usize::from(first.is_some())].act =
-            if random.random_range(0..4) == 0 { MemberAction::Join { vote: true } } else { MemberAction::Replace(fate) };
+        acts[0].act = if random.random_range(0..4) == 0 { MemberAction::Join { vote: true } } else { MemberAction::Replace(fate) };
         for planned in &mut acts {
             planned.loss = loss(planned.act, &mut random);
         }

@@ -25,7 +25,7 @@ use crate::plan::RunPlan;
 use crate::process::{Process, Ration};
 use crate::scenario::Scenario;
 use crate::secrets::Secrets;
-use crate::{acts, call, network, secrets, trace};
+use crate::{call, network, secrets, trace};
 
 /// The reason given by a process that was asked to stop.
 pub(crate) const STOPPED: &str = "stopped";
@@ -83,7 +83,6 @@ pub(crate) struct Cluster {
     pub(crate) rotation: Cell<usize>,
     secrets: Secrets,
     founders: u64,
-    founding_level: Level,
     config: Config,
 }
 
@@ -122,7 +121,6 @@ impl Cluster {
             rotation: Cell::new(0),
             secrets: plan.secrets,
             founders: plan.nodes,
-            founding_level: acts::founding_level(seed),
             config,
         })
     }
@@ -160,7 +158,7 @@ impl Cluster {
             disk: Disk::default(),
             bootstrap: node <= self.founders,
             join: self.members[&node].join.get(),
-            founding_level: self.founding_level,
+            founding_level: Level::NEWEST,
             clock_offset_ms: 0,
             test_clock: false,
             release_memory: || (),

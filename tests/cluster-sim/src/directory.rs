@@ -23,8 +23,6 @@ pub(crate) struct Known {
     nodes: Vec<u64>,
     /// All nodes that run, known or not.
     pub(crate) running: Vec<u64>,
-    /// The lowest log index at which a node was seen with level 12 or more.
-    pub(crate) chains_from: Option<u64>,
     /// When buyers come.
     pub(crate) load: Range<Duration>,
     /// Whether faults or changes of members are under way.
@@ -92,10 +90,6 @@ impl Driver for Directory {
     fn is_overdue(&self, began: Instant) -> bool {
         let known = self.known();
         !known.is_troubled && began.elapsed().min(trace::now().saturating_sub(known.calm_at)) > QUIET_WITHIN
-    }
-
-    fn chains_from(&self) -> u64 {
-        self.known().chains_from.unwrap_or(u64::MAX)
     }
 
     fn cue(&self, cue: Cue, actor: &Actor) {

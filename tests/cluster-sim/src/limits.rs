@@ -83,8 +83,7 @@ pub(crate) const HASTY_MS: std::ops::Range<u64> = 20..600;
 /// How long an operator watches a change before the next one.
 pub(crate) const WATCHED_FOR: Duration = Duration::from_secs(2);
 
-/// Longest time until a node with a lost disk is replaced. Its silence may delay the rise of the level by 15 seconds, and the return of its
-/// units by 10.
+/// Longest time until a node with a lost disk is replaced. Its silence may delay the return of its units by 10 seconds.
 pub(crate) const RESTORED_WITHIN: Duration = Duration::from_secs(40);
 
 /// Longest time from the healing until all changes of members are complete. A dead member may keep its units for 10 seconds, and each

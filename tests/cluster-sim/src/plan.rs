@@ -174,8 +174,7 @@ pub(crate) struct RunPlan {
     pub(crate) sync_us: (u64, u64),
     pub(crate) snapshot_every: u64,
     pub(crate) keep_entries: u64,
-    /// Whether buyers have something noted on orders. The first such order raises the level of the cluster. Never with seeds that leave 2
-    /// or 3 when divided by four.
+    /// Whether buyers have something noted on orders. Never with seeds that leave 2 or 3 when divided by four.
     pub(crate) notes: bool,
     /// Whether one more SKU is sold by a line.
     pub(crate) line: bool,

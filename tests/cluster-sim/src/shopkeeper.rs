@@ -110,9 +110,7 @@ impl Shopkeeper {
         let (has_past, has_seats) = (years.is_some(), self.plan.sells_seats(self.seed));
         let forgets = has_past && !actor.scale.keeps_orders;
         let open = async |wanted: &[(bool, Feature)]| {
-            // The odd keys have a merchant, who needs the level of sales.
-            let number = |feature| if feature == Feature::Keys { selling.tour.into() } else { *actor.any(&[0, 1, 1]) };
-            try_join_all(wanted.iter().filter(|(has, _)| *has).map(|(_, feature)| feature.open(actor, number(*feature)))).await
+            try_join_all(wanted.iter().filter(|(has, _)| *has).map(|(_, feature)| feature.open(actor, *actor.any(&[0, 1, 1])))).await
         };
         for node in 1..=self.plan.nodes {
             actor.insist(&Request::get("/readyz").at(node)).await?;
@@ -120,9 +118,8 @@ impl Shopkeeper {
         // In the other runs, the check of each disk can still add up all orders.
         let mut all = open(&[(forgets && self.seed % 4 < 2, Feature::Archive)]).await?;
         all.extend(open(&[(forgets, Feature::OldOrders), (has_past, Feature::Erasures)]).await?);
-        // Money raises the level at once, so the other half of the runs leave that to their first change.
         let has_changes = self.plan.changes_orders(self.seed);
-        all.extend(open(&[(has_changes, Feature::Changes), (has_changes && self.seed.is_multiple_of(2), Feature::Money)]).await?);
+        all.extend(open(&[(has_changes, Feature::Changes), (has_changes, Feature::Money)]).await?);
         let has_mishaps = self.plan.has_mishaps(self.seed);
         all.extend(open(&[(has_mishaps, Feature::Entered), (has_mishaps, Feature::Mishaps)]).await?);
         if has_past {

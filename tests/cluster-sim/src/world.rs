@@ -15,7 +15,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdfast_inventory::{Level, LogIndex, MemberRecords};
+use holdfast_inventory::{LogIndex, MemberRecords};
 use holdfast_storage::simulated::Broken;
 use holdfast_workload::{Actor, lock};
 use turmoil::Sim;
@@ -32,7 +32,7 @@ use crate::progress::Progress;
 use crate::scenario::Scenario;
 use crate::secrets::Secrets;
 use crate::shopkeeper::Shopkeeper;
-use crate::{acts, network, trace, turn};
+use crate::{network, trace, turn};
 
 /// Runs a seed to its end on this thread. Keeps the text of its trace if `keeps_text` is true. Simulations on other threads wait.
 #[must_use]
@@ -45,9 +45,6 @@ pub fn run(seed: u64, keeps_text: bool) -> Outcome {
     let plan = RunPlan::of(seed);
     trace::log(format_args!("{plan:?}"));
     let mut counts = Counts::default();
-    if plan.years.is_some() && acts::founding_level(seed) < Level::L9_YEARS {
-        counts.fired("level-raised-for-the-past");
-    }
     let mut world = World::new(seed, plan);
     let violations = match catch_unwind(AssertUnwindSafe(|| world.run(&mut counts))) {
         Ok(violations) => {

@@ -13,7 +13,7 @@ use holdfast_simulation::{
 use holdfast_storage::planted::{self as in_storage, Planted as Storage};
 
 /// Seeds that once found a bug.
-const REGRESSIONS: [(u64, &str); 13] = [
+const REGRESSIONS: [(u64, &str); 12] = [
     (102, "one failed sync of a small received snapshot kept its node from selling for five seconds"),
     (189, "the oracle took the index of an erasure's search for that of its entry"),
     (247, "a node whose hello a leader had not answered before it lost power waited five seconds for that answer"),
@@ -26,7 +26,6 @@ const REGRESSIONS: [(u64, &str); 13] = [
     (2403, "a session that was opened while audits were asked for was judged by those before"),
     (2642, "a node that had asked a leader without power for its session asked nobody else for five seconds"),
     (10_347, "two wrong wall clocks of five were the median of the three that were measured, and the cluster clock was stepped"),
-    (6_000_000_021, "the oracle did not know that the level can rise to 12 between two late payments of a replaced order"),
 ];
 
 /// Runs on a new thread, as each test does, because a simulation keeps its state in thread-local variables.

@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 
 use holdfast_inventory::{
-    Applied, AuditAction, AuditEntry, AuditRefusal, AuditResult, Author, Command, CommandOutcome, EventKind, Inventory, Level,
-    OperatorCommand, Outcome, PolicyRefusal, PolicySet, SetPolicy, Who,
+    Applied, AuditAction, AuditEntry, AuditRefusal, AuditResult, Author, Command, CommandOutcome, EventKind, Inventory, OperatorCommand,
+    Outcome, PolicyRefusal, PolicySet, SetPolicy, Who,
 };
 
 use super::World;
@@ -17,9 +17,9 @@ use super::violation::{Checked, hold};
 const REVOKE: &str = "key revoke";
 
 impl World {
-    /// The command as an operator gives it to this node: with a name, once the node has the level for that.
-    pub(super) fn signed<'a>(&mut self, at: usize, command: Command<'a>) -> Command<'a> {
-        let is_signed = self.plan.uses_keys() && self.nodes[at].inventory.level() >= Level::L3_ACCESS && self.random.chance(800);
+    /// The command as an operator gives it: mostly with a name, if the run has keys.
+    pub(super) fn signed<'a>(&mut self, command: Command<'a>) -> Command<'a> {
+        let is_signed = self.plan.uses_keys() && self.random.chance(800);
         command.by(is_signed.then(|| self.author()))
     }
 
@@ -163,6 +163,7 @@ fn topic(command: &OperatorCommand) -> &str {
         OperatorCommand::SetSale { open: true, .. } => "sku open",
         OperatorCommand::SetSale { open: false, .. } => "sku close",
         OperatorCommand::RemoveSku { .. } => "sku remove",
+        OperatorCommand::RaiseLevel { .. } => "level raise",
         OperatorCommand::Member(_) => "member ",
         OperatorCommand::Line(_) => "line ",
         OperatorCommand::SetParams(_) | OperatorCommand::SetParamsWith { .. } => "settings set",

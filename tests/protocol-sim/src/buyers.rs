@@ -3,8 +3,8 @@
 use std::ops::Range;
 
 use holdfast_inventory::{
-    AdjustStock, Answer, ClusterTime, Command, Content, LateConfirm, Level, LogIndex, Millis, MonotonicTime, OrderLine, OrderLines,
-    OrderOption, OrderOptions, OrderRef, PatchSku, SettingsPatch, SkuId, Stamp, codec,
+    AdjustStock, Answer, ClusterTime, Command, Content, LateConfirm, LogIndex, Millis, MonotonicTime, OrderLine, OrderLines, OrderOption,
+    OrderOptions, OrderRef, PatchSku, SettingsPatch, SkuId, Stamp, codec,
 };
 
 use super::World;
@@ -174,17 +174,13 @@ impl World {
         self.try_order(intent);
     }
 
-    /// A call at a node; none if nobody answers there, or while the cluster is below the level that it needs. Gives the attempt.
+    /// A call at a node; none if nobody answers there. Gives the attempt.
     pub(super) fn ask(&mut self, at: usize, wish: Wish) -> Option<usize> {
         if !self.nodes[at].is_running(self.now) {
             return None;
         }
         if self.is_of_any_age(&wish) {
             self.begin_cancel(at, wish);
-            return None;
-        }
-        if !self.reaches(at, wish.level()) {
-            self.asks_later(&wish);
             return None;
         }
         let applied = self.nodes[at].inventory.last_index();
@@ -279,19 +275,10 @@ impl World {
     pub(super) fn command(&mut self, operation: Operation, command: &Command<'_>) {
         self.tally.did(operation);
         let at = self.random.place(self.nodes.len());
-        if self.nodes[at].is_running(self.now) && self.reaches(at, command.level()) {
-            let command = self.signed(at, command.clone());
+        if self.nodes[at].is_running(self.now) {
+            let command = self.signed(command.clone());
             self.tell_leader(at, Message::Propose(codec::encode(&command).into()));
         }
-    }
-
-    /// Whether a node may propose what needs this level. The first who needs it has the cluster raised, as in the product.
-    pub(super) fn reaches(&mut self, at: usize, level: Level) -> bool {
-        let is_reached = self.nodes[at].inventory.level() >= level;
-        if !is_reached {
-            self.tell_leader(at, Message::Propose(codec::encode(&self.raising(level)).into()));
-        }
-        is_reached
     }
 
     fn adjust(&mut self) {

@@ -1,6 +1,6 @@
 //! The end of a run for the members: every change completes or is taken back, and slices follow a changed weight.
 
-use holdfast_inventory::{Level, MemberCommand, Millis, Mode, NodeId, RecordChange, Sku, Stay};
+use holdfast_inventory::{MemberCommand, Millis, Mode, NodeId, RecordChange, Sku, Stay};
 
 use super::World;
 use super::consensus::place;
@@ -42,9 +42,6 @@ impl World {
         let leader = self.acting_leader();
         hold!(ChangesEnd, leader.is_some(), "nobody leads");
         let Some(leader) = leader else { return Ok(()) };
-        if self.head.level() < Level::L2_MEMBERS {
-            return Ok(());
-        }
         let (records, now) = (self.head.member_records(), self.log.membership());
         let here: Vec<NodeId> = records.iter().filter(|record| record.stay == Stay::Here).map(|record| record.node).collect();
         let voters: Vec<NodeId> = here.iter().copied().filter(|node| records.wants_vote(*node)).collect();

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use holdfast_inventory::membership_reconciler::MembershipReconciler;
-use holdfast_inventory::{Command, CommandOutcome, LogIndex, Membership, Millis, MonotonicTime, NodeId, codec};
+use holdfast_inventory::{Command, CommandOutcome, Level, LogIndex, Membership, Millis, MonotonicTime, NodeId, Who, codec};
 
 use super::World;
 use super::authors::unsigned;
@@ -159,6 +159,7 @@ impl World {
             self.led_at = self.now;
             self.announce(leader);
             self.run_policy(leader);
+            self.upgrade(leader);
             if self.plan.changes_members() {
                 self.look_after_members(leader);
             }
@@ -166,6 +167,15 @@ impl World {
             self.elect();
         }
         self.run_stale_policies();
+    }
+
+    /// The leader raises the level until it has applied the raise. So the entry may be lost with its leader, or be logged twice.
+    fn upgrade(&mut self, leader: usize) {
+        let is_due = self.plan.upgrade_after.is_some_and(|after| self.now >= MonotonicTime(0).after(after));
+        if is_due && self.nodes[leader].inventory.level() < Level::NEWEST {
+            let raise = Command::RaiseLevel { to: Level::NEWEST }.by(Some(Who::new("cluster")));
+            self.append(leader, &codec::encode(&raise));
+        }
     }
 
     fn announce(&mut self, leader: usize) {

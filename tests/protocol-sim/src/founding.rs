@@ -1,10 +1,9 @@
 //! The state and the clocks with which a run begins.
 
-use holdfast_inventory::{Bootstrap, Command, Entry, Inventory, Level, MonotonicTime, NodeId};
+use holdfast_inventory::{Bootstrap, Command, Entry, FirstMember, Inventory, MonotonicTime, NodeId};
 
 use super::clock::Clock;
 use super::log::{Log, Slot};
-use super::members::raising;
 use super::node::Node;
 use super::plan::{BEGIN, RunPlan};
 use super::random::Random;
@@ -13,11 +12,10 @@ use super::random::Random;
 pub(super) fn found(plan: &RunPlan, members: &[NodeId], log: &mut Log) -> Inventory {
     let mut head = Inventory::new();
     let bootstrap = Bootstrap { params: plan.params.clone(), secret: plan.secret };
-    let level = if plan.has_seats() { Some(Level::L10_SEATS) } else { (plan.sales > 0).then_some(Level::L7_SALES) };
-    let raise = level.map(|level| raising(level.max(plan.rules), members.iter().map(|id| (*id, Node::founders_disk(*id)))));
+    let first = |&node: &NodeId| FirstMember { node, disk: Node::founders_disk(node), weight: 1, votes: true };
+    let raise = Command::RaiseWithMembers { to: plan.level, records: members.iter().map(first).collect() };
     let skus = plan.skus.iter().map(|(create, options)| Command::create_sku(create.clone(), options.clone()));
-    let commands =
-        [Command::Bootstrap(bootstrap)].into_iter().chain(raise).chain(plan.seat_plan().map(|seats| seats.command())).chain(skus);
+    let commands = [Command::Bootstrap(bootstrap), raise].into_iter().chain(plan.seat_plan().map(|seats| seats.command())).chain(skus);
     let entries: Vec<_> =
         [Entry::Members(members.into())].into_iter().chain(commands.map(|command| Entry::Command(BEGIN, command))).collect();
     for entry in &entries {

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Answer, Author, BuyerRequest, ChangePlace, Choices, Content, Former, Hashes, Join, KeyHash, Level, LogIndex, Millis, MonotonicTime,
+    Answer, Author, BuyerRequest, ChangePlace, Choices, Content, Former, Hashes, Join, KeyHash, LogIndex, Millis, MonotonicTime,
     OrderLines, OrderOption, OrderOptions, OrderRef, OrderRequest, Part, PlaceChange, PlaceRef, Refusal, Request, SeatPreference, SkuId,
     Stamp, Transition,
 };
@@ -95,18 +95,6 @@ impl Wish {
             Wish::Order { terms, .. } => terms.options.seat_preferences(),
             Wish::Part { seats, .. } => seats,
             Wish::Step { .. } | Wish::Line(_) => &[],
-        }
-    }
-
-    /// The level that the cluster needs for it.
-    pub(super) fn level(&self) -> Level {
-        match self {
-            Wish::Order { terms, .. } => terms.options.level(),
-            Wish::Step { step: Operation::Pay, .. } | Wish::Line(LineWish::Change { .. }) => Level::L6_SAFEGUARDS,
-            Wish::Part { writes_off: true, .. } => Level::L11_CHANGES,
-            Wish::Part { .. } => Level::L1_SHOPS,
-            Wish::Line(_) => Level::L4_LINES,
-            Wish::Step { .. } => Level::L0_FIRST_RELEASE,
         }
     }
 }

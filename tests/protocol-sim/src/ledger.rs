@@ -51,8 +51,6 @@ pub(super) struct Makers {
     orders: BTreeMap<OrderRef, usize>,
     /// Partial returns, and what they did.
     pub(super) parts: Vec<(Transitioned, usize)>,
-    /// Erased orders that were cancelled without their buyer's name. After an erasure of the older levels the buyer's count stays.
-    nameless: Vec<OrderRef>,
 }
 
 /// The account.
@@ -151,13 +149,13 @@ impl Ledger {
         tally: &mut Tally,
     ) -> Checked {
         self.note_time(command, applied)?;
-        self.outages.note(applied, head, (&self.postponements, self.offers.before(applied.index)), &mut self.orders, tally);
+        self.outages.note(applied, (&self.postponements, self.offers.before(applied.index)), &mut self.orders, tally);
         self.note_session(applied, head, tally)?;
         let mut makers = Makers::default();
         if let Some((_, command)) = command {
             if let CommandOutcome::Sku(result) = applied.outcome {
                 self.note_offers(head);
-                self.postponements.note(applied, head.level(), &self.offers, &mut self.orders);
+                self.postponements.note(applied, &self.offers, &mut self.orders);
                 match retiring::retired_by(command) {
                     Some(sku) => retiring::judge(sku, result, self, head, tally)?,
                     None if crate::remedies::judge(command, result, self, head)? => {}
@@ -273,9 +271,6 @@ impl Ledger {
                 if step.changed && matches!(history.attempts[attempt].wish, Wish::Part { .. }) {
                     makers.parts.push((*step, attempt));
                 }
-                if step.changed && history.attempts[attempt].content.as_ref().is_some_and(|content| content.buyer.is_empty()) {
-                    makers.nameless.push(step.order);
-                }
                 step.changed
             }
             Outcome::Placed { changed, .. } => *changed,
@@ -354,8 +349,7 @@ impl Ledger {
                 };
                 super::life::is_an_arrow(*order, &sold, *status, applied.stamp, head, tally)?;
                 makers.end_whole(*order, &sold, *status, history, tally)?;
-                let buyer = if sold.is_dropped && makers.nameless.contains(order) { "" } else { &sold.buyer };
-                self.count(applied, head, (Some(sold.status()), *status), buyer, (sold.lines_now(), &Credit::default()))?;
+                self.count(applied, head, (Some(sold.status()), *status), &sold.buyer, (sold.lines_now(), &Credit::default()))?;
                 if sold.status() == Status::Expired {
                     self.could_return(*order, &sold, history.attempts[sold.attempt].options.presale(), head, tally)?;
                 }

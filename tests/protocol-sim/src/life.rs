@@ -1,6 +1,6 @@
 //! The allowed status changes of an order.
 
-use holdfast_inventory::{BY_THE_LINE, Event, EventKind, Inventory, LateConfirm, Level, Millis, OrderLine, OrderRef, Stamp, Status};
+use holdfast_inventory::{BY_THE_LINE, Event, EventKind, Inventory, LateConfirm, Millis, OrderLine, OrderRef, Stamp, Status};
 
 use super::history::{Attempt, History, LineWish, Wish};
 use super::sold::Sold;
@@ -55,7 +55,7 @@ pub(super) fn is_an_arrow(order: OrderRef, sold: &Sold, to: Status, stamp: Stamp
     let from = sold.status();
     match (from, to) {
         // Before a hold ends, history is told the deadline that an outage or a postponement has given it.
-        (Status::Held { .. }, _) if to == from && sold.statuses.len() > 1 && head.level() >= Level::OUTAGES => {}
+        (Status::Held { .. }, _) if to == from && sold.statuses.len() > 1 => {}
         (Status::Held { until, extended }, Status::Held { until: later, extended: again }) => {
             hold!(OneLife, !extended && again && later >= until, "{order} goes from {from:?} to {to:?}");
             hold!(LogTime, stamp < until, "{order} is extended at {stamp} and ended at {until}");

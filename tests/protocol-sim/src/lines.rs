@@ -1,5 +1,5 @@
-//! What [`Level::L4_LINES`](holdfast_inventory::Level::L4_LINES) lets buyers and operators do: set, draw and end lines; join and leave
-//! them. With the safeguards also: remove and lower places, refuse buyers, and give a beacon a format.
+//! Operators set, draw and end lines, and buyers join and leave them. Some runs also remove and lower places, refuse buyers, and give a
+//! beacon a format.
 
 use holdfast_inventory::{
     AuditAction, BeaconFormat, Command, DrawSecret, LineCommand, LineOrder, LineTerms, Millis, PlaceChange, PlaceRef, PlaceStatus,

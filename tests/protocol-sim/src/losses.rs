@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use holdfast_inventory::membership_reconciler::{Pending, WayOut};
-use holdfast_inventory::{Level, MemberCommand, MemberRecords, NodeId, RecordChange, Stay};
+use holdfast_inventory::{MemberCommand, MemberRecords, NodeId, RecordChange, Stay};
 
 use super::World;
 use super::consensus::place;
@@ -69,7 +69,7 @@ impl World {
         for _ in 0..MOST_DETOURS {
             let Some(command) = self.command_for(way, &records) else { return };
             match self.vet(leader, &command, no_spare) {
-                Ok(needed) => return self.carry_on(leader, command, needed),
+                Ok(()) => return self.carry_on(leader, command),
                 Err(objection) => {
                     self.trace.note(self.now, || format!("the operator wants to {way}, and reads: {objection}"));
                     match objection.way_out() {
@@ -121,11 +121,10 @@ impl World {
         }
     }
 
-    fn carry_on(&mut self, leader: usize, command: MemberCommand, needed: Level) {
+    fn carry_on(&mut self, leader: usize, command: MemberCommand) {
         if matches!(command, MemberCommand::Remove { node } if self.lost.contains(&place(node))) {
             self.tally.saw(Seen::DeadRemoved);
         }
-        self.raise_for(leader, needed);
         self.change_member(leader, command);
     }
 }

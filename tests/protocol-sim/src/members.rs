@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use holdfast_inventory::membership_reconciler::Objection;
 use holdfast_inventory::{
-    Addresses, Admission, Applied, Command, CommandOutcome, DiskId, FirstMember, Level, MemberCommand, MemberRecord, MemberRecords,
-    MonotonicTime, NodeId, RecordChange, Standing, Stay, codec,
+    Addresses, Admission, Applied, Command, CommandOutcome, DiskId, MemberCommand, MemberRecord, MemberRecords, MonotonicTime, NodeId,
+    RecordChange, Standing, Stay, codec,
 };
 
 use super::World;
@@ -23,7 +23,7 @@ use super::world::Event;
 pub(super) const MOST_JOINED: usize = 5;
 
 impl World {
-    /// An operator asks the leader for a change of members. The first one raises the level.
+    /// An operator asks the leader for a change of members.
     pub(super) fn change_members(&mut self) {
         if self.is_healed {
             return;
@@ -32,9 +32,6 @@ impl World {
         self.at(MonotonicTime(self.now.0 + pause), Event::Change);
         let Some(act) = self.random.pick(&self.plan.acts) else { return };
         let Some(leader) = self.acting_leader() else { return };
-        if self.nodes[leader].inventory.level() < Level::L2_MEMBERS {
-            return self.raise_for(leader, self.plan.first_level);
-        }
         if act == MemberAction::Transfer {
             self.tally.asked(act);
             return self.transfer(leader);
@@ -44,9 +41,8 @@ impl World {
         let insists = self.random.chance(500);
         match self.vet(leader, &command, insists) {
             Err(Objection::NoSpare { .. } | Objection::Blocked(_)) => return self.tally.saw(Seen::Hopeless),
-            Ok(needed) => self.raise_for(leader, needed),
-            // A leader that has not applied all entries lets these pass.
-            Err(Objection::Refused(_) | Objection::Busy(_) | Objection::LastSeller { .. }) => {}
+            // A leader that has not applied all entries lets these objections pass.
+            Ok(()) | Err(Objection::Refused(_) | Objection::Busy(_) | Objection::LastSeller { .. }) => {}
         }
         self.change_member(leader, command);
     }
@@ -59,20 +55,8 @@ impl World {
     /// Sends a command about a member to the leader. Like any proposal it may be lost with its leader, or be replayed much later.
     pub(super) fn change_member(&mut self, leader: usize, command: MemberCommand) {
         self.trace.note(self.now, || format!("an operator asks node {}: {command:?}", leader + 1));
-        let command = self.signed(leader, Command::Member(command));
+        let command = self.signed(Command::Member(command));
         self.send(leader, leader, Message::Propose(codec::encode(&command).into()));
-    }
-
-    /// The leader raises the level, if a change of members needs a higher one.
-    pub(super) fn raise_for(&mut self, leader: usize, needed: Level) {
-        if self.nodes[leader].inventory.level() < needed {
-            self.append(leader, &codec::encode(&self.raising(needed)));
-        }
-    }
-
-    /// The command that raises the cluster to a level.
-    pub(super) fn raising(&self, to: Level) -> Command<'static> {
-        raising(to, self.nodes.iter().map(|node| (node.id, node.disk)))
     }
 
     fn member_command(&mut self, act: MemberAction, leader: usize) -> Option<MemberCommand> {
@@ -196,12 +180,4 @@ impl World {
 
 fn addresses() -> Addresses {
     Addresses { peer: "host:1".into(), api: "host:1".into(), admin: "host:1".into() }
-}
-
-/// The command that raises a cluster of these nodes to a level.
-pub(super) fn raising(to: Level, nodes: impl Iterator<Item = (NodeId, DiskId)>) -> Command<'static> {
-    if to < Level::L2_MEMBERS {
-        return Command::RaiseLevel { to };
-    }
-    Command::RaiseWithMembers { to, records: nodes.map(|(node, disk)| FirstMember { node, disk, weight: 1, votes: true }).collect() }
 }

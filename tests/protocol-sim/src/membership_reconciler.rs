@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use holdfast_inventory::membership_reconciler::{MembershipPlan, MembershipReconciler, Objection, Peer, Step, View};
-use holdfast_inventory::{Command, Level, MemberCommand, MemberRecords, Membership, Millis, NodeId, Stay, codec};
+use holdfast_inventory::{Command, MemberCommand, MemberRecords, Membership, Millis, NodeId, Stay, codec};
 
 use super::World;
 use super::consensus::place;
@@ -35,9 +35,7 @@ impl World {
     /// Whether a leader has applied what the leaders before it have committed, and the membership that it counts by.
     pub(super) fn may_tend(&self, leader: usize) -> bool {
         let state = &self.nodes[leader].inventory;
-        state.level() >= Level::L2_MEMBERS
-            && self.log.is_caught_up(state.last_index())
-            && self.log.membership() == state.member_records().membership()
+        self.log.is_caught_up(state.last_index()) && self.log.membership() == state.member_records().membership()
     }
 
     /// What a leader's membership reconciler would do if these were the member records.
@@ -47,10 +45,10 @@ impl World {
     }
 
     /// What a leader says to a command before it logs it.
-    pub(super) fn vet(&self, leader: usize, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
+    pub(super) fn vet(&self, leader: usize, command: &MemberCommand, no_spare: bool) -> Result<(), Objection> {
         let node = &self.nodes[leader];
         let view = View { leader: node.id, records: node.inventory.member_records(), peers: &self.peers(leader, Some(command)) };
-        node.membership_reconciler.vet(&view, node.inventory.level(), command, no_spare)
+        node.membership_reconciler.vet(&view, node.inventory.level(), command, no_spare).map(drop)
     }
 
     /// The members as a leader knows them from their reports. The history of orders is left out: each member that is asked has it.

@@ -1,8 +1,8 @@
-//! What an outage does to the holds of the ledger, from [`Level::OUTAGES`] on. In these runs, time that passes at once is an outage.
+//! What an outage does to the holds of the ledger. In these runs, time that passes at once is an outage.
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::{Applied, Inventory, Level, Millis, OrderRef, Stamp, Status};
+use holdfast_inventory::{Applied, Inventory, Millis, OrderRef, Stamp, Status};
 
 use super::offers::Shop;
 use super::postponements::Postponements;
@@ -14,28 +14,27 @@ const MOST_BONUS: u64 = 600_000;
 
 #[derive(Debug)]
 pub(super) struct Outages {
-    /// The level and the clock after the entry before.
-    before: (Level, Stamp),
+    /// The clock after the entry before.
+    before: Stamp,
     bonuses: BTreeMap<OrderRef, u64>,
 }
 
 impl Outages {
     pub(super) fn new(head: &Inventory) -> Self {
-        Self { before: (head.level(), head.clock()), bonuses: BTreeMap::new() }
+        Self { before: head.clock(), bonuses: BTreeMap::new() }
     }
 
-    /// Takes an entry that was applied to the state `head`, before its events.
+    /// Takes an entry, before its events.
     pub(super) fn note(
         &mut self,
         applied: &Applied,
-        head: &Inventory,
         (postponements, shop): (&Postponements, Shop<'_>),
         orders: &mut BTreeMap<OrderRef, Sold>,
         tally: &mut Tally,
     ) {
-        let (level, began) = std::mem::replace(&mut self.before, (head.level(), applied.stamp));
+        let began = std::mem::replace(&mut self.before, applied.stamp);
         let away = applied.stamp - began;
-        for (order, sold) in orders.iter_mut().filter(|_| level >= Level::OUTAGES && away > GAP) {
+        for (order, sold) in orders.iter_mut().filter(|_| away > GAP) {
             if let Status::Held { until, extended } = sold.status()
                 && until > began
             {

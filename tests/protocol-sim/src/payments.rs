@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{
-    Applied, Author, BatchApplied, BatchResult, Command, CommandOutcome, Hashes, Inventory, Level, OrderOption, OrderOptions, OrderRef,
-    Outcome, Refusal, Request, Status,
+    Applied, Author, BatchApplied, BatchResult, Command, CommandOutcome, Hashes, Inventory, OrderOption, OrderOptions, OrderRef, Outcome,
+    Refusal, Request, Status,
 };
 
 use super::World;
@@ -32,7 +32,6 @@ impl World {
 
     /// What an attempt at the node `at` says beside its wish.
     pub(super) fn options_of(&mut self, attempt: usize, at: usize) -> OrderOptions {
-        let names_authors = self.plan.pays() && self.nodes[at].inventory.level() >= Level::L6_SAFEGUARDS;
         let mut options = OrderOptions::NONE;
         let wish = &self.history.attempts[attempt].wish;
         let returns = matches!(wish, Wish::Step { step: Operation::Release | Operation::Cancel, .. } | Wish::Part { .. });
@@ -43,10 +42,10 @@ impl World {
                 let (named, state) = (OrderOption::Payment(self.random.one(IDS).into()).into(), &self.nodes[at].inventory);
                 return if state.erased().contains(order) { state.masked_options(order, &named) } else { named };
             }
-            Wish::Step { step: Operation::Cancel, .. } => options.extend(self.writes_off(at).then_some(OrderOption::WriteOff)),
+            Wish::Step { step: Operation::Cancel, .. } => options.extend(self.writes_off().then_some(OrderOption::WriteOff)),
             _ => {}
         }
-        if names_authors && (returns || replaces) {
+        if self.plan.pays() && (returns || replaces) {
             match self.random.below(3) {
                 0 if returns => options.set(OrderOption::By(Author::Buyer)),
                 1 => options.set(OrderOption::By(Author::Operator(self.author()))),
@@ -91,7 +90,7 @@ impl Payments {
             let payment = request.options().payment().or_else(|| request.options().payment_hash().and_then(of_hash));
             let (Request::Confirm(step), Some(payment)) = (request.bare(), payment) else { continue };
             let is_erased = head.erased().contains(step.order);
-            if is_erased && request.options().payment().is_some() && head.level() >= Level::L11_CHANGES {
+            if is_erased && request.options().payment().is_some() {
                 let is_cleaned = head.last_erasure().is_some_and(|last| last.index == applied.index);
                 hold!(ErasedIsGone, is_cleaned, "entry {} has {payment} of an erased order, and no node will clean it", applied.index);
             }

@@ -30,9 +30,11 @@ pub(super) struct RunPlan {
     pub(super) nodes: usize,
     /// The SKUs that it begins with.
     pub(super) skus: Vec<(CreateSku, SkuOptions)>,
-    /// The level at which a run with sales or seats begins at least, and that its erasures ask for.
-    pub(super) rules: Level,
-    /// So many of the first are sales. With any, the cluster begins at [`Level::L7_SALES`].
+    /// The level at which the cluster is founded.
+    pub(super) level: Level,
+    /// The time from which the leader raises the level to the newest, if it ever does.
+    pub(super) upgrade_after: Option<Millis>,
+    /// So many of the first SKUs are sales.
     pub(super) sales: usize,
     /// Goods that are created during the run.
     pub(super) late_goods: Option<(CreateSku, SkuOptions)>,
@@ -74,8 +76,6 @@ pub(super) struct RunPlan {
     pub(super) act_every: Millis,
     /// Whether nodes are lost for good in the middle of these acts.
     pub(super) loses_nodes: bool,
-    /// The level to which the first of these acts raises the cluster.
-    pub(super) first_level: Level,
     pub(super) membership_reconciler: MembershipReconcilerConfig,
 }
 
@@ -100,7 +100,7 @@ const HAPPENING: [Fault; 14] = [
     Fault::Crash,
 ];
 
-/// What [`Level::L1_SHOPS`](holdfast_inventory::Level::L1_SHOPS) added.
+/// The operations of `shops.rs`.
 pub(super) const SHOPS: [Operation; 5] =
     [Operation::OwnTerms, Operation::ReturnPart, Operation::ReturnPart, Operation::LongestHold, Operation::RemoveSku];
 
@@ -142,7 +142,7 @@ impl RunPlan {
         self.operations.contains(&Operation::JoinLine)
     }
 
-    /// Whether lines use what [`Level::L6_SAFEGUARDS`] adds. Half of the seeds with lines do.
+    /// Whether places are removed and lowered. Half of the seeds with lines do that.
     pub(super) fn guards_lines(&self) -> bool {
         self.operations.contains(&Operation::ChangePlace)
     }
@@ -152,12 +152,12 @@ impl RunPlan {
         !self.acts.is_empty()
     }
 
-    /// Whether buyers and operators use what [`Level::L1_SHOPS`](holdfast_inventory::Level::L1_SHOPS) added.
+    /// Whether buyers and operators use any of [`SHOPS`].
     pub(super) fn uses_shops(&self) -> bool {
         self.operations.iter().any(|operation| SHOPS.contains(operation))
     }
 
-    /// A run that stays at the first level.
+    /// A run with plain SKUs and orders, at the newest level.
     pub(super) fn of(random: &mut Random) -> Self {
         let tiny = random.chance(750);
         let nodes = if tiny { random.one([2, 3, 3, 4, 5]) } else { random.one([3, 3, 5, 5, 7, 10]) };
@@ -201,8 +201,8 @@ impl RunPlan {
             acts: Vec::new(),
             act_every: Millis(0),
             loses_nodes: false,
-            first_level: Level::L2_MEMBERS,
-            rules: Level::L0_FIRST_RELEASE,
+            level: Level::NEWEST,
+            upgrade_after: None,
             membership_reconciler: MEMBERSHIP_RECONCILER,
         }
     }

@@ -1,8 +1,8 @@
-//! What a later opening does to the offers of the ledger, from [`Level::POSTPONING_KEEPS_OFFERS`] on: their clocks stand still until then.
+//! What a later opening does to the offers of the ledger: their clocks stand still until then.
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::{Applied, BY_THE_LINE, Level, LogIndex, OrderRef, SkuId, Stamp, Status};
+use holdfast_inventory::{Applied, BY_THE_LINE, LogIndex, OrderRef, SkuId, Stamp, Status};
 
 use super::offers::{Offers, Shop};
 use super::sold::Sold;
@@ -20,10 +20,7 @@ impl Postponements {
     }
 
     /// Takes an entry that may have changed settings, before its events.
-    pub(super) fn note(&mut self, applied: &Applied, level: Level, offers: &Offers, orders: &mut BTreeMap<OrderRef, Sold>) {
-        if level < Level::POSTPONING_KEEPS_OFFERS {
-            return;
-        }
+    pub(super) fn note(&mut self, applied: &Applied, offers: &Offers, orders: &mut BTreeMap<OrderRef, Sold>) {
         let (earlier, shop, now) = (self.clone(), offers.at(applied.index), applied.stamp);
         for (sku, offer) in shop.all() {
             let was_open = offers.before(applied.index).get(sku).is_some_and(|was| was.opens_after(now).is_none());

@@ -1,10 +1,10 @@
-//! The payments that a cancel brings from [`Level::REFUND_RECORDS`] on, and the check that each cancel has one true record.
+//! The payments that a cancel brings, and the check that each cancel has one true record.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{
-    Applied, ChainPayments, Command, EventKind, Inventory, Level, LogIndex, OrderOption, OrderRef, Outcome, Paid, RefundId, Refusal,
-    Request, Stamp, Status, Transitioned,
+    Applied, ChainPayments, Command, EventKind, Inventory, LogIndex, OrderOption, OrderRef, Outcome, Paid, RefundId, Refusal, Request,
+    Stamp, Status, Transitioned,
 };
 
 use super::history::Wish;
@@ -15,7 +15,6 @@ use super::violation::{Checked, hold};
 /// What a node with this state has read for a cancel or a payment.
 pub(super) fn read(wish: &Wish, state: &Inventory) -> Option<OrderOption> {
     match *wish {
-        _ if state.level() < Level::REFUND_RECORDS => None,
         Wish::Step { step: Operation::Pay, order } => {
             state.had_refund_unpaid(order).then(|| OrderOption::HistoryRead { read_at: state.last_index(), status: Status::Confirmed })
         }
@@ -58,7 +57,7 @@ impl Refunds {
     ) -> Checked {
         let mut records =
             applied.events.iter().filter_map(|event| if let EventKind::RefundDue(due) = &event.kind { Some(due) } else { None });
-        for (request, outcome) in judged(command, applied).filter(|_| head.level() >= Level::REFUND_RECORDS) {
+        for (request, outcome) in judged(command, applied) {
             let (options, is_cancel) = (request.options(), matches!(request.bare(), Request::Cancel(_) | Request::CancelPart(_)));
             match *outcome {
                 Outcome::Transitioned(Transitioned { order, changed: true, .. }) if is_cancel => {

@@ -41,7 +41,7 @@ pub(super) fn is_before_years(seed: u64) -> bool {
     SEEDS[..BEFORE_YEARS].iter().any(|(known, _)| *known == seed)
 }
 
-/// So many of the first seeds are older than seats and level 11.
+/// So many of the first seeds are older than seats and the erasure of paid orders.
 const BEFORE_SEATS: usize = 17;
 
 /// Whether a seed must draw neither, to stay the run that it was.

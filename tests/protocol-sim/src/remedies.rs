@@ -3,7 +3,7 @@
 //! These runs have no holds. The model in `inventory` and the workload of chaos check how pauses move deadlines.
 
 use holdfast_inventory::{
-    Command, Halt, HaltChange, Inventory, Level, Millis, OperatorCommand, Presale, SaleRefusal, SkuDone, SkuId, SkuRefusal, Stamp,
+    Command, Halt, HaltChange, Inventory, Millis, OperatorCommand, Presale, SaleRefusal, SkuDone, SkuId, SkuRefusal, Stamp,
 };
 
 use super::World;
@@ -18,7 +18,6 @@ impl RunPlan {
     pub(super) fn draw_remedies(&mut self, random: &mut Random) {
         self.draw_lines(random, true);
         self.draw_sales(random);
-        self.rules = Level::L14_REMEDIES;
         for (create, _) in self.skus.iter_mut().chain(&mut self.late_goods) {
             create.settings.hold_ttl = create.settings.hold_ttl.and(Some(Millis(0)));
         }

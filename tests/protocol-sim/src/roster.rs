@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{
-    Action, Admission, Applied, Command, CommandOutcome, DiskId, Inventory, Level, MemberCommand, MemberRecord, MemberRecords, Membership,
-    NodeId, RecordChange, SessionOpened, Stay,
+    Action, Admission, Applied, Command, CommandOutcome, DiskId, Inventory, MemberCommand, MemberRecord, MemberRecords, Membership, NodeId,
+    RecordChange, SessionOpened, Stay,
 };
 
 use super::log::Slot;
@@ -38,9 +38,6 @@ impl Roster {
         head: &Inventory,
     ) -> Checked {
         match (command, &applied.outcome) {
-            (Some(Command::RaiseWithMembers { records, .. }), _) if before.is_empty() => {
-                self.disks = records.iter().map(|record| (record.node, record.disk)).collect();
-            }
             (Some(Command::Member(command)), CommandOutcome::Member(Ok(done))) => {
                 if done.changed {
                     self.note_record(command)?;
@@ -90,8 +87,8 @@ impl Roster {
     }
 }
 
-/// A command that changes whether a member shall vote is taken only while no other member's vote is changing, but for removals. From
-/// [`Level::L5_REPAIRS`] on it is also taken if the member's vote is as wanted afterwards.
+/// A command that changes whether a member shall vote is taken only while no other member's vote is changing, but for removals. It
+/// is also taken if the member's vote is as wanted afterwards.
 fn changes_one_vote(command: &MemberCommand, before: &MemberRecords, head: &Inventory) -> Checked {
     let after: &MemberRecords = head.member_records();
     let wants = |records: &MemberRecords, node| records.get(node).is_some_and(|record| record.vote && record.stay == Stay::Here);
@@ -100,7 +97,7 @@ fn changes_one_vote(command: &MemberCommand, before: &MemberRecords, head: &Inve
     let others: Vec<NodeId> = before.iter().filter(counts).map(|record| record.node).collect();
     let changes = after.iter().any(|record| wants(before, record.node) != wants(after, record.node));
     let is_as_wanted = |voters: &Vec<NodeId>| voters.contains(&command.node()) == wants(after, command.node());
-    let takes_back = head.level() >= Level::L5_REPAIRS && after.membership().voters.iter().all(is_as_wanted);
+    let takes_back = after.membership().voters.iter().all(is_as_wanted);
     hold!(OneVoteAtATime, !changes || takes_back || others.is_empty(), "{command:?} is taken while the votes of {others:?} change");
     Ok(())
 }
@@ -135,7 +132,7 @@ fn returns_units(was: &Membership, now: &Membership, head: &Inventory) -> Checke
 /// The leader's policy grants nothing to a node that shall not sell.
 pub(super) fn grants_to_sellers(action: &Action, state: &Inventory) -> Checked {
     let Action::Propose(Command::Grant(grants)) = action else { return Ok(()) };
-    for grant in grants.iter().filter(|_| !state.member_records().is_empty()) {
+    for grant in grants {
         let node = state.session(grant.session).map(|session| session.node);
         let record = node.and_then(|node| state.member_records().get(node));
         let shall_sell = record.is_some_and(|record| !record.drained && record.stay == Stay::Here);

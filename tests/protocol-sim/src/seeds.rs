@@ -25,8 +25,9 @@ pub const CHANGES_FROM: u64 = 6_000_000_000;
 pub const REMEDIES_FROM: u64 = 7_000_000_000;
 
 impl RunPlan {
-    /// The run of a seed. Half of all seeds also use a random half of what `Level::L1_SHOPS` added. A quarter changes members, in a random
-    /// half of the ways. The others leave 0 or 3 when divided by four, as do the oldest seeds in `regressions.rs`, which so stay the same.
+    /// The run of a seed. Half of all seeds also use a random half of [`SHOPS`]. A quarter changes members, in a random half of the ways.
+    /// The others leave 0 or 3 when divided by four, as do the oldest seeds in `regressions.rs`, which so stay the same.
+    /// Ten seeds in 29 begin at the previous release's level, and seven of these upgrade during the faults.
     pub(super) fn of_seed(seed: u64, random: &mut Random) -> Self {
         let mut plan = Self::of(random);
         let is_new = !super::regressions::is_older(seed);
@@ -36,6 +37,10 @@ impl RunPlan {
             plan.desk.settle_at_once = [1, 2, plan.desk.settle_at_once][(seed % 3) as usize];
         }
         let is_pinned = super::regressions::SEEDS.iter().any(|(pinned, _)| *pinned == seed);
+        if !is_pinned && seed % 29 < 10 {
+            plan.level = Level::PREVIOUS;
+            plan.upgrade_after = (seed % 29 < 7).then(|| Millis(plan.lasts.0 * (seed % 29 + 1) / 8));
+        }
         let is_reserved = is_pinned || [LINES_FROM, SALES_FROM, YEARS_FROM, SEATS_FROM, CHANGES_FROM].into_iter().any(is_from);
         if is_from(REMEDIES_FROM) || seed % 1_000 >= 970 && !is_reserved {
             plan.draw_remedies(random);
@@ -50,7 +55,6 @@ impl RunPlan {
             plan.acts = half_of(random, MemberAction::ALL);
             plan.act_every = Millis(random.one([10, 25, 60]));
             plan.loses_nodes = is_new && seed % 32 >= 16;
-            plan.first_level = if is_new && seed % 16 >= 8 { Level::NEWEST } else { Level::L2_MEMBERS };
         }
         if seed % 8 == 5 || is_from(LINES_FROM) {
             plan.draw_lines(random, is_new && seed % 16 >= 8);
@@ -76,9 +80,8 @@ impl RunPlan {
         if is_ordinary && !super::regressions::is_before_seats(seed) && !is_from(YEARS_FROM) && seed % 17 >= 13 || is_from(SEATS_FROM) {
             plan.draw_seats(random);
         }
-        if seed % 19 >= 6 && !super::regressions::is_before_seats(seed) {
-            let is_older = seed.is_multiple_of(3) || super::regressions::is_before_changes(seed);
-            plan.use_rules(if is_older { Level::L11_CHANGES } else { Level::NEWEST }, seed % 19 >= 12);
+        if seed % 19 >= 12 && !super::regressions::is_before_seats(seed) {
+            plan.erase_paid_orders();
         }
         let is_plain = is_ordinary && !is_from(YEARS_FROM) && !is_from(SEATS_FROM) && !super::regressions::is_before_changes(seed);
         if is_plain && seed % 23 >= 16 || is_from(CHANGES_FROM) {

@@ -77,8 +77,7 @@ impl World {
     /// Nodes that are there in the end and may sell.
     pub(super) fn present(&self) -> Vec<usize> {
         let records = self.head.member_records();
-        let may_sell = |at: usize| records.is_empty() || records.may_sell(self.nodes[at].id);
-        (0..self.nodes.len()).filter(|at| !self.lost.contains(at) && may_sell(*at)).collect()
+        (0..self.nodes.len()).filter(|at| !self.lost.contains(at) && records.may_sell(self.nodes[*at].id)).collect()
     }
 
     /// Soon after the faults every node gives a definite answer again.

@@ -1,5 +1,4 @@
-//! What [`Level::L1_SHOPS`](holdfast_inventory::Level::L1_SHOPS) lets buyers and operators do: orders on terms of their own, partial
-//! returns, longer holds, removed SKUs.
+//! Orders on terms of their own, partial returns, longer holds and removed SKUs.
 
 use holdfast_inventory::{Command, Millis, MoreSettings, OrderLine, OrderLines, OrderOptions, OrderRef, PatchSku, SettingsPatch, Status};
 
@@ -55,7 +54,7 @@ impl World {
     fn return_lines(&mut self, order: OrderRef, cancels: bool, lines: OrderLines) {
         let key = format!("part-{}", self.intents.len());
         let seats = self.seats_to_return(order, &lines);
-        let writes_off = cancels && self.writes_off(0);
+        let writes_off = cancels && self.writes_off();
         self.intents.push(Intent { wish: Wish::Part { key, order, cancels, lines, seats, writes_off }, tries: 0 });
         let intent = self.intents.len() - 1;
         self.tally.did(Operation::ReturnPart);

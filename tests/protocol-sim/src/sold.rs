@@ -26,8 +26,6 @@ pub(super) struct Sold {
     pub(super) slot: u64,
     /// The entry that erased it.
     pub(super) erased_at: Option<LogIndex>,
-    /// Whether that entry also made the state forget it and its buyer, as the older levels do.
-    pub(super) is_dropped: bool,
 }
 
 impl Sold {
@@ -46,7 +44,6 @@ impl Sold {
             since: order.created,
             promised_before: Stamp(u64::MAX),
             erased_at: None,
-            is_dropped: false,
         }
     }
 

@@ -225,7 +225,6 @@ counted! {
         OldCancelRepeated = "a cancel of a forgotten order repeated",
         CancelledAfterWindow = "a remembered order cancelled after its window",
         CancelOvertaken = "a cancel at any age refused because another was faster",
-        CancelAcrossRaise = "a cancel at any age refused because the level rose after its read",
         SlotShared = "a cancel at any age refused for another order in its slot",
         OrderLogBehind = "a cancel that waits for the order log",
         CancelOverGap = "a cancel refused for a gap in history",

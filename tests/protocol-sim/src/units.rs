@@ -35,7 +35,7 @@ impl Ledger {
             }
             numbers.push(now);
             hold!(NoOversell, now.held + now.confirmed <= now.stock, "{} is sold {} of {}", line.sku, now.held + now.confirmed, now.stock);
-            if was_live != to.is_live() && !buyer.is_empty() {
+            if was_live != to.is_live() {
                 let bought = self.bought.entry((buyer.to_owned(), line.sku)).or_insert_with(|| vec![(LogIndex(0), 0)]);
                 let before = bought[bought.len() - 1].1;
                 let after = if to.is_live() { before + line.units } else { before - line.units };

@@ -318,9 +318,7 @@ impl Court<'_> {
         let since = self.ledger.stamp(since_entry).unwrap_or_default();
         let may_change = match status {
             Status::Held { .. } => true,
-            Status::Confirmed => {
-                stamp < since + self.ledger.years.shortest_window(index) && !(sold.is_dropped && sold.name_at(index).is_empty())
-            }
+            Status::Confirmed => stamp < since + self.ledger.years.shortest_window(index),
             _ => false,
         };
         hold!(HonestRefusal, !may_change, "{order} is {status:?} since {since} and told unknown at {stamp}");

@@ -146,10 +146,7 @@ impl Actor {
         while !request.how.keyed_us.is_some_and(is_too_old) {
             let hasty = self.hasty(request).filter(|_| is_buyer);
             let last = match self.attempt(node.unwrap_or_else(|| self.driver.pick(self)), hasty.as_ref().unwrap_or(request)).await {
-                // The level rises only when every member has reported to the leader. No buyer waits for that.
-                Ok(answer) if answer.is_definite() && (is_buyer || !answer.is("older-member")) => {
-                    return Ok(Some(Answer { is_first, ..answer }));
-                }
+                Ok(answer) if answer.is_definite() => return Ok(Some(Answer { is_first, ..answer })),
                 last => last,
             };
             self.recorder.book().given_up_early += u64::from(hasty.is_some() && matches!(last, Err(Missed::Unknown)));
@@ -192,11 +189,6 @@ impl Actor {
                 result => return result,
             }
         }
-    }
-
-    /// Puts the newest rules in force. No first use of a feature does that.
-    pub(crate) async fn raise_level(&self) -> Result<()> {
-        self.must(&Request::new("POST", "/v1/cluster/level").admin()).await.map(drop)
     }
 
     /// Cluster time, in milliseconds.

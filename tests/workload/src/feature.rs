@@ -105,9 +105,6 @@ impl Feature {
 
     async fn state(self, actor: &Actor, number: u64) -> Result<State> {
         let changes = matches!(self, Self::Offers | Self::SeatOffers);
-        if changes {
-            actor.raise_level().await?;
-        }
         Ok(match self {
             Self::Keys => State::Keys(Box::pin(Keys::open(actor, number)).await?.into()),
             Self::Line => State::Line(Queue::open(actor, number).await?.into()),
@@ -123,7 +120,7 @@ impl Feature {
             Self::Changes => State::Changes(Box::pin(Changes::open(actor)).await?.into()),
             Self::Archive => State::Archive(Archive::open(actor).await?),
             Self::Money => State::Money(Box::pin(Money::open(actor)).await?),
-            Self::Mishaps => State::Mishaps(Mishaps::open(actor).await?.into()),
+            Self::Mishaps => State::Mishaps(Mishaps::new(actor).into()),
             Self::Entered => State::Entered(Box::pin(Entering::open(actor)).await?.into()),
             Self::Checkouts => State::Checkouts(Box::pin(Checkouts::open(actor)).await?),
         })

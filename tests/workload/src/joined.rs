@@ -78,7 +78,7 @@ impl Actor {
         for (place, actor) in actors.into_iter().enumerate() {
             let answer = match (&whole, &results) {
                 (_, Some(results)) => Some(Ok(as_answer(&results["results"][place], created, whole.as_ref().ok()))),
-                // An older node, or a key that has ended.
+                // The whole request is refused, for example for a key that has ended.
                 (Ok(refusal), _) if (400..500).contains(&refusal.status) => None,
                 _ => Some(whole.clone()),
             };

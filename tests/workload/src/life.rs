@@ -98,12 +98,11 @@ async fn batch(buyer: &Actor) {
     buyer.place_batch(&wishes, buyer.one_in(4)).await;
 }
 
-/// Sends a large batch. Its orders have long metadata if `are_large`, which level 0 does not allow.
-pub async fn rush(buyer: &Actor, are_large: bool) {
+/// Sends a large batch of orders with long metadata.
+pub async fn rush(buyer: &Actor) {
     let wish = |_| {
         let name = format!("{RUSHER}-{}", buyer.wishes.fetch_add(1, Ordering::Relaxed));
-        let wish = buyer.order(&name, &name, &[(HOT, 1)], true);
-        if are_large { wish.and("metadata", json!({ "note": "x".repeat(RUSH_NOTE_BYTES) })) } else { wish }
+        buyer.order(&name, &name, &[(HOT, 1)], true).and("metadata", json!({ "note": "x".repeat(RUSH_NOTE_BYTES) }))
     };
     let wishes: Vec<Request> = (0..RUSH_ORDERS).map(wish).collect();
     buyer.place_batch(&wishes, false).await;

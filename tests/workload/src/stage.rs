@@ -26,10 +26,6 @@ pub trait Driver: Debug + Send + Sync {
     fn phase(&self) -> Phase;
     /// Whether faults no longer excuse that something which began at this time is unfinished.
     fn is_overdue(&self, began: Instant) -> bool;
-    /// The first log index that is known to have level 12. Only from that level on does a replaced order record a payment.
-    fn chains_from(&self) -> u64 {
-        0
-    }
     /// Announces a moment at which a fault would hurt.
     fn cue(&self, _: Cue, _: &Actor) {}
     /// Takes a request whose buyer has stopped asking.
@@ -80,7 +76,7 @@ pub struct Scale {
     pub ticket_hold_ms: u64,
     /// Returning buyers of the SKU with a limit.
     pub regulars: u32,
-    /// Whether some ordinary orders have notes. The first one raises the level.
+    /// Whether some ordinary orders have notes.
     pub has_notes: bool,
     /// Buyers of the past, in each of its workloads.
     pub veterans: usize,

@@ -66,8 +66,6 @@ impl Tour {
         let mut tour = Self::new(&format!("tour-{number}"), [12, 7, 3, 8], actor.scale.ticket_hold_ms);
         actor.stock(&tour.wares).await?;
         if has_presales {
-            // Below level 11 a late confirm may use any presale.
-            actor.raise_level().await?;
             tour.opens_at = Some(tour.set_hours(actor).await?);
         }
         Ok(tour)

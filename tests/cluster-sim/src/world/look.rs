@@ -1,6 +1,6 @@
 //! The checks after each step of a run.
 
-use holdfast_inventory::{Level, LogIndex};
+use holdfast_inventory::LogIndex;
 use holdfast_raft::Comparison;
 
 use super::World;
@@ -21,10 +21,6 @@ impl World {
             counts.gaps += u64::from(!had_gap && machine.has_gap.get());
             if state.index == LogIndex(0) {
                 continue;
-            }
-            if state.level >= Level::L12_CHAINS {
-                let mut known = self.directory.known();
-                known.chains_from = Some(known.chains_from.unwrap_or(u64::MAX).min(state.index.0));
             }
             // A node that catches up may show an old index that no other was seen at.
             if self.digests.last_key_value().is_none_or(|(newest, _)| *newest < state.index) {

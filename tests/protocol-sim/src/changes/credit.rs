@@ -15,8 +15,6 @@ pub(crate) struct Credit {
     pub(crate) house: Vec<Seated>,
     /// The SKUs of the new order whose top gets no more units by it.
     exchanged: Vec<SkuId>,
-    /// Whether a refusal counts these units as available.
-    is_counted: bool,
 }
 
 impl Ledger {
@@ -36,7 +34,7 @@ impl Ledger {
         let brought = |top| units_of(&old, top) + house.iter().filter(|seated| shop.top(seated.map) == top).map(count).sum::<u64>();
         let exchanged = new.iter().map(|line| line.sku).filter(|sku| units_of(&new, shop.top(*sku)) <= brought(shop.top(*sku))).collect();
         let is_same_buyer = attempt.content.as_ref().is_some_and(|content| content.buyer == *buyer);
-        Credit { old, is_same_buyer, old_seats, house, exchanged, is_counted: self.changes.has_chains(index) }
+        Credit { old, is_same_buyer, old_seats, house, exchanged }
     }
 }
 
@@ -59,7 +57,7 @@ impl Credit {
     /// How many units a refusal adds to the free ones.
     pub(crate) fn counted(&self, sku: SkuId) -> u64 {
         let house: u64 = self.house.iter().filter(|seated| seated.map == sku).map(count).sum();
-        if self.is_counted { units_of(&self.old, sku) + house } else { 0 }
+        units_of(&self.old, sku) + house
     }
 
     /// How many must be free.

@@ -1,5 +1,5 @@
-//! What [`Level::L11_CHANGES`] lets shops do to what is sold, rightly and wrongly. A replacement is an order with a key, so it is repeated,
-//! read at any age and judged by the code for other orders and cancels. That code asks `credit` what the order brings with it.
+//! What shops do to what is sold, rightly and wrongly. A replacement is an order with a key, so it is repeated, read at any age and judged
+//! by the code for other orders and cancels. That code asks `credit` what the order brings with it.
 //!
 //! | file | holds |
 //! |---|---|
@@ -16,7 +16,7 @@ mod record;
 mod refusals;
 mod stock;
 
-use holdfast_inventory::{Level, MAX_CHANGES, Millis, MonotonicTime, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, Status};
+use holdfast_inventory::{MAX_CHANGES, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, Status};
 
 pub(super) use self::credit::Credit;
 pub(super) use self::record::Changes;
@@ -26,11 +26,7 @@ use super::history::{Terms, Wish};
 use super::tally::Operation;
 
 impl World {
-    /// A run that begins below the level sells for a while first. Its first change then raises the level.
     pub(super) fn change(&mut self, operation: Operation) {
-        if self.head.level() < Level::L11_CHANGES && self.now.since(MonotonicTime(0)) < Millis(self.plan.lasts.0 / 4) {
-            return;
-        }
         match operation {
             Operation::Replace => self.replace(),
             Operation::SellHouse => self.sell_house(),
@@ -40,15 +36,15 @@ impl World {
         }
     }
 
-    /// Whether a cancel at this node keeps its units off sale.
-    pub(super) fn writes_off(&mut self, at: usize) -> bool {
-        self.plan.has_changes() && !self.is_healed && self.nodes[at].inventory.level() >= Level::L11_CHANGES && self.random.chance(400)
+    /// Whether a cancel keeps its units off sale.
+    pub(super) fn writes_off(&mut self) -> bool {
+        self.plan.has_changes() && !self.is_healed && self.random.chance(400)
     }
 
-    /// What a node adds to a request from its order log, from [`Level::L12_CHAINS`] on.
+    /// What a node adds to a request from its order log.
     pub(super) fn read_of_chain(&self, wish: &Wish, at: usize) -> Option<OrderOption> {
         let state = &self.nodes[at].inventory;
-        let order = wish.order().filter(|order| state.level() >= Level::L12_CHAINS && self.ledger.orders.contains_key(order))?;
+        let order = wish.order().filter(|order| self.ledger.orders.contains_key(order))?;
         match wish {
             Wish::Step { step: Operation::Pay, .. } if state.is_replaced(order) => {
                 Some(OrderOption::NewestOrder(self.ledger.changes.newest(order, state.last_index())))

@@ -1,6 +1,6 @@
 //! Draws the operations of a run that changes what is sold.
 
-use holdfast_inventory::{Level, Millis};
+use holdfast_inventory::Millis;
 
 use crate::plan::{RunPlan, half_of};
 use crate::random::Random;
@@ -37,9 +37,6 @@ impl RunPlan {
         if !self.has_years() && random.chance(120) {
             self.operations.push(Operation::Rush);
             (self.params.max_batch_requests, self.desk.max_batch_requests, self.desk.max_waiting) = (8_192, 8_192, 1_000);
-        }
-        if random.chance(400) {
-            self.rules = Level::L0_FIRST_RELEASE;
         }
     }
 

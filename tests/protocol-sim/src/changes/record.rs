@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{
-    Applied, BY_THE_LINE, Command, CommandOutcome, EventKind, Inventory, Level, LogIndex, MAX_CHANGES, Millis, OperatorCommand, OrderLine,
+    Applied, BY_THE_LINE, Command, CommandOutcome, EventKind, Inventory, LogIndex, MAX_CHANGES, Millis, OperatorCommand, OrderLine,
     OrderRef, Outcome, PlanId, Request, Seat, Seated, SetStock, SkuId, Stamp, Status,
 };
 
@@ -25,20 +25,12 @@ pub(crate) struct Changes {
     pub(super) plans: BTreeSet<PlanId>,
     /// The plan of all maps.
     pub(super) used_plan: Option<PlanId>,
-    /// The entry from which on the level is [`Level::L12_CHAINS`].
-    raised_at: Option<LogIndex>,
 }
 
 impl Changes {
     pub(crate) fn new(head: &Inventory) -> Self {
         let used_plan = head.plans().next().map(|plan| plan.id());
-        let raised_at = (head.level() >= Level::L12_CHAINS).then_some(LogIndex(0));
-        Self { plans: used_plan.into_iter().collect(), used_plan, raised_at, ..Self::default() }
-    }
-
-    /// Whether the rules of [`Level::L12_CHAINS`] hold at an entry.
-    pub(crate) fn has_chains(&self, index: LogIndex) -> bool {
-        self.raised_at.is_some_and(|raised_at| raised_at <= index)
+        Self { plans: used_plan.into_iter().collect(), used_plan, ..Self::default() }
     }
 
     /// The last order of a chain after an entry.
@@ -94,9 +86,6 @@ impl Ledger {
         (head, history): (&Inventory, &History),
         tally: &mut Tally,
     ) -> Checked {
-        if head.level() >= Level::L12_CHAINS {
-            self.changes.raised_at.get_or_insert(applied.index);
-        }
         match (command, &applied.outcome) {
             (Some(Command::Operate(command)), outcome) => match (&**command, outcome) {
                 (OperatorCommand::SetStock(set), CommandOutcome::Sku(result)) => self.note_set_stock(set, *result, applied, head, tally),
@@ -223,7 +212,7 @@ impl Ledger {
                 hold!(NoRenewal, status == due, "{new} must be {due:?}, and is {status:?} after {was:?}");
                 tally.saw(Seen::HoldReplaced);
             }
-            ([.., (_, offer @ Status::Held { .. }), (_, Status::Released)], status) if head.level() >= Level::L14_REMEDIES => {
+            ([.., (_, offer @ Status::Held { .. }), (_, Status::Released)], status) => {
                 hold!(NoRenewal, status == *offer && was.buyer == now.buyer, "the offer {was:?} becomes {now:?}");
             }
             ([.., (at, Status::Confirmed), (_, Status::Cancelled)], Status::Confirmed) => {

@@ -72,8 +72,7 @@ impl Ledger {
         };
         hold!(ExactStock, replayed == due, "{set:?} finds {stock} with {in_orders} in orders, and comes to {result:?}, not {due:?}");
         let (found, made) = ((stock, was.stopped, was.is_short), (numbers.stock, now.stopped, now.is_short));
-        let stays_short = is_short && self.changes.has_chains(applied.index);
-        let left = if due == Ok(false) { (set.stock.max(in_orders), was.stopped || is_short, stays_short) } else { found };
+        let left = if due == Ok(false) { (set.stock.max(in_orders), was.stopped || is_short, is_short) } else { found };
         hold!(ExactStock, made == left, "{set:?} with {in_orders} in orders turns stock and stop from {found:?} to {made:?}, not {left:?}");
         if made != found {
             self.changes.set.insert(set.key.clone(), (set.clone(), applied.stamp));

@@ -1,6 +1,6 @@
 //! Checks that units are taken only while their whole path sells, and before an opening only within a presale.
 
-use holdfast_inventory::{Applied, Inventory, Level, LogIndex, OrderLine, OrderRef, Presale, SaleState, Stamp};
+use holdfast_inventory::{Applied, Inventory, LogIndex, OrderLine, OrderRef, Presale, SaleState, Stamp};
 
 use crate::changes::Credit;
 use crate::ledger::Ledger;
@@ -49,19 +49,19 @@ impl Ledger {
 
     /// Checks a late confirm, whose units are counted. It needs no open hours, but it passes neither a presale's bounds nor a line.
     pub(crate) fn could_return(&self, order: OrderRef, sold: &Sold, own: Option<&str>, head: &Inventory, tally: &mut Tally) -> Checked {
-        let (shop, now, needs_own) = (self.offers.at(head.last_index()), head.clock(), head.level() >= Level::L11_CHANGES);
+        let (shop, now) = (self.offers.at(head.last_index()), head.clock());
         for line in shop.implied(sold.lines_now()) {
             let Some(offer) = shop.get(line.sku) else { continue };
             hold!(ExactStock, !offer.is_short, "{order} is confirmed late, with units of {} that are missing", line.sku);
-            let may_wait_in_vain = head.level() >= Level::L12_CHAINS && shop.goods_of(line.sku).any(|goods| shop.is_over(goods, now));
+            let may_wait_in_vain = shop.goods_of(line.sku).any(|goods| shop.is_over(goods, now));
             let may_pass = offer.is_closed(now) || may_wait_in_vain || shop.is_in_presales(line.sku, now);
             // The model in `inventory` also checks the capacity that other goods share.
             let is_short = |own: &OrderLine| self.numbers_now(own.sku).available() < self.turns.demand(line.sku, own.sku, now);
-            let is_needed = head.level() < Level::LINES_JUDGE_BY_GOODS || sold.lines_now().iter().any(is_short);
+            let is_needed = sold.lines_now().iter().any(is_short);
             let is_passed = !may_pass && is_needed && self.turns.has_waited_throughout(line.sku, head.last_index());
             hold!(InTurn, !is_passed, "{order} is confirmed late, past the line of {}", line.sku);
-            if offer.opens_after(now).is_some() && (needs_own || !offer.presales().is_empty()) {
-                let mut presales = offer.presales().iter().filter(|presale| !needs_own || own == Some(&*presale.name));
+            if offer.opens_after(now).is_some() {
+                let mut presales = offer.presales().iter().filter(|presale| own == Some(&*presale.name));
                 let fits =
                     presales.any(|presale| presale.opens_at <= now && self.is_within(presale, line, &sold.buyer, &Credit::default()));
                 hold!(OnSale, fits, "{order} is confirmed late at {now}, beyond the presales of {}: {offer:?}", line.sku);
@@ -79,7 +79,7 @@ impl Ledger {
         let shop = self.offers.at(index);
         let top = shop.top(line.sku);
         let is_excused = shop.is_over(top, at) || credit.house.iter().any(|seated| shop.top(seated.map) == top);
-        self.changes.has_chains(index) && credit.added(line.sku, line.units.into()) > 0 && !is_excused
+        credit.added(line.sku, line.units.into()) > 0 && !is_excused
     }
 
     /// Only a count that the line raises is bounded.

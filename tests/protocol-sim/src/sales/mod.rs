@@ -1,5 +1,4 @@
-//! What [`Level::L7_SALES`](holdfast_inventory::Level::L7_SALES) lets buyers and operators do, rightly and wrongly. The checks are beside
-//! it:
+//! What buyers and operators do with sales and presales, rightly and wrongly. The checks are beside it:
 //!
 //! | file | holds |
 //! |---|---|

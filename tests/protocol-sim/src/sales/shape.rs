@@ -1,8 +1,8 @@
 //! Checks each command on a SKU: it does what it says or nothing, the sales keep their shape, and a refusal for their sake is true.
 
 use holdfast_inventory::{
-    Command, Inventory, Level, LineCommand, MAX_PATH, OperatorCommand, Presale, SaleRefusal, SettingsPatch, SkuDone, SkuId, SkuOption,
-    SkuOptions, SkuRefusal, Stamp,
+    Command, Inventory, LineCommand, MAX_PATH, OperatorCommand, Presale, SaleRefusal, SettingsPatch, SkuDone, SkuId, SkuOption, SkuOptions,
+    SkuRefusal, Stamp,
 };
 
 use crate::ledger::Ledger;
@@ -137,10 +137,7 @@ impl Change<'_> {
             tally.saw(if was.sale().is_some() { Seen::GoodsLeft } else { Seen::GoodsEntered });
         }
         if self.sets_line && !done.replayed {
-            let has_chains = self.head.level() >= Level::L12_CHAINS;
             hold!(SaleShape, was.sale().is_none(), "{sku} gets a line, and lies in a sale");
-            let has_ended = presales_end(was).is_none_or(|until| until <= self.head.clock());
-            hold!(SaleShape, has_ended || self.line_runs(sku) || has_chains, "{sku} gets a line during a presale: {was:?}");
         }
         let ends_later = now.is_some_and(|now| presales_end(now) > presales_end(was).max(Some(self.head.clock())));
         hold!(SaleShape, !(ends_later && self.fixes_presales(sku)), "{sku} gets longer presales while its line runs: {now:?}");
@@ -148,7 +145,7 @@ impl Change<'_> {
     }
 
     fn fixes_presales(&self, sku: SkuId) -> bool {
-        self.line_runs(sku) && (self.head.level() < Level::L12_CHAINS || self.head.board(sku).is_some_and(|board| board.joined > 0))
+        self.line_runs(sku) && self.head.board(sku).is_some_and(|board| board.joined > 0)
     }
 
     fn is_true(&self, refusal: SaleRefusal) -> bool {
@@ -166,8 +163,12 @@ impl Change<'_> {
             SaleRefusal::Circle => own(&|sku| target.is_some_and(|target| shop.path(target).any(|above| above == sku))),
             SaleRefusal::SaleMoves => is_sale && offer.is_some() && moves,
             SaleRefusal::TooDeep => target.is_some_and(|target| shop.path(target).count() + 1 + usize::from(is_sale) > MAX_PATH),
-            // No run has so many, and `remedies` judges the others.
-            SaleRefusal::TooManySkus { .. } | SaleRefusal::CalledOff | SaleRefusal::TooManyPauses | SaleRefusal::NotLater { .. } => false,
+            // No run has so many SKUs, and only replay refuses a line before a presale. `remedies` judges the others.
+            SaleRefusal::TooManySkus { .. }
+            | SaleRefusal::PresaleBeforeLine { .. }
+            | SaleRefusal::CalledOff
+            | SaleRefusal::TooManyPauses
+            | SaleRefusal::NotLater { .. } => false,
             // The longest hold is written in a form of its own, as the only change of its command.
             SaleRefusal::HoldOfSale => {
                 is_sale && (sets_holds || self.settings == Some(&SettingsPatch::default()) && self.options.is_empty())
@@ -179,9 +180,6 @@ impl Change<'_> {
             SaleRefusal::LineInSale => self.sets_line && sale.is_some(),
             SaleRefusal::PresaleInSale => sale.is_some() && !presales.is_empty(),
             SaleRefusal::PresaleWithoutOpening => presales.iter().any(|presale| opens_at.is_none_or(|at| at <= presale.opens_at)),
-            SaleRefusal::PresaleBeforeLine { until } => {
-                self.sets_line && until > self.head.clock() && offer.and_then(presales_end) == Some(until)
-            }
             SaleRefusal::PresaleWithLine => !presales.is_empty() && own(&|sku| self.fixes_presales(sku)),
         }
     }

@@ -86,8 +86,8 @@ impl Grid {
     }
 
     /// The best run of free seats: one that closes gaps in the journeys, then one that strands no single seat, then the earliest row, and
-    /// there a hall's middle or a train's beginning. With `fills_rows`, a hall first avoids stranding seats on both sides.
-    pub(super) fn best(&self, journey: Journey, length: u32, fills_rows: bool) -> Option<Vec<Seat>> {
+    /// there a hall's middle or a train's beginning. A hall first avoids stranding seats on both sides.
+    pub(super) fn best(&self, journey: Journey, length: u32) -> Option<Vec<Seat>> {
         let is_free = |seat: u32| self.is(Seat(seat), journey, Owner::Nobody);
         let rank = |(row, run): &(&Range<u32>, Range<u32>)| {
             let open_sides = run.clone().map(|seat| self.open_sides(Seat(seat), journey)).max();
@@ -95,7 +95,7 @@ impl Grid {
             let right = (run.end..row.end).take_while(|seat| is_free(*seat)).count();
             let off_middle = if self.is_train { 0 } else { (run.start + run.end).abs_diff(row.start + row.end) };
             let strands = |party: usize| left / party + right / party < (left + right) / party || (left % party, right % party) == (1, 1);
-            let is_wasteful = fills_rows && !self.is_train && (strands(2) || strands(length as usize));
+            let is_wasteful = !self.is_train && (strands(2) || strands(length as usize));
             (open_sides, left == 1 || right == 1, row.start, is_wasteful, off_middle, run.start)
         };
         let runs = self.rows.iter().flat_map(|row| row.clone().map(move |first| (row, first..first + length)));

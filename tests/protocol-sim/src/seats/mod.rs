@@ -1,5 +1,5 @@
-//! What [`Level::L10_SEATS`](holdfast_inventory::Level::L10_SEATS) lets buyers and operators do, rightly and wrongly. All other operations
-//! meet seats by themselves, because the SKUs of such a run have maps.
+//! What buyers and operators do with seats, rightly and wrongly. All other operations use seats too, because the SKUs of such a run have
+//! maps.
 //!
 //! | file | holds |
 //! |---|---|

@@ -12,9 +12,6 @@ pub(super) struct Party {
     units: u32,
     pub(super) journey: Journey,
     apart: bool,
-    /// Whether it gets the closest seats if it sits apart, or the first ones.
-    sits_close: bool,
-    fills_rows: bool,
     /// Ascending.
     pub(super) chosen: Vec<Seat>,
     /// All that is wrong with its wishes.
@@ -24,15 +21,7 @@ pub(super) struct Party {
 impl Maps {
     pub(super) fn party(&self, shop: Shop<'_>, map: SkuId, lines: &[OrderLine], wishes: &[SeatPreference]) -> Party {
         let (grid, mut first) = (self.now(map), None);
-        let mut party = Party {
-            units: 0,
-            journey: grid.route,
-            apart: false,
-            sits_close: self.sits_close,
-            fills_rows: self.fills_rows,
-            chosen: Vec::new(),
-            flaws: Vec::new(),
-        };
+        let mut party = Party { units: 0, journey: grid.route, apart: false, chosen: Vec::new(), flaws: Vec::new() };
         for line in lines.iter().filter(|line| self.on_path(shop, line.sku) == Some(map)) {
             let wish = wishes.iter().find(|wish| wish.sku == line.sku);
             let (journey, apart) = (wish.and_then(|wish| wish.journey).unwrap_or(grid.route), wish.is_some_and(|wish| wish.apart));
@@ -79,8 +68,8 @@ impl Party {
         if !self.flaws.is_empty() {
             None
         } else if self.chosen.is_empty() {
-            let apart = || if self.sits_close { grid.closest(self.journey, units) } else { free.get(..units).map(<[Seat]>::to_vec) };
-            grid.best(self.journey, self.units, self.fills_rows).or_else(|| self.apart.then(apart).flatten())
+            let apart = || grid.closest(self.journey, units);
+            grid.best(self.journey, self.units).or_else(|| self.apart.then(apart).flatten())
         } else {
             self.chosen.iter().all(|seat| free.contains(seat)).then(|| self.chosen.clone())
         }

@@ -60,7 +60,7 @@ impl RunPlan {
         self.has_seats().then(|| SeatPlan::new(rows).expect("a plain plan"))
     }
 
-    /// Whether SKUs have maps. Then the cluster begins at [`Level::L10_SEATS`](holdfast_inventory::Level::L10_SEATS).
+    /// Whether SKUs have maps.
     pub(crate) fn has_seats(&self) -> bool {
         !self.rows.is_empty()
     }

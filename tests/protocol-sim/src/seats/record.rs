@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Applied, Block, Command, CommandOutcome, EventKind, Inventory, Journey, Level, LogIndex, MapRefusal, Mode, OperatorCommand, Order,
-    OrderLine, OrderRef, Seat, SeatList, SeatPreference, Seated, SkuDone, SkuId, SkuRefusal, Status, seats_behind,
+    Applied, Block, Command, CommandOutcome, EventKind, Inventory, Journey, LogIndex, MapRefusal, Mode, OperatorCommand, Order, OrderLine,
+    OrderRef, Seat, SeatList, SeatPreference, Seated, SkuDone, SkuId, SkuRefusal, Status, seats_behind,
 };
 
 use super::grid::{Grid, Owner};
@@ -23,10 +23,6 @@ pub(crate) struct Maps {
     /// Every state that each map had, by the SKU that has the plan. That of a retired SKU goes on.
     grids: BTreeMap<SkuId, Vec<(LogIndex, Grid)>>,
     orders: BTreeMap<OrderRef, Life>,
-    /// Whether the level is [`Level::L11_CHANGES`].
-    pub(super) sits_close: bool,
-    /// Whether it is [`Level::L14_REMEDIES`].
-    pub(super) fills_rows: bool,
 }
 
 #[derive(Debug)]
@@ -40,12 +36,7 @@ impl Maps {
     /// Begins with the state that the world was founded with. No later SKU has a plan.
     pub(crate) fn new(head: &Inventory) -> Self {
         let seatings = head.skus().filter(|sku| sku.has_plan()).filter_map(|sku| head.seating(sku.id));
-        Self {
-            grids: seatings.map(|seating| (seating.map, vec![(LogIndex(0), Grid::new(&seating))])).collect(),
-            orders: BTreeMap::new(),
-            sits_close: false,
-            fills_rows: false,
-        }
+        Self { grids: seatings.map(|seating| (seating.map, vec![(LogIndex(0), Grid::new(&seating))])).collect(), orders: BTreeMap::new() }
     }
 
     /// The seats of an order after an entry, or its last ones.
@@ -236,8 +227,6 @@ impl Ledger {
             return Ok(());
         }
         let (shop, index) = (self.offers.at(applied.index), applied.index);
-        self.maps.sits_close = head.level() >= Level::L11_CHANGES;
-        self.maps.fills_rows = head.level() >= Level::L14_REMEDIES;
         let told = seats_behind(&applied.events, at).map_or(&[][..], |seats| &seats[..]);
         match &applied.events[at].kind {
             EventKind::Accepted { order, status } => {

@@ -33,7 +33,7 @@ impl Turns {
             let waiting = line.places.iter().filter(|spot| spot.waits);
             let wanted = waiting.flat_map(|spot| spot.choices.iter().map(|&sku| OrderLine { sku, units: spot.wants.0 })).collect();
             let (is_pending, keeps_units, rests_until) = (line.is_pending(), line.keeps_units(stamp), line.rests_until);
-            let has_waiting = line.has_waiting(self.has_chains.then_some((shop, stamp)));
+            let has_waiting = line.has_waiting(shop, stamp);
             self.claims.push(Claim { attempt, outcome, sku, wanted, has_waiting, is_pending, keeps_units, rests_until });
         }
     }

@@ -1,5 +1,4 @@
-//! What [`Level::L12_CHAINS`](holdfast_inventory::Level::L12_CHAINS) adds to the lines: a place follows its winner's exchange, and buyers
-//! who wait only for goods that are over hold nobody back.
+//! A place follows its winner's exchange, and buyers who wait only for goods that are over hold nobody back.
 
 use holdfast_inventory::{
     Applied, BY_THE_LINE, EventKind, Fate, Inventory, OrderLine, OrderRef, Outcome, Party, PlaceRef, Request, SkuId, Stamp, Status, Ticket,
@@ -26,14 +25,14 @@ impl Turns {
 
     /// Notes that `request` has replaced the order `old` by `new`.
     pub(super) fn note_replaced(&mut self, old: OrderRef, (request, new): (&Request<'_>, OrderRef), shop: Shop<'_>, tally: &mut Tally) {
-        let (author, has_chains) = (request.options().author(), self.has_chains);
+        let author = request.options().author();
         self.note_return(Outcome::Transitioned(Transitioned { order: old, status: Status::Cancelled, changed: true }), author);
         let (Request::Order(order), Some(former)) = (request.bare(), request.options().former()) else { return };
         for (sku, line) in &mut self.lines {
             let units = |lines: &[OrderLine]| lines.iter().filter(|line| shop.top(line.sku) == *sku).map(|line| line.units).sum::<u32>();
             let (is_offer, is_whole) =
                 (!order.confirm && request.options().hold_ttl().is_none(), units(&order.lines) >= units(&former.lines).max(1));
-            let follows = has_chains && *former.buyer == *order.buyer && (is_whole || is_offer);
+            let follows = *former.buyer == *order.buyer && (is_whole || is_offer);
             if let Some(spot) = line.places.iter_mut().find(|spot| follows && spot.offer == Some(old)) {
                 (spot.offer, spot.mark.fate, spot.mark.by) = (Some(new), Some(if is_offer { Fate::Held } else { Fate::Paid }), None);
                 if is_offer && (!is_whole || party(author) == Party::Operator) {
@@ -48,9 +47,9 @@ impl Turns {
 }
 
 impl Queue {
-    /// Whether somebody waits; with `hours`, for goods that are not over.
-    pub(super) fn has_waiting(&self, hours: Option<(Shop<'_>, Stamp)>) -> bool {
-        let is_over = |goods: &SkuId| hours.is_some_and(|(shop, at)| shop.is_over(*goods, at) || shop.is_called_off(*goods));
+    /// Whether somebody waits for goods that are not over.
+    pub(super) fn has_waiting(&self, shop: Shop<'_>, at: Stamp) -> bool {
+        let is_over = |goods: &SkuId| shop.is_over(*goods, at) || shop.is_called_off(*goods);
         self.places.iter().any(|spot| spot.waits && !spot.choices.iter().all(is_over))
     }
 

@@ -1,8 +1,7 @@
-//! What [`Level::L6_SAFEGUARDS`] adds to the record of the lines: changes of places, the fate of each ticket, and the rules against
-//! steering.
+//! The safeguards in the record of the lines: changes of places, the fate of each ticket, and the rules against steering.
 
 use holdfast_inventory::{
-    Applied, Author, EventKind, Fate, Inventory, Level, Millis, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Sku, SkuId, Stamp, Status,
+    Applied, Author, EventKind, Fate, Inventory, Millis, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Sku, SkuId, Stamp, Status,
     Ticket, Transitioned,
 };
 
@@ -111,7 +110,7 @@ impl Queue {
             let mark = head.place(PlaceRef { sku: sku.id, ticket }).map(|place| place.mark);
             hold!(TrueRecord, mark == Some(spot.mark), "the record of {} has {mark:?} for {spot:?}", sku.id);
         }
-        let Some(draw_at) = self.terms.order.draw_at().filter(|_| head.level() >= Level::L6_SAFEGUARDS && !self.ended) else {
+        let Some(draw_at) = self.terms.order.draw_at().filter(|_| !self.ended) else {
             return Ok(());
         };
         let has_moved = self.is_pending() && before.as_ref().is_none_or(|before| before.closes_at != now.closes_at);
@@ -131,7 +130,7 @@ impl Spot {
 
     /// Whether a line must pass it over.
     pub(super) fn is_refused(&self, head: &Inventory) -> bool {
-        head.level() >= Level::L6_SAFEGUARDS && String::from_utf8_lossy(&head.policy().bytes).contains(&format!("\"{}\"", self.buyer))
+        String::from_utf8_lossy(&head.policy().bytes).contains(&format!("\"{}\"", self.buyer))
     }
 }
 

@@ -12,9 +12,9 @@ use std::collections::BTreeMap;
 
 use holdfast_client::draw::Shuffle;
 use holdfast_inventory::{
-    Applied, BatchApplied, BatchResult, BuyerErasure, Command, CommandOutcome, EMPTY_ROLL, EventKind, Fate, Hashes, Inventory, Level,
-    LineCommand, LineTerms, LogIndex, Mark, OperatorCommand, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Refusal, SkuId, Stamp,
-    Ticket, draw_seed, next_roll,
+    Applied, BatchApplied, BatchResult, BuyerErasure, Command, CommandOutcome, EMPTY_ROLL, EventKind, Fate, Hashes, Inventory, LineCommand,
+    LineTerms, LogIndex, Mark, OperatorCommand, OrderRef, Outcome, Party, PlaceChange, PlaceRef, Refusal, SkuId, Stamp, Ticket, draw_seed,
+    next_roll,
 };
 
 use self::claims::Claim;
@@ -31,10 +31,6 @@ pub(super) struct Turns {
     lines: BTreeMap<SkuId, Queue>,
     /// Whether the line of a SKU had a draw to come, from each entry on that changed this.
     pending: BTreeMap<SkuId, Vec<(LogIndex, bool)>>,
-    /// Whether the level is [`Level::L6_SAFEGUARDS`].
-    is_guarded: bool,
-    /// Whether it is [`Level::L12_CHAINS`].
-    has_chains: bool,
     /// What the changes of this entry have found.
     claims: Vec<Claim>,
 }
@@ -129,13 +125,12 @@ impl Turns {
         history: &History,
         tally: &mut Tally,
     ) -> Checked {
-        (self.is_guarded, self.has_chains) = (head.level() >= Level::L6_SAFEGUARDS, head.level() >= Level::L12_CHAINS);
         self.note_fates(applied, tally);
         match (command, &applied.outcome) {
             (Command::Line(command), CommandOutcome::Sku(Ok(_))) => self.note_command(command, applied.stamp)?,
             (Command::RemoveSku { sku, .. }, CommandOutcome::Sku(Ok(_))) => {
                 let waiting = self.lines.get(sku).map_or(0, Queue::waiting);
-                hold!(LineGuarded, waiting == 0 || !self.is_guarded, "{sku} is removed while {waiting} wait");
+                hold!(LineGuarded, waiting == 0, "{sku} is removed while {waiting} wait");
                 self.note_command(&LineCommand::End { sku: *sku }, applied.stamp)?;
             }
             (Command::Operate(command), outcome) => match (&**command, outcome) {
@@ -220,7 +215,6 @@ impl Turns {
         shop: Shop<'_>,
         tally: &mut Tally,
     ) -> Checked {
-        let is_guarded = self.is_guarded;
         if let Wish::Order { lines, terms, .. } = wish
             && terms.options.is_change()
         {
@@ -228,14 +222,13 @@ impl Turns {
         }
         match (wish, outcome) {
             (Wish::Order { lines, terms, .. }, Outcome::Accepted { order, .. }) if !terms.options.is_change() => {
-                let is_kept =
-                    |line: &Queue| line.has_waiting(self.has_chains.then_some((shop, stamp))) || is_guarded && line.keeps_units(stamp);
+                let is_kept = |line: &Queue| line.has_waiting(shop, stamp) || line.keeps_units(stamp);
                 let mut judged = shop.implied(lines).into_iter().filter(|units| !shop.is_in_presales(units.sku, stamp));
                 let passed = judged.find(|units| self.lines.get(&units.sku).is_some_and(is_kept));
                 hold!(InTurn, passed.is_none(), "{order} buys {passed:?} past the line");
             }
             (Wish::Order { .. }, Outcome::Refused(Refusal::InLine { sku, waiting: 0 })) => {
-                hold!(HonestRefusal, is_guarded && self.lines.get(&sku).is_some_and(Queue::is_pending), "{sku} has no draw to come");
+                hold!(HonestRefusal, self.lines.get(&sku).is_some_and(Queue::is_pending), "{sku} has no draw to come");
             }
             (Wish::Line(wish), Outcome::Placed { place, changed }) => {
                 let line = self.lines.get_mut(&place.sku).filter(|line| !line.ended && wish.sku() == place.sku);
@@ -243,7 +236,7 @@ impl Turns {
                 let Some(line) = line else { return Ok(()) };
                 let ticket = place.ticket.0 as usize;
                 if let LineWish::Join { buyer, quantity, confirm, .. } = wish {
-                    let is_beyond = is_guarded && ticket == line.places.len() && line.is_share_used(buyer);
+                    let is_beyond = ticket == line.places.len() && line.is_share_used(buyer);
                     hold!(Bounded, !is_beyond, "{buyer} gets {place:?} beyond a share");
                     let are_goods = wish.goods().iter().all(|choice| shop.goods_of(place.sku).any(|goods| goods == *choice));
                     hold!(SaleShape, are_goods, "{wish:?} gets {place:?}");
@@ -256,7 +249,7 @@ impl Turns {
                 } else {
                     let waited = line.places.get_mut(ticket).filter(|spot| !spot.served).map(|spot| std::mem::take(&mut spot.waits));
                     hold!(OnePlace, *wish == LineWish::Leave(place) && waited == Some(changed), "{wish:?} comes to {outcome:?}");
-                    if changed && is_guarded {
+                    if changed {
                         (line.places[ticket].mark.fate, line.places[ticket].mark.by) = (Some(Fate::Left), Some(by));
                     }
                 }
@@ -289,9 +282,7 @@ impl Turns {
             }
             // The verdict judges these, with the settings.
             (LineWish::Join { .. }, Refusal::NotGoods { .. } | Refusal::NotAChoice { .. } | Refusal::NoChoice { .. }) => true,
-            (LineWish::Join { buyer, .. }, Refusal::TicketsUsed { .. }) => {
-                self.is_guarded && line.is_some_and(|line| line.is_share_used(buyer))
-            }
+            (LineWish::Join { buyer, .. }, Refusal::TicketsUsed { .. }) => line.is_some_and(|line| line.is_share_used(buyer)),
             (LineWish::Leave(place) | LineWish::Change { place, .. }, Refusal::UnknownPlace) => self.spot(*place).is_none(),
             (LineWish::Leave(place) | LineWish::Change { place, .. }, Refusal::PlaceServed { .. }) => {
                 self.spot(*place).is_some_and(|spot| spot.served)

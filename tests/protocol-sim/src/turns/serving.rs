@@ -1,8 +1,7 @@
 //! Checks who was served in an entry and with which goods, and who was not. A line of plain goods is one whose places have one choice.
 
 use holdfast_inventory::{
-    Applied, EventKind, Fate, Inventory, Level, Millis, Mode, OrderLine, OrderRef, PlaceRef, PlaceStatus, Refusal, Seat, Sku, SkuId, Stamp,
-    Ticket,
+    Applied, EventKind, Fate, Inventory, Millis, Mode, OrderLine, OrderRef, PlaceRef, PlaceStatus, Refusal, Seat, Sku, SkuId, Stamp, Ticket,
 };
 
 use super::guards::fate_of;
@@ -129,10 +128,8 @@ impl Queue {
             let best = spot.best(&rooms).map(|sku| OrderLine { sku, units: spot.wants.0 });
             hold!(BestChoice, lines == best.as_slice(), "{spot:?} gets {lines:?}, and the rooms are {rooms:?}");
             (spot.waits, spot.served, spot.got) = (false, true, best.map(|line| line.sku));
-            if head.level() >= Level::L6_SAFEGUARDS {
-                spot.offer = Some(order);
-                spot.mark.fate = head.order(order).map(|order| fate_of(order.status.status));
-            }
+            spot.offer = Some(order);
+            spot.mark.fate = head.order(order).map(|order| fate_of(order.status.status));
             pools.freed.retain(|freed| !seats_of(order, applied).any(|seat| seat == *freed));
             let gap = self.terms.per_second.map_or(0, |pace| 1_000_u64.div_ceil(pace.into()));
             self.rests_until = self.rests_until.max(applied.stamp + Millis(gap));

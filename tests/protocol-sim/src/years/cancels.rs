@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_inventory::{Answer, Content, Level, LogIndex, Millis, MonotonicTime, OrderOption, OrderOptions, OrderRef, Refusal, Status};
+use holdfast_inventory::{Answer, Content, LogIndex, Millis, MonotonicTime, OrderOption, OrderOptions, OrderRef, Refusal, Status};
 
 use crate::World;
 use crate::buyers::Intent;
@@ -68,8 +68,6 @@ impl World {
     }
 
     pub(crate) fn begin_cancel(&mut self, at: usize, wish: Wish) {
-        // The level may rise between the read and the proposal.
-        self.reaches(at, Level::L9_YEARS);
         let node = &self.nodes[at];
         let cancel = Cancel { at, life: node.life, wish, read_at: node.inventory.last_index(), read: None };
         if cancel.wish.order().is_some_and(|order| order.index <= cancel.read_at) {
@@ -104,9 +102,6 @@ impl World {
             }
             return self.later(cancel);
         };
-        if !self.reaches(at, cancel.wish.level().max(Level::L9_YEARS)) {
-            return self.asks_later(&cancel.wish);
-        }
         self.admit(at, cancel.wish, Some(content), &read);
         if !self.plan.faults.is_empty() && self.random.chance(40) {
             let soon = MonotonicTime(self.now.0 + self.random.between(1, 5_000));
@@ -169,7 +164,7 @@ impl World {
     }
 
     fn cancel_at_once(&mut self, order: OrderRef) -> Option<Answer> {
-        let at = self.random.pick(&self.present()).filter(|at| self.reaches(*at, Level::L9_YEARS))?;
+        let at = self.random.pick(&self.present())?;
         let read_at = self.nodes[at].inventory.last_index();
         let (content, read) = self.read(at, order, read_at).ok()?;
         let wish = Wish::Step { step: Operation::Cancel, order };
@@ -188,10 +183,6 @@ impl Court<'_> {
         let is_true = match refusal {
             Refusal::OrderChanged if since().any(|other| other == order) => {
                 tally.saw(Seen::CancelOvertaken);
-                true
-            }
-            Refusal::OrderChanged if years.raised_at.is_some_and(is_since) => {
-                tally.saw(Seen::CancelAcrossRaise);
                 true
             }
             Refusal::OrderChanged if since().any(|other| self.ledger.orders[&other].slot == self.ledger.orders[&order].slot) => {

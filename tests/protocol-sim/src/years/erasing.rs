@@ -39,8 +39,6 @@ impl World {
         let some = self.random.place(free + 1);
         orders.truncate(self.random.one([usize::MAX, free, free, some]));
         self.check(checked);
-        // The level may rise while the older command is on its way.
-        self.reaches(at, self.plan.rules);
         if orders.len() + places.len() > 0 {
             let read = |order| Ok::<_, Infallible>(self.stored(at, order).map(|(order, _, seats)| (order, seats)));
             let Ok(command) = self.nodes[at].inventory.erasing(&buyer, Erasure { orders, places }, read);
@@ -116,11 +114,10 @@ impl Ledger {
         Ok(())
     }
 
-    /// Takes an erasure, after the keys that its entry forgot. `forgets`: it is the command of the older levels.
+    /// Takes an erasure, after the keys that its entry forgot.
     pub(super) fn note_erasure(
         &mut self,
         erasure: &Erasure,
-        forgets: bool,
         result: Result<UpkeepDone, UpkeepRefusal>,
         head: &Inventory,
         tally: &mut Tally,
@@ -140,8 +137,7 @@ impl Ledger {
                 let mut new = 0;
                 for order in &erasure.orders {
                     let Some(sold) = self.orders.get_mut(order).filter(|sold| sold.erased_at.is_none()) else { continue };
-                    (sold.erased_at, sold.is_dropped) = (Some(head.last_index()), forgets);
-                    hold!(ErasedIsGone, !forgets || head.order(*order).is_none(), "the state remembers an order of {erasure:?}");
+                    sold.erased_at = Some(head.last_index());
                     new += 1;
                     tally.saw(Seen::OrderErased);
                 }

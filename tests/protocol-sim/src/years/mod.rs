@@ -1,5 +1,4 @@
-//! What [`Level::L9_YEARS`](holdfast_inventory::Level::L9_YEARS) lets shops and operators do. Minutes pass several times in such a run, so
-//! most of its orders are forgotten.
+//! What shops and operators do over the years. Minutes pass several times in such a run, so most of its orders are forgotten.
 //!
 //! | file | holds |
 //! |---|---|
@@ -20,7 +19,7 @@ mod restore;
 pub(super) mod retiring;
 mod room;
 
-use holdfast_inventory::{Command, Level, Millis, OperatorCommand, ParamsPatch};
+use holdfast_inventory::{Command, Millis, OperatorCommand, ParamsPatch};
 
 pub(super) use self::cancels::Cancel;
 pub(super) use self::order_log::OrderLog;
@@ -53,7 +52,7 @@ impl World {
                 _ => patch.max_hold_ttl = Some(Millis(self.random.one([1, 1, LONGEST_HOLD, 2 * LONGEST_HOLD, 4 * LONGEST_HOLD]))),
             }
         }
-        let command = if self.plan.rules >= Level::L11_CHANGES && self.random.chance(400) {
+        let command = if self.random.chance(400) {
             OperatorCommand::SetParamsWith { patch, more: room::draw(&mut self.random) }
         } else {
             OperatorCommand::SetParams(patch)

@@ -1,6 +1,6 @@
 //! Draws the settings and operations of a run that lasts for years.
 
-use holdfast_inventory::{Level, Millis, Secret};
+use holdfast_inventory::{Millis, Secret};
 
 use crate::plan::{RunPlan, half_of};
 use crate::random::Random;
@@ -50,10 +50,9 @@ impl RunPlan {
         }
     }
 
-    /// `erases_paid`: if the run erases at all, it erases paid orders while the state remembers them.
-    pub(crate) fn use_rules(&mut self, level: Level, erases_paid: bool) {
-        self.rules = level;
-        if erases_paid && self.operations.contains(&Operation::Erase) {
+    /// If the run erases at all, it erases paid orders while the state remembers them.
+    pub(crate) fn erase_paid_orders(&mut self) {
+        if self.operations.contains(&Operation::Erase) {
             self.params.cancel_window = Millis(3_600_000);
             self.operations.extend([Operation::Pay, Operation::Pay, Operation::Erase].repeat(2));
         }
@@ -70,7 +69,7 @@ impl RunPlan {
         self.operations.retain(|operation| !matches!(operation, Operation::StopSale | Operation::Settings));
     }
 
-    /// Whether it uses what [`Level::L9_YEARS`] added.
+    /// Whether its orders grow old.
     pub(crate) fn has_years(&self) -> bool {
         self.operations.contains(&Operation::CancelOld)
     }

@@ -1,8 +1,8 @@
 //! An independent record of the settings and of all cancels. Every entry is compared with it.
 
 use holdfast_inventory::{
-    Applied, Command, CommandOutcome, EventKind, Inventory, Level, LogIndex, Millis, MoreParams, MoreParamsPatch, OperatorCommand,
-    OrderRef, Outcome, Params, ParamsPatch, Request, Status, UpkeepDone, UpkeepRefusal,
+    Applied, Command, CommandOutcome, EventKind, Inventory, LogIndex, Millis, MoreParams, MoreParamsPatch, OperatorCommand, OrderRef,
+    Outcome, Params, ParamsPatch, Request, Status, UpkeepDone, UpkeepRefusal,
 };
 
 use super::room;
@@ -21,13 +21,11 @@ pub(crate) struct Years {
     pub(super) more: MoreParams,
     /// Every cancel that returned units.
     pub(super) cancels: Vec<(LogIndex, OrderRef)>,
-    /// The entry that raised the cluster to [`Level::L9_YEARS`].
-    pub(super) raised_at: Option<LogIndex>,
 }
 
 impl Years {
     pub(crate) fn new(head: &Inventory) -> Self {
-        Self { params: vec![(LogIndex(0), head.params().clone())], more: MoreParams::default(), cancels: Vec::new(), raised_at: None }
+        Self { params: vec![(LogIndex(0), head.params().clone())], more: MoreParams::default(), cancels: Vec::new() }
     }
 
     /// The settings after an entry.
@@ -88,9 +86,6 @@ impl Years {
 impl Ledger {
     /// Takes an entry whose events the ledger has.
     pub(crate) fn note_years(&mut self, command: Option<&Command<'_>>, applied: &Applied, head: &Inventory, tally: &mut Tally) -> Checked {
-        if head.level() >= Level::L9_YEARS {
-            self.years.raised_at.get_or_insert(applied.index);
-        }
         for (request, outcome) in judged(command, applied) {
             if let (Request::Cancel(_) | Request::CancelPart(_), Outcome::Transitioned(step)) = (request.bare(), outcome) {
                 self.note_cancel(request, (step.order, step.changed), applied, head, tally)?;
@@ -111,11 +106,8 @@ impl Ledger {
                         tally.saw(Seen::RoomBelowUse);
                     }
                 }
-                (OperatorCommand::Erase(erasure), CommandOutcome::Upkeep(result)) => {
-                    self.note_erasure(erasure, true, *result, head, tally)?;
-                }
                 (OperatorCommand::EraseBuyer(buyer), CommandOutcome::Upkeep(result)) => {
-                    self.note_erasure(&buyer.erasure, false, *result, head, tally)?;
+                    self.note_erasure(&buyer.erasure, *result, head, tally)?;
                 }
                 _ => {}
             }

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::{
-    Attempt, Batch, Command, DiskId, Entry, EventKind, FirstMember, Incarnation, Level, LogIndex, NodeId, OpenSession, OrderLines,
-    OrderRef, Request, Seq, SessionId, Status,
+    Attempt, Batch, Command, DiskId, Entry, EventKind, FirstMember, Incarnation, LogIndex, NodeId, OpenSession, OrderLines, OrderRef,
+    Request, Seq, SessionId, Status,
 };
 
 use crate::World;
@@ -19,7 +19,7 @@ const SKIPPED: u64 = 1_000_000;
 
 impl World {
     pub(crate) fn restore(&mut self) {
-        if self.head.level() >= Level::L9_YEARS && self.random.chance(300) {
+        if self.random.chance(300) {
             self.tally.did(Operation::Restore);
             let checked = self.cancel_after_restore();
             self.check(checked);

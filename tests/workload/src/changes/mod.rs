@@ -99,7 +99,7 @@ impl Changes {
 
     pub(crate) fn check(&self, feed: &Feed) -> Result<()> {
         self.theatre.check(feed)?;
-        judge::judge(&self.calls.borrow(), &feed.changes, &stocks().collect(), self.actor.driver.chains_from())
+        judge::judge(&self.calls.borrow(), &feed.changes, &stocks().collect())
     }
 
     fn new_key(&self) -> String {

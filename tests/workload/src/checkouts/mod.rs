@@ -1,4 +1,4 @@
-//! Checkouts at a small hall, by the rules of level 15. The shop extends holds until a time, and sends `if_units` and `reseat` with its
+//! Checkouts at a small hall. The shop extends holds until a time, and sends `if_units` and `reseat` with its
 //! notices. Many payments are late, and staff honour some of them before, during or after their notice.
 //!
 //! | module | holds |
@@ -47,7 +47,6 @@ struct Checkout {
 
 impl Checkouts {
     pub(crate) async fn open(actor: &Actor) -> Result<Self> {
-        actor.raise_level().await?;
         Theatre::of(actor, &[HALL], actor.scale.ticket_hold_ms).await.map(|_| Self(BTreeMap::new()))
     }
 

@@ -61,7 +61,6 @@ pub(crate) struct Entering {
 
 impl Entering {
     pub(crate) async fn open(actor: &Actor) -> Result<Self> {
-        actor.raise_level().await?;
         let (stalls, wishes, imported) = Default::default();
         let (movers, corrections) = (Movers::open(actor).await?, Corrections::open(actor).await?);
         Ok(Self { actor: actor.fork(), movers, corrections, stalls, wishes, imported })

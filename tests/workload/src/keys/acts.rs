@@ -29,7 +29,7 @@ pub(super) async fn act(actor: &Actor, request: Request, logged: String) -> Resu
 }
 
 impl Clerk {
-    /// Odd ones are merchants, which need a newer level.
+    /// Odd ones are merchants.
     pub(super) async fn hire(actor: &Actor, number: u64) -> Result<Self> {
         let key = super::create(actor, format!("clerk-{number}"), if number % 2 == 1 { "merchant" } else { "operator" }).await?;
         let sku = format!("{SKU}-{number}");

@@ -95,7 +95,7 @@ impl Choices {
         let choices = [&buyer.shown.choices[..], std::slice::from_ref(&added)].concat();
         let change = Request::post(paths::fill(paths::PLACE_CHOICES, &buyer.shown.place.id), &json!({ "choices": choices }));
         let answer = actor.insist(&change.by(buyer.token.as_deref())).await?;
-        if !["place-state", "older-member", "not-found"].into_iter().any(|problem| answer.is(problem)) {
+        if !answer.is("place-state") {
             buyer.shown = answer.expect(200)?;
             ensure!(buyer.shown.choices == choices, "I6: {choices:?} have become {buyer:?}");
             self.heard.borrow_mut().appended(&buyer.shown.place.buyer, &added, buyer.shown.place.index);

@@ -38,7 +38,7 @@ enum Turns {
     Arrival,
     Draw,
     Beacon,
-    /// The beacon has a format. Then the line has had the safeguards from its beginning.
+    /// The beacon has a format.
     Format,
 }
 

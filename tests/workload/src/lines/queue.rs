@@ -84,7 +84,7 @@ impl Queue {
     }
 
     fn check_place(&self, joined: &Joined, now: &Place, order: Option<OrderStatus>, page: &RollPage) -> Result<()> {
-        let (Joined { place, fate, .. }, Line { lapses, turns, .. }, is_served) = (joined, &self.sale.line, order.is_some());
+        let (Joined { place, fate, .. }, Line { lapses, .. }, is_served) = (joined, &self.sale.line, order.is_some());
         ensure!(page.roll.receipts.get(place.ticket as usize) == Some(&place.receipt), "I6: the roll has lost {place:?}");
         let unserved = if *fate == Fate::Stays { PlaceStatus::Waiting } else { PlaceStatus::Left };
         let status = if is_served { PlaceStatus::Served } else { unserved };
@@ -94,14 +94,12 @@ impl Queue {
         let is_shown = shown == order || shown.is_none() && order != Some(OrderStatus::Held);
         ensure!(is_shown || *lapses, "I6: {now:?} should have an order that is {order:?}");
         let told = page.record.iter().find(|told| told.ticket == place.ticket);
-        // What happened before the level of the safeguards has no record of its end or of its author.
         let is_true = match told.map(|told| (told.fate, told.by)) {
             None => status == PlaceStatus::Waiting,
             Some((TicketFate::Expired, None)) => is_served && *lapses,
-            Some((TicketFate::Served, None)) => is_served && *turns < Turns::Format,
             Some((TicketFate::Held, None)) => order == Some(OrderStatus::Held),
             Some((TicketFate::Returned, by)) => order == Some(OrderStatus::Released) && by != Some(Party::Buyer),
-            Some((TicketFate::Left, by)) => matches!(fate, Fate::Left | Fate::Unknown) && (by.is_some() || *turns < Turns::Format),
+            Some((TicketFate::Left, Some(_))) => matches!(fate, Fate::Left | Fate::Unknown),
             Some((TicketFate::Removed, Some(Party::Shop | Party::Operator))) => matches!(fate, Fate::Removed | Fate::Unknown),
             _ => false,
         };

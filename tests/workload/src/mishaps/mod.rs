@@ -51,9 +51,8 @@ pub(crate) struct Mishaps {
 }
 
 impl Mishaps {
-    pub(crate) async fn open(actor: &Actor) -> Result<Self> {
-        actor.raise_level().await?;
-        Ok(Self { actor: actor.fork(), heard: RefCell::default(), sales: RefCell::default() })
+    pub(crate) fn new(actor: &Actor) -> Self {
+        Self { actor: actor.fork(), heard: RefCell::default(), sales: RefCell::default() }
     }
 
     /// One sale after another.

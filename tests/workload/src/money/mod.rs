@@ -50,13 +50,10 @@ pub(crate) struct Money {
     gifts: Vec<Customer>,
     /// Those whose every request has got an answer.
     settled: Vec<Customer>,
-    /// Whether the cluster has recorded refunds from the opening on.
-    has_records: bool,
 }
 
 impl Money {
     pub(crate) async fn open(actor: &Actor) -> Result<Self> {
-        actor.raise_level().await?;
         for sale in [OPEN, QUEUED, EARLY] {
             let goods = SIZES.map(|(size, _)| Ware::goods(format!("{sale}{size}"), STOCK, LONG_HOLD_MS).under(sale));
             actor.stock(&[&[Ware::sale(sale, STOCK)], &goods[..]].concat()).await?;
@@ -70,9 +67,8 @@ impl Money {
         let terms = json!({ "order": "arrival", "max_quantity": MOST_UNITS });
         actor.must(&Request::with("PUT", format!("/v1/skus/{QUEUED}/line"), &terms).admin()).await?;
 
-        let has_records = records::are_kept(actor).await;
         let gifts = (0..actor.scale.veterans.min(GIFTS)).map(|number| Box::pin(give_away(actor, number)));
-        Ok(Self { gifts: try_join_all(gifts).await?.into_iter().flatten().collect(), settled: Vec::new(), has_records })
+        Ok(Self { gifts: try_join_all(gifts).await?.into_iter().flatten().collect(), settled: Vec::new() })
     }
 
     pub(crate) async fn play(&mut self, actor: &Actor) -> Result<()> {
@@ -103,9 +99,7 @@ impl Money {
         for customer in &self.settled {
             let (order, balance) = (shipped.get(&*customer.first_order()), customer.balance());
             ensure!(order.map_or(0, |order| price(&order.lines)) == balance, "I42: {balance} are paid for {order:?}: {customer:?}");
-            if self.has_records {
-                records::check(actor, node, customer).await?;
-            }
+            records::check(actor, node, customer).await?;
         }
         Ok(())
     }

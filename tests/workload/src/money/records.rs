@@ -1,4 +1,4 @@
-//! Checks that the refund records of a buyer's chain say what her shop has worked out by the older rules.
+//! Checks that the refund records of a buyer's chain say what her shop has worked out from the answers that it got.
 
 use std::collections::BTreeSet;
 
@@ -8,11 +8,6 @@ use holdfast_client::api::{RefundReason, RefundRecord, RefundRecords, paths};
 use super::account::{Payment, Standing};
 use super::shop::Customer;
 use crate::{Actor, Request};
-
-/// Whether the cluster records refunds. One with an older member does not.
-pub(super) async fn are_kept(actor: &Actor) -> bool {
-    actor.ask(&Request::get(paths::REFUND_RECORDS).admin()).await.is_some_and(|answer| answer.is_ok())
-}
 
 pub(super) async fn check(actor: &Actor, node: u64, customer: &Customer) -> Result<()> {
     let list = Request::get(format!("{}?order={}", paths::REFUND_RECORDS, customer.first_order())).admin().at(node);

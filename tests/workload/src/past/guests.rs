@@ -83,10 +83,6 @@ impl Guests {
         for (sku, terms) in [(RAFFLE, draw), (POSTER, json!({ "order": "arrival", "max_quantity": UNITS }))] {
             actor.must(&Request::with("PUT", format!("/v1/skus/{sku}/line"), &terms).admin()).await?;
         }
-        if actor.scale.keeps_orders {
-            // Below level 11 an erasure forgets them.
-            actor.raise_level().await?;
-        }
         let count = actor.scale.veterans;
         let mut handled = try_join_all((0..count).map(|number| Guest::come(actor, number, MATINEE))).await?;
         Ok(Self { waiting: Aging::of(handled.split_off(FIRST)), handled, count })
@@ -220,7 +216,7 @@ impl Guest {
         }
         let orders = orders.into_iter().map(OldOrder::new).collect();
         let mut guest = Self { name, orders, place, pays_again: number.is_multiple_of(2), is_erased: false };
-        // The first ones leave it to a later request to raise the level, during the faults.
+        // The first ones are needed unerased when the faults begin.
         if number >= FIRST {
             let answer = actor.insist(&guest.erasure(actor)).await?;
             // Faults may delay it until the keys are forgotten.

@@ -49,8 +49,8 @@ struct Story<'a> {
     effective: BTreeMap<&'a str, Vec<&'a Call>>,
 }
 
-/// `stocks` has the first stock of each SKU that has a limited one. `chains_from` is the first index with level 12.
-pub(super) fn judge(calls: &[Call], feed: &[ChangeEvent], stocks: &BTreeMap<&str, u64>, chains_from: u64) -> Result<()> {
+/// `stocks` has the first stock of each SKU that has a limited one.
+pub(super) fn judge(calls: &[Call], feed: &[ChangeEvent], stocks: &BTreeMap<&str, u64>) -> Result<()> {
     let story = Story::of(calls, feed);
     for life in story.lives.values() {
         let checked = links::check(&story, life).and_then(|()| orders::check_life(&story, life));
@@ -60,7 +60,7 @@ pub(super) fn judge(calls: &[Call], feed: &[ChangeEvent], stocks: &BTreeMap<&str
     for call in calls.iter().filter(|call| !call.answer.is_null()) {
         let checked = match call.step() {
             _ if call.sku().is_some() => stock::check_call(&counts, call),
-            Some((id, "confirm")) => story.life(id).and_then(|life| money::check_notice(&story, life, call, chains_from)),
+            Some((id, "confirm")) => story.life(id).and_then(|life| money::check_notice(&story, life, call)),
             _ => orders::check_call(&story, call),
         };
         let about = || call.step().map(|(id, _)| id).or(call.replaces()).and_then(|id| story.lives.get(id));

@@ -16,7 +16,7 @@ pub(super) fn check_life(story: &Story<'_>, life: &Life<'_>) -> Result<()> {
 
 /// An order without a payment was confirmed at once. Any notice may be that of its payment, also after it was replaced,
 /// until the last order of its chain is cancelled.
-pub(super) fn check_notice(story: &Story<'_>, life: &Life<'_>, call: &Call, chains_from: u64) -> Result<()> {
+pub(super) fn check_notice(story: &Story<'_>, life: &Life<'_>, call: &Call) -> Result<()> {
     let (order, is_accepted) = (life.last(), call.problem().is_none());
     let is_own = |payment: &String| call.body["payment"] == *payment;
     let has_bought = life.had(Confirmed) && order.payment.as_ref().map_or(is_accepted || order.replaced_by.is_some(), is_own);
@@ -29,17 +29,9 @@ pub(super) fn check_notice(story: &Story<'_>, life: &Life<'_>, call: &Call, chai
             Some(end) if Some(end) <= call.answer["index"].as_u64() => true,
             // The node reads the chain after the refusal.
             Some(_) if call.answer["refund_required"] == true => true,
-            // Below level 12 the order did not record it, and left it to the shop. Another payment came after the raise.
-            _ if is_unrecorded_below(life, call, chains_from) && call.answer["refund_required"] == false => false,
             _ => !has_bought,
         };
         ensure!(call.answer["refund_required"] == is_required, "I38: `refund_required` must be {is_required}");
     }
     Ok(())
-}
-
-/// Whether the notice was refused before the index `bound`, when the order was replaced and had not yet got its payment.
-fn is_unrecorded_below(life: &Life<'_>, call: &Call, bound: u64) -> bool {
-    let until = life.last().index.min(bound);
-    life.ended_at().zip(call.answer["index"].as_u64()).is_some_and(|(end, refused)| (end..until).contains(&refused))
 }

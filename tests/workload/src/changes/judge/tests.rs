@@ -71,8 +71,8 @@ fn judged(story: &Value) -> String {
     };
     let calls: Vec<Call> = story["calls"].as_object().unwrap().values().map(call).collect();
     let feed: Vec<_> = story["feed"].as_array().unwrap().iter().filter(|event| !event.is_null()).map(event).collect();
-    let (stocks, chains_from) = ([("42", 5), ("43", 5), ("hall", 0)].into(), story["chains_from"].as_u64().unwrap_or(0));
-    judge(&calls, &feed, &stocks, chains_from).err().map_or_default(|wrong| wrong.root_cause().to_string())
+    let stocks = [("42", 5), ("43", 5), ("hall", 0)].into();
+    judge(&calls, &feed, &stocks).err().map_or_default(|wrong| wrong.root_cause().to_string())
 }
 
 /// Each lie replaces the values at some pointers, and must be found with these words.
@@ -157,8 +157,8 @@ fn wrong_payments_and_refunds_are_found() {
 }
 
 #[test]
-fn only_a_notice_below_level_12_may_go_without_record_and_refund() {
-    let judged_with = |chains_from: u64, refused_at: u64| {
+fn a_notice_that_has_neither_a_record_nor_a_refund_is_found() {
+    let judged_with = |refused_at: u64| {
         let (mut story, mut amended) = (story(), part("/feed/4"));
         (amended["type"], amended["index"], amended["order"]["index"]) = ("order-amended".into(), 5.into(), 5.into());
         for paid in ["/feed/3/order/payment", "/feed/4/order/payment", "/calls/paid/2/payment", "/calls/read/2/payment"] {
@@ -166,12 +166,10 @@ fn only_a_notice_below_level_12_may_go_without_record_and_refund() {
         }
         story["feed"].as_array_mut().unwrap().insert(8, amended);
         story["calls"]["second"][2] = json!({ "type": "urn:holdfast:problem:order-state", "refund_required": false, "index": refused_at });
-        story["chains_from"] = chains_from.into();
         judged(&story)
     };
-    assert_eq!(judged_with(5, 4), "");
-    assert!(judged_with(4, 4).contains("must be true"));
-    assert!(judged_with(6, 5).contains("must be true"));
+    assert!(judged_with(4).contains("must be true"));
+    assert!(judged_with(5).contains("must be true"));
 }
 
 #[test]
