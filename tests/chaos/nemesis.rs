@@ -103,7 +103,10 @@ impl Nemesis {
     }
 
     /// Causes faults until `until`. Returns when all are repaired and every node serves.
+    ///
+    /// Halfway, a held upgrade is released right before a fault, which so races with the raise.
     pub async fn rage(&mut self, site: &mut Site, around: &Surroundings, until: Instant, tally: &mut Tally) -> Result<()> {
+        let halfway = until - until.duration_since(Instant::now()) / 2;
         while Instant::now() < until {
             if self.ends_early && self.often.iter().chain(&self.kinds).all(|kind| tally.fired.contains_key(kind)) {
                 break;
@@ -119,6 +122,9 @@ impl Nemesis {
             let mut other = StdRng::seed_from_u64(self.random.random());
             let from_us = around.crowd.recorder.now_us();
             around.crowd.set_calm(false);
+            if Instant::now() >= halfway {
+                site.release_upgrade(&around.crowd).await?;
+            }
             let ((made, left), made_second) = tokio::join!(
                 async {
                     let made = one(kind, site, around, &mut random).await;
@@ -149,6 +155,9 @@ impl Nemesis {
         if let Some(kind) = self.postponed.filter(|kind| !tally.fired.contains_key(kind)) {
             tally.made(kind, &Made::not_run("the round ended before its time came"));
         }
+        around.crowd.set_calm(false);
+        site.release_upgrade(&around.crowd).await?;
+        around.crowd.set_calm(true);
         Ok(())
     }
 

@@ -99,6 +99,11 @@ impl RoundPlan {
     pub fn has_small_batches(&self) -> bool {
         self.has(FaultKind::F25) && self.number.is_multiple_of(SMALL_BATCHES_EVERY_ROUNDS)
     }
+
+    /// The founder that holds the upgrade at first. The odd rounds have one, but for F32, which allows no other restart.
+    pub fn holder(&self) -> Option<u64> {
+        (self.number % 2 == 1 && !self.has(F32)).then(|| self.number / 2 % u64::from(self.founders()) + 1)
+    }
 }
 
 fn has_secret(number: u64) -> bool {

@@ -8,9 +8,11 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use holdfast_client::oracle::{Judgement, Ledger};
+use holdfast_inventory::Level;
 use holdfast_workload::closing::{holds_end, judge};
 use holdfast_workload::recorder::Book;
 use holdfast_workload::shop::SHUT;
+use holdfast_workload::upgrade;
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use tokio::time::Instant;
@@ -84,23 +86,20 @@ impl Round<'_> {
         }
     }
 
-    /// A new cluster with a secret neither makes nor takes a plain connection once it is founded. A founder before that, and a new
-    /// node before its admission, know no level yet: if a peer does not answer, they try again without TLS.
+    /// A node with a secret neither makes nor takes a plain connection.
     async fn check_traffic(&self, site: &Site, tally: &mut Tally) -> Result<()> {
         let ([encrypted, plain], is_closed) = (site.links.connections(), operator::peers_encrypted(site.nodes.pick().admin).await?);
         tally.connections = [tally.connections[0] + encrypted, tally.connections[1] + plain];
         tally.rounds[usize::from(!is_closed)] += 1;
-        let mut callers = site.links.plain_callers().clone();
-        callers.retain(|id| !missed_a_peer_before_admission(&std::fs::read_to_string(site.cluster.log(*id)).unwrap_or_default()));
+        let callers = site.links.plain_callers().clone();
         if self.plan.has_secret() && (!callers.is_empty() || !is_closed) {
-            tally.violations.push(format!("a new cluster with a secret takes plain connections, or these nodes made one: {callers:?}"));
+            tally.violations.push(format!("a cluster with a secret takes plain connections, or these nodes made one: {callers:?}"));
         }
         Ok(())
     }
 
     async fn play_at(&self, site: &mut Site, nemesis: &mut Nemesis, tally: &mut Tally) -> Result<()> {
         site.open(self.plan).await?;
-        site.links.plain_callers().clear();
         let crowd = Crowd::new(Arc::clone(&site.nodes), Some(self.plan), self.seed);
         let (recorder, stop) = (&crowd.recorder, &crowd.wires.stop);
         let mut routines = Box::pin(Routines::open(self.plan, site, &crowd)).await?;
@@ -134,6 +133,9 @@ impl Round<'_> {
         holds_end(&crowd).await?;
         tally.violations.extend(buyout::buy_out(&crowd).await);
         tally.violations.extend(revisit::look_again(&crowd, self.seed).await.err().map(|wrong| format!("{wrong:#}")));
+        if self.plan.holder().is_some() {
+            upgrade::is_finished(&crowd, &site.ids(), Level::NEWEST.0).await?;
+        }
         routines.settle().await;
         let (feeds, closing) = closing::close(&crowd, &whole).await?;
         self.check_traffic(site, tally).await?;
@@ -218,12 +220,6 @@ fn write_down(dir: &Path, book: &Book, ledger: &Ledger, judgement: &Judgement) -
     std::fs::write(dir.join("ledger.txt"), entries)?;
     std::fs::write(dir.join("judgement.txt"), judgement.to_string())?;
     Ok(())
-}
-
-/// Whether a node's log says that it joined, and that a peer did not answer before it was admitted.
-fn missed_a_peer_before_admission(log: &str) -> bool {
-    let mut lines = log.lines().take_while(|line| !line.contains("this node is admitted") && !line.contains("serving node="));
-    lines.any(|line| line.contains("no connection to a peer"))
 }
 
 #[cfg(test)]

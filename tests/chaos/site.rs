@@ -1,6 +1,7 @@
 //! The nodes of a round, with their links and disks.
 
 mod newcomers;
+mod upgrade;
 
 use std::sync::Arc;
 
@@ -47,6 +48,8 @@ pub struct Site {
     pub changes: u64,
     /// Nodes that died while they joined. Their directories may be unfinished.
     pub lost: Vec<u64>,
+    /// The node that still holds the upgrade.
+    holder: Option<u64>,
     /// Directory of the disk images.
     room: TempDir,
 }
@@ -82,7 +85,9 @@ impl Site {
         let protection = Protection::prepare(plan, &cluster).await?;
         let links = Arc::new(if on_cables { Links::default() } else { Links::between(&cluster).await? });
         let nodes = Nodes::new(cluster.ids().into_iter().map(|id| cluster.node(id)));
-        let mut site = Site { cluster, nodes, links, disks, cables, protection, changes: plan.number, lost: Vec::new(), room };
+        let mut site =
+            Site { cluster, nodes, links, disks, cables, protection, changes: plan.number, lost: Vec::new(), holder: None, room };
+        plan.holder().map_or(Ok(()), |id| site.hold_upgrade(id))?;
         if plan.has(FaultKind::F32) {
             Slowness::worst(&site.ids()).apply(&site.cluster, &site.links)?;
             site.ids().into_iter().try_for_each(|id| slowness::spawn(&mut site.cluster, id))?;

@@ -34,6 +34,8 @@ pub enum Broken {
     Killed,
     /// The power fails before the write is synced.
     PowerCut,
+    /// The process is killed before it writes a purge beyond the end of its Raft log, which follows a received snapshot.
+    BeforePurge,
 }
 
 /// A creation, rename or removal in the directory `dir` that is not durable yet, because the directory has not been synced.
@@ -86,6 +88,8 @@ pub(crate) struct MemoryDisk {
     breaks_at_vote: Option<Broken>,
     /// If set, the node is killed or loses power at a sync of a file or a directory, after this many other syncs.
     breaks_after: Option<(u32, Broken)>,
+    /// Whether the node is killed as [`Broken::BeforePurge`] says.
+    kills_before_purge: bool,
     /// The planned kill or power cut that has happened at a sync, until `take_broke` reports it.
     broke: Option<Broken>,
     failing_syncs: u32,
@@ -108,6 +112,7 @@ impl MemoryDisk {
             breaks: None,
             breaks_at_vote: None,
             breaks_after: None,
+            kills_before_purge: false,
             broke: None,
             failing_syncs: 0,
             syncs: 0,
@@ -171,6 +176,18 @@ impl MemoryDisk {
     /// Tells the disk that the next write holds a Raft vote, so that a fault planned by `break_at_next_vote` happens at the next sync.
     pub(crate) fn expect_vote(&mut self) {
         self.breaks = self.breaks_at_vote.take().or(self.breaks);
+    }
+
+    pub(crate) fn kill_before_purge(&mut self, kills: bool) {
+        self.kills_before_purge = kills;
+    }
+
+    /// Tells the disk that the next write purges beyond the end of the Raft log.
+    pub(crate) fn expect_purge(&mut self) {
+        if self.is_used && self.kills_before_purge {
+            self.broke = Some(Broken::BeforePurge);
+            self.kill();
+        }
     }
 
     pub(crate) fn failing_syncs(&self) -> u32 {
@@ -308,7 +325,7 @@ impl MemoryDisk {
         let Some(how) = due.or(counted) else { return Ok(()) };
         self.broke = Some(how);
         match how {
-            Broken::Killed => self.kill(),
+            Broken::Killed | Broken::BeforePurge => self.kill(),
             Broken::PowerCut => self.cut_power(),
         }
         Err(io::Error::other("the disk is gone"))

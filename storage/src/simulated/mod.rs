@@ -104,6 +104,11 @@ impl SimulatedDisk {
         files::at(&self.root, |disk| disk.break_at_next_vote(how));
     }
 
+    /// Sets whether a process is killed between listing a received snapshot and purging its shorter Raft log.
+    pub fn kill_before_purge(&self, kills: bool) {
+        files::at(&self.root, |disk| disk.kill_before_purge(kills));
+    }
+
     /// Returns the planned kill or power cut that has happened at a sync since the last call, if any.
     pub fn take_broke(&self) -> Option<Broken> {
         files::at(&self.root, MemoryDisk::take_broke).flatten()

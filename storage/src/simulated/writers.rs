@@ -88,6 +88,10 @@ async fn write_log(core: &LogCore, resume: Resume) -> io::Result<()> {
                 if jobs.iter().any(|job| matches!(job, Job::Vote { .. })) {
                     files::at(&core.dir, MemoryDisk::expect_vote);
                 }
+                let last = core.image().entries().next_back().map(|(index, _)| index);
+                if jobs.iter().any(|job| matches!(job, Job::Purge { upto, .. } if last.is_some_and(|last| last < *upto))) {
+                    files::at(&core.dir, MemoryDisk::expect_purge);
+                }
                 writer.write(jobs);
             }
             Drained::Idle => core.queue.filled.rung().await,

@@ -20,8 +20,7 @@ pub(super) async fn exchange(site: &mut Site, random: &mut StdRng) -> Result<Mad
     let id = site.any(random);
     let other = site.note("other-copy");
     site.kill(id).await?;
-    let (is_wiped, was_plain) = (random.random(), site.links.plain_callers().contains(&id));
-    let told = if is_wiped {
+    let told = if random.random() {
         std::fs::create_dir(&other)?;
         "a wiped disk"
     } else {
@@ -33,10 +32,6 @@ pub(super) async fn exchange(site: &mut Site, random: &mut StdRng) -> Result<Mad
     };
     // Even with `--bootstrap`: an existing cluster must refuse the node.
     let refused = refused_in_place(site, id, &other, random.random()).await;
-    // An empty directory records no level, so the node has tried plain connections to the founders that did not answer.
-    if is_wiped && !was_plain {
-        site.links.plain_callers().remove(&id);
-    }
     refused.context(told)?;
     Ok(Made::fired(told, format!("{told} of node {id}: refused with code {EXIT_DATA_DIRECTORY}")))
 }

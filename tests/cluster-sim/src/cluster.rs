@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
-use holdfast_inventory::{Level, Millis, NodeId};
+use holdfast_inventory::{Millis, NodeId};
 use holdfast_node_server::ServeOptions;
 use holdfast_node_server::config::{Config, Member};
 use holdfast_node_server::simulated::SimulatedNode;
@@ -81,6 +81,8 @@ pub(crate) struct Cluster {
     pub(crate) twins: BTreeMap<u64, Machine>,
     /// The step of the rotation that the files of all nodes have.
     pub(crate) rotation: Cell<usize>,
+    /// The node whose last process was started with `hold_upgrade`.
+    pub(crate) holder: Cell<Option<u64>>,
     secrets: Secrets,
     founders: u64,
     config: Config,
@@ -119,6 +121,7 @@ impl Cluster {
             members: nodes.map(|node| (node, machine(node))).collect(),
             twins: twins.map(|twin| (twin, machine(twin))).collect(),
             rotation: Cell::new(0),
+            holder: Cell::new(plan.hold.map(|hold| hold.node)),
             secrets: plan.secrets,
             founders: plan.nodes,
             config,
@@ -144,6 +147,7 @@ impl Cluster {
         let (mut config, machine, node) = (self.config.clone(), self.machine(number), number % TWINS_FROM);
         self.secrets.set(self.rotation.get(), &mut config);
         machine.rotation.set(self.rotation.get());
+        config.cluster.hold_upgrade = self.holder.get() == Some(number);
         if machine.has_own_addresses.get() {
             let has_started = |node: &u64| *node <= self.founders || self.members[node].join.get().is_some();
             config.members = self.members.keys().copied().filter(has_started).map(|node| member(node, twin(node))).collect();
@@ -158,7 +162,6 @@ impl Cluster {
             disk: Disk::default(),
             bootstrap: node <= self.founders,
             join: self.members[&node].join.get(),
-            founding_level: Level::NEWEST,
             clock_offset_ms: 0,
             test_clock: false,
             release_memory: || (),

@@ -20,6 +20,7 @@
 //! | `shopkeeper`, `directory` | which workloads of `holdfast-workload` a seed runs, and the final check; their driver |
 //! | `scrubs` | with some seeds the search for erased texts in all files |
 //! | `secrets` | the cluster secret and the steps of its rotation; the access secret |
+//! | `upgrade` | with some seeds a node that holds the upgrade at first |
 //! | `operator`, `acts`, `wishes`, `settle` | changes of members: who asks for them, what a seed draws, what must become of them |
 //! | `progress` | what the parts of a run tell each other |
 //! | `trace`, `outcome`, `limits` | events; results; all bounds |
@@ -45,6 +46,7 @@ mod settle;
 mod shopkeeper;
 pub mod trace;
 mod turn;
+mod upgrade;
 mod wishes;
 mod world;
 

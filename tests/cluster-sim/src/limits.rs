@@ -124,6 +124,9 @@ pub(crate) const ROTATION_LOAD: Duration = Duration::from_secs(4);
 /// How long a node is down for a step of the rotation.
 pub(crate) const ROTATION_AWAY: Duration = Duration::from_millis(30);
 
+/// How long the node that held the upgrade is down for its restart, in milliseconds.
+pub(crate) const HOLDER_AWAY_MS: std::ops::Range<u64> = 20..800;
+
 /// The round trip to a standby.
 pub(crate) const STANDBY_ROUND_TRIP: Duration = Duration::from_millis(80);
 

@@ -10,6 +10,7 @@ use crate::climate::{HalfBroken, Slowness, WrongClocks};
 use crate::limits::{ROTATION_LOAD, SCENARIO_LOAD};
 use crate::scenario::Scenario;
 use crate::secrets::Secrets;
+use crate::upgrade::Hold;
 
 /// The million seeds from this one on all have a line. Of the others about one in seven has, but none that once found a bug.
 pub const LINES_FROM: u64 = 1_000_000_000;
@@ -192,6 +193,9 @@ pub(crate) struct RunPlan {
     pub(crate) secrets: Secrets,
     /// The node that joins as a drained member without a vote, at another site. Then the acts do nothing else.
     pub(crate) standby: Option<u64>,
+    pub(crate) hold: Option<Hold>,
+    /// Whether a node that has received a snapshot is killed before it purges its shorter log.
+    pub(crate) kills_before_purge: bool,
 }
 
 /// Whether members change. Never with seeds that leave 2 or 3 when divided by four: see [`RunPlan::notes`].
@@ -201,6 +205,13 @@ fn changes_members(seed: u64) -> bool {
 
 impl RunPlan {
     pub(crate) fn of(seed: u64) -> Self {
+        let mut plan = Self::draw(seed);
+        plan.hold = Hold::of(seed, &plan);
+        plan.kills_before_purge = plan.allows_restarts() && seed % 3 == 1;
+        plan
+    }
+
+    fn draw(seed: u64) -> Self {
         let mut random = SmallRng::seed_from_u64(seed);
         let nodes = if random.random_range(0..8) == 0 { 5 } else { 3 };
         let load = Duration::from_millis(random.random_range(2_000..5_000));
@@ -235,6 +246,8 @@ impl RunPlan {
             years: None,
             secrets: if seed % 17 == 8 { Secrets::None } else { Secrets::Fixed },
             standby: None,
+            hold: None,
+            kills_before_purge: false,
         };
         if is_among(seed, YEARS_FROM) {
             (plan.slowness, plan.wrong_clocks) = (None, None);
@@ -333,10 +346,18 @@ impl RunPlan {
 
     /// Whether more buyers come at once than the nodes admit. The remainders are those of no seed that once found a bug.
     pub(crate) fn has_burst(&self, seed: u64) -> bool {
-        // These runs bound the time of single orders.
-        let is_timed = self.slowness.is_some() || self.half_broken.is_some() || self.scenario.is_some();
         let is_drawn = is_among(seed, BURSTS_FROM) || is_among(seed, 0) && seed >= SEARCHED_SEEDS && matches!(seed % 37, 6..=11);
-        is_drawn && !is_timed && !self.skips_time()
+        is_drawn && !self.is_timed() && !self.skips_time()
+    }
+
+    /// Whether the run bounds the time of single orders.
+    fn is_timed(&self) -> bool {
+        self.slowness.is_some() || self.half_broken.is_some() || self.scenario.is_some()
+    }
+
+    /// Whether a node may restart beside the planned faults. The other runs bound times, or depend on which nodes are up.
+    pub(crate) fn allows_restarts(&self) -> bool {
+        !self.is_timed() && !self.skips_time() && !self.faults.iter().any(|planned| matches!(planned.fault, Fault::VoteAtRisk { .. }))
     }
 
     /// The most time that holds gain beyond the length of its outage.

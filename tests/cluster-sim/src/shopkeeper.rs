@@ -9,9 +9,10 @@ use std::time::Duration;
 use anyhow::{Context, Error, Result};
 use futures_util::future::{join_all, try_join, try_join_all, try_join3};
 use holdfast_client::api::Change;
+use holdfast_inventory::Level;
 use holdfast_workload::closing::{self, Feed, THE_END};
 use holdfast_workload::life::{self, Memory};
-use holdfast_workload::{Actor, Driver, Feature, Phase, Recorder, Request, Scale, Stage, Workload, lock, past, shop};
+use holdfast_workload::{Actor, Driver, Feature, Phase, Recorder, Request, Scale, Stage, Workload, lock, past, shop, upgrade};
 use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
@@ -85,6 +86,10 @@ impl Shopkeeper {
             try_join3(failover::demand(self), Box::pin(failover::demand_around_half_broken(self)), Box::pin(scenario::play(self)));
         let (members, ..) = tokio::try_join!(changes, buyers, demands, try_join_all(workloads.iter_mut().map(Workload::play)))?;
         lock(&actor.notes).acts.extend_from_slice(self.progress.wishes.borrow().acts());
+        if self.plan.hold.is_some() {
+            upgrade::is_finished(actor, &members.present, Level::NEWEST.0).await?;
+            self.progress.count("upgrade-finished");
+        }
         for workload in &workloads {
             workload.settle(&members.present).await?;
         }

@@ -7,6 +7,7 @@ mod members;
 mod terms;
 mod twins;
 mod undo;
+mod upgrade;
 mod upkeep;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,6 +101,8 @@ struct World {
     refused: BTreeSet<u64>,
     /// When a node was last stopped for the rotation of the secret.
     rotated_at: Duration,
+    /// Whether `hold_upgrade` is removed from the configuration.
+    is_hold_over: bool,
 }
 
 impl World {
@@ -166,6 +169,7 @@ impl World {
             out,
             refused: BTreeSet::new(),
             rotated_at: Duration::ZERO,
+            is_hold_over: false,
             cluster,
         }
     }
@@ -242,6 +246,7 @@ impl World {
             self.follow_climate(now.saturating_sub(opened), counts);
             self.rotate(counts);
         }
+        self.release_upgrade(now.saturating_sub(opened), counts);
         for planned in self.planned.extract_if(.., |planned| opened + planned.at <= now).collect::<Vec<_>>() {
             self.make(planned, counts);
         }
@@ -266,7 +271,7 @@ impl World {
             let is_refused = left.as_ref().is_some_and(|reason| reason != STOPPED) && self.shall_leave(node);
             let end = match (broke, left) {
                 (None, Some(_)) if is_refused => End::Left,
-                (Some(Broken::Killed), _) => End::Killed,
+                (Some(Broken::Killed | Broken::BeforePurge), _) => End::Killed,
                 (Some(Broken::PowerCut), _) => End::PowerCut,
                 (None, Some(reason)) => {
                     if expected.is_none() {
@@ -285,6 +290,8 @@ impl World {
             if let Some(risk) = self.at_risk.remove(&node) {
                 counts.fired("power-cut-at-vote");
                 self.lose_vote(risk);
+            } else if broke == Some(Broken::BeforePurge) {
+                counts.fired("kill-before-purge");
             } else if broke.is_some() {
                 counts.fired(if end == End::PowerCut { "power-cut-at-sync" } else { "kill-at-sync" });
             }
@@ -313,7 +320,8 @@ impl World {
             self.undo(undo);
         }
         network::heal(|_| true);
-        if self.ending.is_empty() && self.down.keys().all(|node| self.out.contains(node)) {
+        self.cluster.members.values().for_each(|machine| machine.disk.kill_before_purge(false));
+        if self.ending.is_empty() && !self.awaits_release() && self.down.keys().all(|node| self.out.contains(node)) {
             trace::log(format_args!("all faults are healed"));
             self.progress.healed.set(Some(self.sim.elapsed()));
         }
@@ -348,6 +356,8 @@ impl World {
         let Some(how) = self.down.remove(&node) else { return };
         self.cluster.members[&node].disk.use_again();
         self.cluster.members[&node].is_up.set(true);
+        self.cluster.members[&node].disk.kill_before_purge(self.plan.kills_before_purge && self.progress.healed.get().is_none());
+        self.cluster.holder.update(|holder| holder.filter(|holder| *holder != node || !self.is_hold_over));
         if how == End::PowerCut {
             for other in self.cluster.members.keys().filter(|other| **other != node) {
                 self.sim.repair(host(node), host(*other));

@@ -140,12 +140,17 @@ fn every_case_of_checkouts_is_drawn() {
     assert_drawn(&CHECKOUTS, OUTAGES_FROM);
 }
 
+#[test]
+fn an_upgrade_finishes_and_a_node_is_killed_between_a_snapshot_and_its_purge() {
+    assert_drawn(&["restart-for-upgrade", "upgrade-finished", "kill-before-purge"], 0);
+}
+
 fn assert_drawn(cases: &[&str], first: u64) {
     let (mut missing, mut seeds) = (cases.to_vec(), first..first + SEEDS);
     while let Some(seed) = seeds.next().filter(|_| !missing.is_empty()) {
         let outcome = run(seed, false);
         assert_eq!(outcome.violations, Vec::<String>::new(), "seed {seed}");
-        missing.retain(|case| !outcome.counts.acts.contains_key(*case));
+        missing.retain(|case| !outcome.counts.acts.contains_key(*case) && !outcome.counts.faults.contains_key(case));
     }
     assert_eq!(missing, Vec::<&str>::new(), "not drawn within {SEEDS} seeds");
 }

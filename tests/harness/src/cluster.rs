@@ -303,12 +303,12 @@ impl Cluster {
     /// Sets or removes a key in the configuration of every node, from its next start on, and of the nodes that are added later.
     pub fn set_everywhere(&mut self, section: &str, key: &str, value: Option<&str>) -> Result<()> {
         change(&mut self.options.settings, section, key, value.map(Into::into));
-        for file in self.ids().into_iter().map(|id| self.config_of(id)) {
-            let mut config: toml::Table = std::fs::read_to_string(&file)?.parse()?;
-            change(&mut config, section, key, value.map(Into::into));
-            std::fs::write(file, config.to_string())?;
-        }
-        Ok(())
+        self.ids().into_iter().try_for_each(|id| edit(&self.config_of(id), &self.config_of(id), section, key, value.map(Into::into)))
+    }
+
+    /// Sets or removes a key in the configuration of node `id` alone, from its next start on.
+    pub fn set_at(&self, id: u64, section: &str, key: &str, value: Option<toml::Value>) -> Result<()> {
+        edit(&self.config_of(id), &self.own_config(id), section, key, value)
     }
 
     fn own_config(&self, id: u64) -> PathBuf {
@@ -366,6 +366,13 @@ impl Drop for Cluster {
 }
 
 /// Position of node `id` in a list: ids start at 1.
+/// Writes the configuration in the file `from` to the file `to`, with one key set or removed.
+fn edit(from: &Path, to: &Path, section: &str, key: &str, value: Option<toml::Value>) -> Result<()> {
+    let mut config: toml::Table = std::fs::read_to_string(from)?.parse()?;
+    change(&mut config, section, key, value);
+    Ok(std::fs::write(to, config.to_string())?)
+}
+
 fn index(id: u64) -> usize {
     usize::try_from(id).unwrap_or(usize::MAX) - 1
 }

@@ -173,7 +173,7 @@ impl World {
     fn upgrade(&mut self, leader: usize) {
         let is_due = self.plan.upgrade_after.is_some_and(|after| self.now >= MonotonicTime(0).after(after));
         if is_due && self.nodes[leader].inventory.level() < Level::NEWEST {
-            let raise = Command::RaiseLevel { to: Level::NEWEST }.by(Some(Who::new("cluster")));
+            let raise = Command::RaiseLevel { to: Level::NEWEST }.by(Some(Who::new("upgrade")));
             self.append(leader, &codec::encode(&raise));
         }
     }

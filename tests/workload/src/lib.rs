@@ -14,6 +14,7 @@
 //! | `changes`, `checkouts`, `entered`, `keys`, `lines`, `mishaps`, `money`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
 //! | `half_broken` | what must hold while the links of one node half work |
 //! | `outage` | what must hold after all nodes were away |
+//! | `upgrade` | what must hold once no member holds the upgrade |
 //! | `closing` | the end of a run: feeds, audits and the oracle |
 
 mod actor;
@@ -41,6 +42,7 @@ pub mod settings;
 pub mod shop;
 mod stage;
 pub mod tour;
+pub mod upgrade;
 mod ware;
 
 pub use actor::Actor;

@@ -22,6 +22,7 @@ impl World {
             if state.index == LogIndex(0) {
                 continue;
             }
+            self.check_level(node, state.level);
             // A node that catches up may show an old index that no other was seen at.
             if self.digests.last_key_value().is_none_or(|(newest, _)| *newest < state.index) {
                 self.check_clock(state.clock);

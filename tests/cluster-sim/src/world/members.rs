@@ -37,7 +37,7 @@ impl World {
         }
     }
 
-    fn member_records(&self) -> &MemberRecords {
+    pub(super) fn member_records(&self) -> &MemberRecords {
         &self.records.1
     }
 

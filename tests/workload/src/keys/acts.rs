@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use crate::limits::SLOW_ATTEMPT_WITHIN;
 use crate::ware::{audit, close};
-use crate::{Actor, Answer, Request, Ware, lock};
+use crate::{Actor, Answer, Request, Ware, lock, upgrade};
 
 const SKU: &str = "aside-audited";
 
@@ -88,6 +88,7 @@ impl Clerk {
                 what if what.starts_with(&adjusted) => act.who == format!("{}.{}", self.key.name, self.key.number),
                 what if what.starts_with(&format!("sku adjust {SKU}")) => act.who.starts_with("clerk-"),
                 what if is_open && what.starts_with("key create ") => act.who == "root",
+                what if what.starts_with("level raise ") => act.who == upgrade::AUTHOR,
                 // Mode `open` looks at no key for these.
                 what if is_open && ["plan add ", "order import ", "order take-back "].iter().any(|it| what.starts_with(it)) => {
                     act.who == "anyone"
