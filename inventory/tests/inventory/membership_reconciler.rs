@@ -322,6 +322,30 @@ fn a_leader_hands_over_before_it_gives_up_its_vote() {
     assert_eq!(cluster.look().step, None);
 }
 
+/// Node 1 leads, although `command` has taken its vote: it was elected while it lost that.
+fn led_without_a_vote(command: MemberCommand) -> Cluster {
+    let mut cluster = Cluster::new(3);
+    cluster.command(Command::Member(command));
+    cluster.entry(&Entry::Membership(Membership { members: [1, 2, 3].map(NodeId).into(), voters: vec![vec![NodeId(2), NodeId(3)]] }));
+    cluster.troubled.insert(NodeId(2), Peer { behind: 500, ..HEALTHY });
+    cluster
+}
+
+#[test]
+fn a_leader_without_a_vote_hands_over_before_another_member_gets_one() {
+    let mut cluster = led_without_a_vote(MemberCommand::Set { node: NodeId(1), change: RecordChange::Vote(false) });
+    cluster.join(4, true, None);
+    cluster.take(Step::AddLearner(NodeId(4)));
+    assert_eq!(cluster.look().step, Some(Step::HandOver(NodeId(3))));
+}
+
+#[test]
+fn a_leader_without_a_vote_hands_over_before_it_is_dropped() {
+    let mut cluster = led_without_a_vote(MemberCommand::Remove { node: NodeId(1) });
+    cluster.take(Step::CloseSession(cluster.state.session_of(NodeId(1)).unwrap().id));
+    assert_eq!(cluster.look().step, Some(Step::HandOver(NodeId(3))));
+}
+
 #[test]
 fn a_drained_member_has_time_to_finish() {
     let mut cluster = Cluster::new(3);
