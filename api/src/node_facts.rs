@@ -1,5 +1,7 @@
 //! What only a node itself knows of its set-up and its machine. `holdfast status` and `holdfast doctor` judge it.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -67,6 +69,8 @@ pub struct NodeFacts {
     pub is_journaled: bool,
     /// The replicated settings that its configuration file sets to another value than the cluster has. The cluster's value counts.
     pub differing_settings: Vec<String>,
+    /// For each shop's key that has called it since its start, by name: the milliseconds since the last call. `null` before release 0.9.0.
+    pub shop_keys_idle_ms: Option<BTreeMap<String, u64>>,
 }
 
 /// The time of a request to another member and its response.

@@ -18,7 +18,7 @@ pub enum AccessRole {
     Merchant,
     /// Every call.
     Operator,
-    /// Takes backups, and nothing else. A backup has every order.
+    /// Takes backups, and reads the cluster's status to find the nodes. A backup has every order.
     Backup,
     /// Sees what is on sale, sells at the box office, and finds an order. It cancels, changes and exports nothing.
     Door,

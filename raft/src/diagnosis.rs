@@ -65,6 +65,7 @@ impl RaftNode {
         let members = Arc::clone(&self.0.consensus.metrics().borrow_watched().membership_config);
         let (own, others): (Vec<u64>, Vec<u64>) = members.voter_ids().partition(|voter| *voter == self.0.own.0);
         let others = others.into_iter().map(|voter| (voter, self.0.dialer.contacts().last(voter))).collect();
-        Voters { votes: !own.is_empty(), others, stall: self.0.syncs.stall(), timing: self.0.timing }
+        let is_founder = self.identity().cluster.as_ref().is_none_or(|founders| founders.members.contains_key(&self.0.own));
+        Voters { votes: !own.is_empty(), is_founder, others, stall: self.0.syncs.stall(), timing: self.0.timing }
     }
 }

@@ -67,6 +67,7 @@ mod refunds_cli;
 mod refused_start;
 mod released_data;
 mod removing_stock;
+mod replaced_nodes;
 mod replacing;
 mod rust_client;
 mod sales;

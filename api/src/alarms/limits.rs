@@ -16,3 +16,9 @@ pub const HEALTH_TIMEOUT: Duration = Duration::from_secs(1);
 pub const ALARM_PAUSE: Duration = Duration::from_hours(1);
 /// A certificate that ends within this time is an alarm, and its node logs a warning. A short-lived one gets less notice.
 pub const ALARM_CERTIFICATE_LEFT: Duration = Duration::from_hours(14 * 24);
+/// A shop's key counts as calling a node for this long after its last call there.
+pub const SHOP_CALLS_NODE_MS: u64 = 15 * 60_000;
+/// The same for a drained node. A shop that knows other nodes leaves it at its next call, which may be long in coming.
+pub const SHOP_CALLS_DRAINED_NODE_MS: u64 = 10_000;
+/// A key also calls a second node if its last call there is at most this much older.
+pub const SHOP_CALLS_IN_TURN_MS: u64 = 10_000;

@@ -2,9 +2,11 @@
 
 mod health;
 pub mod limits;
+mod removal;
 pub mod wall_clocks;
 
 pub use health::{health_alarms, in_words, of_certificates, of_health, warnings};
+pub use removal::of_removal;
 
 use crate::{ClusterStatus, Member, Role, Standing};
 

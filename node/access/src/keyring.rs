@@ -1,13 +1,14 @@
 //! Who sends a request. A keyring is made when the policy changes, and shared by all requests.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use holdfast_api::{AccessSecret, Credential};
 
 use crate::key_name::ROOT;
-use crate::limits::MAX_CREDENTIAL_BYTES;
+use crate::limits::{KEY_USE_NOTED_EVERY_MS, MAX_CREDENTIAL_BYTES};
 use crate::policy::{KeyEntry, PolicyDoc};
 use crate::proof::{self, Proof, Prover};
 use crate::replaced::{Grace, ReplacedKey};
@@ -69,6 +70,8 @@ pub(crate) struct HeldKey {
     entry: KeyEntry,
     /// Only if a rotation has replaced it.
     grace: Option<Grace>,
+    /// When it or one of its tokens was last used at this node; 0 if never.
+    used_ms: Arc<AtomicU64>,
 }
 
 impl Keyring {
@@ -96,6 +99,29 @@ impl Keyring {
     /// For a policy that cannot be read: callers need a key, and only those of `holdfast key root` are known.
     pub fn closed(root: Option<&Root>) -> Self {
         Self { mode: Mode::Keys, ..Self::new(&PolicyDoc::default(), root) }
+    }
+
+    /// Goes on with the record of uses of `earlier`, the keyring of the policy before.
+    #[must_use]
+    pub fn after(mut self, earlier: &Self) -> Self {
+        for (name, key) in &mut self.keys {
+            if let Some(earlier) = earlier.keys.get(name) {
+                key.used_ms = Arc::clone(&earlier.used_ms);
+            }
+        }
+        self
+    }
+
+    /// The time since each shop's last call at this node. A rotated key and its successor count as one, and an ended key does not count.
+    pub fn shop_keys_idle_ms(&self, now_ms: u64) -> BTreeMap<String, u64> {
+        let mut idle = BTreeMap::new();
+        for key in self.keys.values().filter(|key| key.role == Some(Role::Shop) && key.entry.is_valid_at(now_ms)) {
+            if let used @ 1.. = key.used_ms.load(Relaxed) {
+                let least = idle.entry(key.entry.name.clone()).or_insert(u64::MAX);
+                *least = now_ms.saturating_sub(used).min(*least);
+            }
+        }
+        idle
     }
 
     /// Whether callers need a key.
@@ -246,11 +272,15 @@ impl HeldKey {
         let proof = root.prove(name.as_bytes());
         // The shop signs with the text that it has, not with the bytes behind it.
         let signer = Prover::new(proof::encode(&proof).as_bytes());
-        Some(Self { name: name.into(), role: entry.role.known(), proof, signer, entry: entry.clone(), grace: Grace::of(policy, entry) })
+        let (role, grace) = (entry.role.known(), Grace::of(policy, entry));
+        Some(Self { name: name.into(), role, proof, signer, entry: entry.clone(), grace, used_ms: Arc::default() })
     }
 
     /// Call it only for a request that has proved the key.
     fn note_use(&self, now_ms: u64) {
+        if now_ms.abs_diff(self.used_ms.load(Relaxed)) >= KEY_USE_NOTED_EVERY_MS {
+            self.used_ms.store(now_ms, Relaxed);
+        }
         self.grace.iter().for_each(|grace| grace.note_use(now_ms));
     }
 

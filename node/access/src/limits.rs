@@ -42,6 +42,8 @@ pub const RESTORE_SKIPS_KEYS: u64 = 1_000;
 /// It also skips a random count below this. After 2,000 restores in a row, JavaScript still reads every number exactly.
 pub const RESTORE_SKIPS_AT_RANDOM: u64 = 1 << 42;
 
+/// The time of a key's last use is written at most this often, so that the cores of a busy node share the cache line.
+pub const KEY_USE_NOTED_EVERY_MS: u64 = 1_000;
 /// A replaced key counts as in use once its uses have gone on for this long. A single try is no alarm.
 pub const REPLACED_USE_LASTS_MS: u64 = 20_000;
 /// It stops counting after this long without a use.

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use holdfast_api::Time;
 
-use crate::limits::{REPLACED_USE_ENDS_MS, REPLACED_USE_LASTS_MS};
+use crate::limits::{KEY_USE_NOTED_EVERY_MS, REPLACED_USE_ENDS_MS, REPLACED_USE_LASTS_MS};
 use crate::policy::{KeyEntry, PolicyDoc};
 
 /// A replaced key that is still in use, after its end or in the second half of its grace. Its `Display` is the sentence for operators.
@@ -52,8 +52,7 @@ impl Grace {
 
     pub(crate) fn note_use(&self, now_ms: u64) {
         let last = self.last_use_ms.load(Relaxed);
-        // At most one write a second, so that the cores of a busy node share the cache line.
-        if now_ms.abs_diff(last) >= 1_000 {
+        if now_ms.abs_diff(last) >= KEY_USE_NOTED_EVERY_MS {
             if now_ms.abs_diff(last) > REPLACED_USE_ENDS_MS || (last < self.ends_ms) != (now_ms < self.ends_ms) {
                 self.first_use_ms.store(now_ms, Relaxed);
             }

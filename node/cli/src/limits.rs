@@ -12,6 +12,14 @@ pub const MEMBER_ATTEMPT: Duration = Duration::from_secs(20);
 pub const MEMBER_RETRY_FOR: Duration = Duration::from_secs(30);
 /// Polling interval while a command waits for a membership change.
 pub const MEMBER_PAUSE: Duration = Duration::from_millis(250);
+/// While a change of members gets no response, the command checks this often whether a majority is up.
+pub const MAJORITY_ASKED_EVERY: Duration = Duration::from_secs(3);
+/// The webhook sender and the continuous backup ask each node for the members this often. A small node is replaced within seconds.
+pub const ADDRESS_ASKED_EVERY: Duration = Duration::from_secs(1);
+/// An address that has failed so many times in a row is asked less often.
+pub const ADDRESS_MISSES: u32 = 10;
+/// It is then asked this often.
+pub const FAILING_ADDRESS_ASKED_EVERY: Duration = Duration::from_secs(30);
 /// `holdfast member list` marks a member as silent after this many milliseconds.
 pub const SHOWN_SILENCE_MS: u64 = 2_000;
 /// Most orders that `holdfast order list` prints and `holdfast verify --from` compares.

@@ -16,8 +16,8 @@ use crate::limits::{BACKUP_BASE_MARGIN_PART, BACKUP_MARGIN_BYTES};
 pub(super) struct Reserve {
     folder: PathBuf,
     file_system: Option<String>,
-    /// By the node's position on the command line. A node that is down keeps its reserve, which it needs to start.
-    bytes: Arc<Mutex<BTreeMap<usize, u64>>>,
+    /// By the node's address. A node that is down keeps its reserve, which it needs to start.
+    bytes: Arc<Mutex<BTreeMap<String, u64>>>,
     is_for_base: bool,
 }
 
@@ -32,10 +32,10 @@ impl Reserve {
     }
 
     /// Takes note of a node's response. Returns whether the node shares the file system.
-    pub(super) fn note(&self, position: usize, source: &BackupSource) -> bool {
+    pub(super) fn note(&self, url: &str, source: &BackupSource) -> bool {
         let shared = source.disk.as_ref().filter(|disk| Some(&disk.file_system) == self.file_system.as_ref());
         // One address may stand for several nodes, so the response of another machine ends no reserve.
-        locked(&self.bytes).extend(shared.filter(|disk| disk.reserve_bytes > 0).map(|disk| (position, disk.reserve_bytes)));
+        locked(&self.bytes).extend(shared.filter(|disk| disk.reserve_bytes > 0).map(|disk| (url.to_owned(), disk.reserve_bytes)));
         shared.is_some()
     }
 

@@ -9,6 +9,8 @@ use crate::members::Contact;
 pub(crate) struct Voters {
     /// Whether this node is a voter.
     pub(crate) votes: bool,
+    /// Whether this node is one of the cluster's first members.
+    pub(crate) is_founder: bool,
     /// Each other voter, with the result of the last attempt to reach it.
     pub(crate) others: Vec<(u64, Option<Contact>)>,
     /// For how long this node's disk has been stalled.
@@ -21,6 +23,11 @@ impl Voters {
     pub(crate) fn explain(&self) -> String {
         if let Some(stall) = self.stall {
             return format!("this node's disk has completed no write for {} ms", stall.as_millis());
+        }
+        if self.count() == 0 && !self.is_founder {
+            return "this node was admitted, but no leader has reached it: check its own peer address in its configuration, and that the \
+                    other nodes can connect to it. After a correction, restart it"
+                .into();
         }
         if self.count() == 0 {
             return "this node has no log yet: in a new cluster the founder with the lowest id must be running".into();
@@ -93,7 +100,8 @@ mod tests {
     }
 
     fn voters(others: impl IntoIterator<Item = Contact>) -> Voters {
-        Voters { votes: true, others: (2..).zip(others.into_iter().map(Some)).collect(), stall: None, timing: Timing::default() }
+        let others = (2..).zip(others.into_iter().map(Some)).collect();
+        Voters { votes: true, is_founder: true, others, stall: None, timing: Timing::default() }
     }
 
     #[test]
@@ -111,6 +119,7 @@ mod tests {
         let stalled = Voters { stall: Some(Duration::from_secs(2)), ..voters([dead(), dead()]) };
         assert_eq!(stalled.explain(), "this node's disk has completed no write for 2000 ms");
         assert!(Voters { votes: false, ..voters([]) }.explain().contains("no log yet"));
+        assert!(Voters { votes: false, is_founder: false, ..voters([]) }.explain().contains("its own peer address"));
     }
 
     #[test]

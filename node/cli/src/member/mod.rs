@@ -1,6 +1,8 @@
 //! `holdfast member`: lists and changes the members of the cluster.
 
+pub mod addresses;
 mod list;
+mod majority;
 mod wait;
 
 use clap::{Args, Subcommand};
@@ -38,6 +40,8 @@ enum MemberCommand {
     /// Set a member's share of the stock, relative to the other members.
     Weight(WeightTarget),
     /// Remove a member for ever. If it runs, it finishes its orders first. Its id is never used again.
+    ///
+    /// It is refused while a shop's key calls that member and no other.
     Remove(VoterTarget),
 }
 
@@ -109,10 +113,14 @@ async fn set(target: &Target, patch: PatchMember, goal: &Goal) -> Result<(), Fai
 /// Asks for a change, then waits until the cluster has carried it out.
 async fn change(target: &Target, ask: impl AsyncFn() -> Result<MemberChanged, ClientError>, goal: &Goal) -> Result<(), Failure> {
     let (node, stop) = (target.node, stop::on_signal()?);
+    let prober = target.endpoints.health_client()?;
     let asking = async { if target.no_wait { ask().await } else { wait::until_asked(&ask).await } };
     let asked = tokio::select! {
         biased;
         asked = asking => asked.map_err(Failure::of_newer_call)?,
+        lack = majority::lost(&prober) => return Err(Failure::Failed(format!(
+            "{lack}. Afterwards `holdfast member list` shows whether node {node} is changing"
+        ))),
         () = stop.cancelled() => return Err(Failure::Interrupted(format!(
             "interrupted before the cluster answered: `holdfast member list` shows whether node {node} is changing"
         ))),
@@ -147,6 +155,13 @@ pub async fn promote(client: &Client, node: u64) -> Result<(), Failure> {
     wait::until_asked(&async || client.patch_member(node, &patch).await).await?;
     wait::until_done(client, node, &wait::PROMOTED).await?;
     output::line(&format!("node {node} {}", wait::PROMOTED.done))
+}
+
+/// Removes a member, and waits until it is gone.
+pub async fn remove(client: &Client, node: u64, no_spare: bool) -> Result<(), Failure> {
+    wait::until_asked(&async || client.remove_member(node, RemovalQuery { no_spare }).await).await?;
+    wait::until_done(client, node, &wait::REMOVED).await?;
+    output::line(&format!("node {node} {}", wait::REMOVED.done))
 }
 
 /// Sets a member's weight. It does not wait: the cluster redistributes the stock within seconds.

@@ -6,6 +6,7 @@ use holdfast_client::api::{MemberChanged, MemberList, MemberSeat, ProblemType, S
 use holdfast_client::{Client, ClientError};
 use tokio::time::sleep;
 
+use super::majority;
 use crate::failure::Failure;
 use crate::limits::MEMBER_PAUSE;
 
@@ -100,7 +101,8 @@ pub(super) async fn until_done(client: &Client, node: u64, goal: &Goal) -> Resul
                 if record.is_some_and(|record| goal.is_out_of_reach(record)) {
                     return Err(Failure::Failed(format!("node {node} was removed meanwhile: `holdfast member list` shows the members")));
                 }
-                progress.show(&waits_for(&list, node, goal));
+                let lack = if list.leader.is_none() { majority::ask(client).await } else { None };
+                progress.show(&lack.unwrap_or_else(|| waits_for(&list, node, goal)));
             }
             Err(error @ (ClientError::Unavailable { .. } | ClientError::Unknown { .. })) => {
                 progress.show(&format!("no answer yet: {error}"));

@@ -22,11 +22,12 @@ pub(super) struct Cursor {
 }
 
 /// The content of the file.
-#[derive(Debug, PartialEq, Serialize, Deserialize)]
-pub(super) struct Saved {
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Saved {
     /// The id of the cluster that the position refers to. Resuming at that position in another cluster would silently skip events.
-    cluster: String,
-    index: u64,
+    pub cluster: String,
+    /// The log index of the next event.
+    pub index: u64,
     position: u16,
 }
 
@@ -42,7 +43,20 @@ impl Drop for Lock {
 }
 
 impl Saved {
-    pub(super) fn read(bytes: &[u8]) -> io::Result<Self> {
+    /// A cursor before the first event of this log index.
+    pub fn new(cluster: &str, index: u64) -> Self {
+        Self { cluster: cluster.into(), index, position: 0 }
+    }
+
+    /// Writes the file, whole or not at all.
+    pub fn write(&self, path: &Path) -> io::Result<()> {
+        let mut whole = WholeFile::create(path)?;
+        writeln!(whole.file(), "{}", serde_json::to_string(self)?)?;
+        whole.finish()
+    }
+
+    /// Parses the file.
+    pub fn read(bytes: &[u8]) -> io::Result<Self> {
         serde_json::from_slice(bytes).map_err(|_| not_a_cursor())
     }
 
@@ -68,15 +82,20 @@ impl Cursor {
         let saved = match bounded_file::read(path, MAX_SMALL_FILE_BYTES) {
             Ok(bytes) => Saved::read(&bytes)?,
             Err(error) if error.kind() == io::ErrorKind::FileTooLarge => return Err(not_a_cursor()),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Saved { cluster: cluster.into(), index: first, position: 0 },
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Saved::new(cluster, first),
             Err(error) => return Err(error),
         };
         saved.check(cluster)?;
         // Write a new cursor at once. Otherwise, after a crash before the first save, the next start would again find no file, begin at the
         // then newest event, and skip the events in between.
-        write(path, &saved)?;
+        saved.write(path)?;
         let next = watch::Sender::new(EventId { index: saved.index, position: saved.position });
         Ok(Self { path: path.to_owned(), saved, next, _lock: lock })
+    }
+
+    /// The cluster of the cursor in this file, if there is one.
+    pub(super) fn cluster_of(path: &Path) -> Option<String> {
+        Some(Saved::read(&bounded_file::read(path, MAX_SMALL_FILE_BYTES).ok()?).ok()?.cluster)
     }
 
     /// Fails if the cursor was saved for a cluster other than `cluster`.
@@ -97,7 +116,7 @@ impl Cursor {
     pub(super) fn save(&mut self, next: EventId) -> io::Result<()> {
         if next != self.next() {
             let saved = Saved { cluster: self.saved.cluster.clone(), index: next.index, position: next.position };
-            write(&self.path, &saved).map_err(|error| io::Error::other(format!("cannot write {}: {error}", self.path.display())))?;
+            saved.write(&self.path).map_err(|error| io::Error::other(format!("cannot write {}: {error}", self.path.display())))?;
             self.saved = saved;
             self.next.send_replace(next);
         }
@@ -107,12 +126,6 @@ impl Cursor {
 
 fn not_a_cursor() -> io::Error {
     io::Error::other("this is not a cursor: name a new file")
-}
-
-fn write(path: &Path, saved: &Saved) -> io::Result<()> {
-    let mut whole = WholeFile::create(path)?;
-    writeln!(whole.file(), "{}", serde_json::to_string(saved)?)?;
-    whole.finish()
 }
 
 #[cfg(test)]

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use futures_util::stream;
 use holdfast_client::Client;
 use tokio_util::sync::CancellationToken;
 
@@ -35,7 +36,8 @@ impl Forwarder {
         let cursor = Cursor::open(cursor, &cluster, 0).map_err(about(cursor))?;
         let courier = Courier::new(self.receiver, vec![FORWARDER_PAUSE], USUAL_PARALLEL, None, stop.child_token());
         Box::pin(
-            Relay::new(Arc::new(courier), cursor, Wanted { sales: true, refunds: self.refunds, ..Wanted::default() }, None).run(client),
+            Relay::new(Arc::new(courier), cursor, Wanted { sales: true, refunds: self.refunds, ..Wanted::default() }, None)
+                .run(client.clone(), stream::empty()),
         )
         .await
     }

@@ -38,6 +38,7 @@ use holdfast_node_process::{bounded_file, stop};
 use self::aside::Aside;
 use self::courier::Courier;
 use self::cursor::Cursor;
+pub use self::cursor::Saved as SavedCursor;
 pub use self::forwarder::Forwarder;
 use self::limits::{MAX_PARALLEL, USUAL_PARALLEL};
 use self::receiver::{Receiver, Route};
@@ -47,6 +48,7 @@ use self::signer::Signer;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::list::{self, List};
+use crate::member::addresses::MemberAddresses;
 use crate::monitor;
 use crate::outbound::proxy;
 use crate::values::{NotOneOf, read_duration};
@@ -83,7 +85,7 @@ pub(crate) struct WebhookArgs {
     /// File with the secret that the receiver knows too. With one secret on each line, a message gets one signature for each.
     #[arg(long, value_name = "FILE")]
     secret_file: PathBuf,
-    /// File that remembers where to continue. It is created if it is missing.
+    /// File that remembers where to continue. It is created if it is missing. `FILE.members` remembers the nodes' addresses.
     #[arg(long, value_name = "FILE")]
     cursor: PathBuf,
     /// Log index at which a new cursor begins; 0 sends all history. Default: only new events.
@@ -150,7 +152,9 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     let format = if args.json() { LogFormat::Json } else { LogFormat::Text };
     holdfast_node_process::log::start(&LogSection { format, ..LogSection::default() }, &[]).map_err(Failure::Failed)?;
 
-    let client = args.endpoints.client()?;
+    let (file, cluster) = (args.cursor.with_added_extension("members"), Cursor::cluster_of(&args.cursor));
+    let members = MemberAddresses::start(args.endpoints.config(), file, cluster, |text| tracing::warn!("{text}")).await?;
+    let (client, later_clients) = (members.client(), members.clone().later_clients());
     let cluster = client.cluster().await?;
     if args.from.is_some() && args.cursor.exists() {
         tracing::warn!("--from has no effect, because the cursor exists: to begin there, remove {}", args.cursor.display());
@@ -170,8 +174,8 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     let refunds = args.refunds || only.iter().any(|name| name == REFUND_DUE);
     let (reports, saved) = (Reports { name, cluster: cluster.cluster_id, within: args.within, sales, refunds }, cursor.watch());
     let ended = tokio::select! {
-        ended = Box::pin(Relay::new(courier, cursor, Wanted { only, imported: args.imported, sales, refunds }, aside).run(&client)) => ended,
-        never = Box::pin(reports.run(&client, saved)) => never,
+        ended = Box::pin(Relay::new(courier, cursor, Wanted { only, imported: args.imported, sales, refunds }, aside).run(client, later_clients)) => ended,
+        never = Box::pin(reports.run(&members, saved)) => never,
     };
     ended.map_err(|failure| match &failure {
         Failure::Client(error) if error.problem().is_some_and(|problem| problem.pointer.as_deref() == Some("query/sales")) => {
@@ -188,6 +192,13 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
         }
         _ => failure,
     })
+}
+
+/// Checks the address of a receiver.
+pub fn checked_url(text: &str) -> Result<String, String> {
+    receiver::read_url(text)
+        .map(|_| text.trim().to_owned())
+        .map_err(|_| "write it like https://shop.example/hooks, without a user or password".into())
 }
 
 fn read_file<T, E: Display>(file: &Path, read: impl FnOnce(&str) -> Result<T, E>) -> Result<T, Failure> {

@@ -3,8 +3,8 @@
 use std::pin::pin;
 use std::sync::Arc;
 
-use futures_util::{StreamExt as _, stream};
-use holdfast_api::{EventQuery, FeedChange, FeedEvent};
+use futures_util::{Stream, StreamExt as _, stream};
+use holdfast_api::{EventId, EventQuery, FeedChange, FeedEvent};
 use holdfast_client::{Client, ClientError, EventStream};
 use tokio::task::JoinSet;
 
@@ -21,6 +21,10 @@ pub(super) struct Relay {
     wanted: Wanted,
     aside: Option<Aside>,
     window: Window,
+    /// The log index at which the feed began.
+    from: u64,
+    /// The last event that was read from it.
+    last: Option<EventId>,
     deliveries: JoinSet<Delivery>,
 }
 
@@ -46,12 +50,28 @@ impl Wanted {
 
 impl Relay {
     pub(super) fn new(courier: Arc<Courier>, cursor: Cursor, wanted: Wanted, aside: Option<Aside>) -> Self {
-        Self { courier, window: Window::new(cursor.next()), cursor, wanted, aside, deliveries: JoinSet::new() }
+        Self {
+            courier,
+            window: Window::new(cursor.next()),
+            from: cursor.next().index,
+            last: None,
+            cursor,
+            wanted,
+            aside,
+            deliveries: JoinSet::new(),
+        }
     }
 
-    /// Runs until it is stopped or fails. Either way it waits for the requests in flight and saves the cursor.
-    pub(super) async fn run(mut self, client: &Client) -> Result<(), Failure> {
-        let outcome = self.follow(client).await;
+    /// Runs until it is stopped or fails. Either way it waits for the requests in flight and saves the cursor. Each of
+    /// `later_clients` takes the feed over from the one before.
+    pub(super) async fn run(mut self, mut client: Client, later_clients: impl Stream<Item = Client>) -> Result<(), Failure> {
+        let mut later_clients = pin!(later_clients);
+        let outcome = loop {
+            client = tokio::select! {
+                outcome = self.follow(&client) => break outcome,
+                Some(later) = later_clients.next() => later,
+            };
+        };
         self.courier.stop.cancel();
         while let Some(delivery) = self.deliveries.join_next().await {
             if let Ok(Delivery::Accepted(event)) = delivery {
@@ -63,8 +83,9 @@ impl Relay {
         outcome
     }
 
+    /// Cancel safe.
     async fn follow(&mut self, client: &Client) -> Result<(), Failure> {
-        let feed = client.events(&EventQuery { from: Some(self.cursor.next().index), buyer: None }).with_cluster_id();
+        let feed = client.events(&EventQuery { from: Some(self.from), buyer: None }).after(self.last).with_cluster_id();
         let feed = if self.wanted.sales { feed.with_sales() } else { feed };
         let feed = if self.wanted.refunds { feed.with_refunds() } else { feed };
         // A stream keeps its unfinished read when another branch of `select!` wins. A plain future would be dropped and started again, so
@@ -114,6 +135,7 @@ impl Relay {
     }
 
     fn take(&mut self, event: FeedEvent) -> Result<Option<FeedEvent>, Failure> {
+        self.last = Some(event.id());
         if let FeedEvent::Gap(lost) = &event {
             tracing::warn!(event = %event.id(), order = lost.order_id, "events cannot be sent: the history of {} is lost or dropped", lost.gap);
         }

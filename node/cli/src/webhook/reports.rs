@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use holdfast_api::{EventId, ProblemType, WebhookReport};
-use holdfast_client::Client;
 use tokio::sync::watch;
 
 use super::limits::{REPORT_EVERY, REPORTS_WITHIN};
 use crate::failure::Failure;
+use crate::member::addresses::MemberAddresses;
 use crate::monitor::millis;
 
 /// Sends the periodic reports that keep this sender's monitor in the cluster up to date.
@@ -21,13 +21,13 @@ pub(super) struct Reports {
 
 impl Reports {
     /// Periodically reports the saved cursor, at which a restarted sender would resume. Deliveries continue if a report fails.
-    pub(super) async fn run(&self, client: &Client, saved: watch::Receiver<EventId>) -> ! {
+    pub(super) async fn run(&self, members: &MemberAddresses, saved: watch::Receiver<EventId>) -> ! {
         let mut has_failed = false;
         loop {
             let next = saved.borrow().to_string();
             let mut report = WebhookReport::new(self.name.clone(), self.cluster.clone(), next, millis(self.within));
             (report.sales, report.refunds) = (self.sales, self.refunds);
-            let error = client.report_webhook(&report).await.err();
+            let error = members.client().report_webhook(&report).await.err();
             let error = error.filter(|error| error.problem().is_none_or(|problem| problem.kind() != Some(ProblemType::NotFound)));
             if let (false, Some(error)) = (std::mem::replace(&mut has_failed, error.is_some()), error) {
                 tracing::warn!("the cluster has not recorded this sender's position: {}", Failure::from(error).detail());

@@ -71,7 +71,7 @@ impl Sender {
             (Cursor::open(&dir.path().join("cursor"), "ours", 1).unwrap(), Aside::open(&dir.path().join("aside")).unwrap());
         let client = Client::new(ClientConfig::with_api([node.clone()]).and_admin([node])).unwrap();
         let relay = Relay::new(Arc::clone(&courier), cursor, Wanted::default(), Some(aside));
-        Self { courier, running: tokio::spawn(async move { relay.run(&client).await }), attempts, dir }
+        Self { courier, running: tokio::spawn(relay.run(client, futures_util::stream::empty())), attempts, dir }
     }
 
     async fn take(&mut self, count: usize) -> (Vec<String>, Vec<Instant>) {

@@ -2,8 +2,13 @@
 //!
 //! A call returns when the requested change is in the log. The leader then carries it out, even if the caller has disconnected.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use axum::extract::Request;
 use axum::response::Response;
+use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
+use holdfast_api::alarms::of_removal;
 use holdfast_api::{
     ChangeKind, Leader, MemberChange, MemberChanged, MemberList, MemberSeat, PatchMember, ProblemType, RemovalQuery, Standing,
     TransferLeader, whole_digits,
@@ -32,6 +37,16 @@ pub(crate) async fn list<P: Port>(caller: Caller<P>) -> Response {
     for status in records.records.iter_mut().filter(|status| !status.record.drained) {
         status.sells &= !is_unready(status.record.node);
     }
+    // A leader without a majority still answers, and the sessions of dead members stay open until a majority closes them.
+    if !caller.port.has_recent_read_index() {
+        (records.leader, records.pending) = (None, Vec::new());
+        let is_ready = |node| {
+            health.iter().any(|(id, reply)| *id == node && matches!(reply, HealthReply::Received(condition) if condition.unready.is_none()))
+        };
+        for status in &mut records.records {
+            status.sells &= is_ready(status.record.node);
+        }
+    }
     let list = MemberList {
         leader: records.leader.map(|leader| leader.0),
         members: records.records.into_iter().map(record).collect(),
@@ -56,10 +71,23 @@ pub(crate) async fn patch<P: Port>(caller: Caller<P>, node: PathParam, request: 
 pub(crate) async fn remove<P: Port>(caller: Caller<P>, node: PathParam, query: QueryOf<RemovalQuery>) -> Response {
     let removed = async {
         let (node, query) = (member(&node)?, query.get()?);
+        spare_shops(&caller, node).await?;
         done(&caller, caller.port.remove_member(node, query.no_spare, caller.author()).await).await
     };
     let removed = removed.await;
     caller.respond(removed)
+}
+
+/// Refuses to begin the removal of a member that a shop depends on.
+async fn spare_shops<P: Port>(app: &App<P>, node: NodeId) -> Result<(), Reply> {
+    let records = Arc::clone(app.port.inventory().member_records());
+    let stays = |node| !matches!(records.standing(node), Some(core::Standing::Leaving | core::Standing::Gone));
+    let facts = app.port.facts(HEALTH_TIMEOUT).await;
+    let facts: BTreeMap<_, _> = facts.iter().filter(|(node, _)| stays(*node)).map(|(node, facts)| (node.0, facts)).collect();
+    let is_drained = records.get(node).is_some_and(|record| record.drained);
+    // The last member is refused for a better reason.
+    let why = of_removal(node.0, is_drained, &facts).filter(|_| facts.len() > 1);
+    why.map_or(Ok(()), |why| Err(Reply::new(ProblemType::MemberState, why)))
 }
 
 /// Hands the leadership over.

@@ -36,7 +36,7 @@ use holdfast_api::{
 use crate::gate::endpoints;
 use crate::spec::Guard::{AboutTheNode, Probe};
 use crate::spec::Listener::Both;
-use crate::spec::Permission::{Anyone, Backup, Browse, Read, ReadSales};
+use crate::spec::Permission::{Anyone, Backup, Browse, Read, ReadCluster, ReadSales};
 use crate::spec::{Answer, Body, Schema, json, query, takes};
 
 const CHANGE_PROBLEMS: &[P] = &[P::UnknownMember, P::MemberState, P::VotesChanging, P::QuorumAtRisk, P::NoSpareVoter, P::OlderMember];
@@ -63,7 +63,7 @@ endpoints! {
         problems: &[P::ForeignOrigin, P::UnknownSku],
     }
     /// Shows the cluster as this node sees it.
-    READ_CLUSTER = "readCluster" GET CLUSTER => status::cluster { may: Read, guard: AboutTheNode, answer: json::<ClusterStatus>() }
+    READ_CLUSTER = "readCluster" GET CLUSTER => status::cluster { may: ReadCluster, guard: AboutTheNode, answer: json::<ClusterStatus>() }
     /// Asks every member whether it is ready, which history it lacks, and how it is set up.
     READ_HEALTH = "readHealth" GET HEALTH => health::health { may: Read, guard: AboutTheNode, answer: json::<ClusterHealth>() }
     /// Accepts the loss of the history of orders that no member has.
@@ -91,7 +91,7 @@ endpoints! {
     PATCH_MEMBER = "patchMember" PATCH MEMBER => members::patch {
         body: takes::<PatchMember>(), answer: json::<MemberChanged>(), problems: CHANGE_PROBLEMS,
     }
-    /// Removes a member for ever. It may be down.
+    /// Removes a member for ever. It may be down. Refused while a shop's key calls only that member.
     REMOVE_MEMBER = "removeMember" DELETE MEMBER => members::remove {
         query: query::<RemovalQuery>(), answer: json::<MemberChanged>(), problems: CHANGE_PROBLEMS,
     }

@@ -1,5 +1,6 @@
 //! The gate: lets requests in or refuses them.
 
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -163,6 +164,11 @@ impl<P: Port> Gate<P> {
     /// The keys that a rotation has replaced, and that callers still use at this node.
     pub fn replaced_keys(&self) -> Vec<ReplacedKey> {
         self.policy.keyring(&self.app.port).replaced_in_use(self.app.port.credential_time().0)
+    }
+
+    /// The time since each shop's last call at this node, by the name of its key.
+    pub fn shop_keys_idle_ms(&self) -> BTreeMap<String, u64> {
+        self.policy.keyring(&self.app.port).shop_keys_idle_ms(self.app.port.credential_time().0)
     }
 
     /// Counts a request that mode `keys` would have refused.

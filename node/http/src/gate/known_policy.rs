@@ -105,7 +105,7 @@ impl KnownPolicy {
         }
         let mut now = self.now.write().unwrap_or_else(PoisonError::into_inner);
         if now.version < version {
-            *now = self.read(port);
+            *now = self.read(port, &now.keyring);
             let is_open = now.keyring.mode() == Mode::Open && self.root.is_none();
             self.open_at.store(if is_open { now.version } else { NEVER }, Ordering::Release);
             self.unlimited_at.store(if now.limits.is_none() { now.version } else { NEVER }, Ordering::Release);
@@ -113,13 +113,13 @@ impl KnownPolicy {
         see(&now)
     }
 
-    fn read(&self, port: &impl Port) -> Known {
+    fn read(&self, port: &impl Port, earlier: &Keyring) -> Known {
         let policy = port.inventory().policy().clone();
         let (version, root) = (policy.version, self.root.as_ref());
         let (keyring, limits, flaw) = match PolicyDoc::read(&policy.bytes) {
             Ok(document) => {
                 let document = self.enforced(document);
-                let keyring = Keyring::new(&document, root);
+                let keyring = Keyring::new(&document, root).after(earlier);
                 let flaw = lacks_secret(&keyring);
                 (keyring, document.limits(), flaw)
             }

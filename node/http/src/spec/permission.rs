@@ -9,6 +9,8 @@ pub(crate) enum Permission {
     Anyone,
     /// Viewers may call.
     Read,
+    /// Viewers and API keys with the role `backup` may call.
+    ReadCluster,
     /// Viewers and merchants may call.
     ReadSales,
     /// Viewers, merchants and door staff may call.
@@ -61,7 +63,16 @@ impl Permission {
                     )
                 }
                 Identity::Key { role: Role::Viewer, .. } => {
-                    matches!(self, Self::Read | Self::ReadSales | Self::Browse | Self::ReadOrders | Self::ReadRefunds | Self::FindOrders)
+                    matches!(
+                        self,
+                        Self::Read
+                            | Self::ReadCluster
+                            | Self::ReadSales
+                            | Self::Browse
+                            | Self::ReadOrders
+                            | Self::ReadRefunds
+                            | Self::FindOrders
+                    )
                 }
                 Identity::Key { role: Role::Merchant, .. } => {
                     matches!(
@@ -79,7 +90,7 @@ impl Permission {
                     )
                 }
                 Identity::Key { role: Role::Door, .. } => matches!(self, Self::Browse | Self::FindOrders | Self::Place | Self::Enter),
-                Identity::Key { role: Role::Backup, .. } => self == Self::Backup,
+                Identity::Key { role: Role::Backup, .. } => matches!(self, Self::Backup | Self::ReadCluster),
                 Identity::Key { role: Role::Operator, .. } => self != Self::Buyer,
                 Identity::Nobody | Identity::Key { .. } => false,
             }
@@ -95,6 +106,7 @@ impl Permission {
         match self {
             Self::Anyone => "everybody",
             Self::Read => "viewers and operators",
+            Self::ReadCluster => "viewers, operators and the role backup",
             Self::ReadSales => "viewers, merchants and operators",
             Self::Browse => "viewers, merchants, door staff and operators",
             Self::ReadOrders => "shops, viewers, merchants and operators, and buyers for their own orders",

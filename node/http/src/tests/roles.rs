@@ -71,7 +71,7 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("readLimits", "vo"),
     ("patchLimits", "o"),
     ("readTime", "nbsvmdko"),
-    ("readCluster", "vo"),
+    ("readCluster", "vko"),
     ("readHealth", "vo"),
     ("acceptGaps", "o"),
     ("fillHistory", "o"),

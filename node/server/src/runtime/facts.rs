@@ -57,7 +57,8 @@ impl Runtime {
     /// This node's own facts. `None` while the HTTP gate does not exist.
     async fn own_facts(&self, raft: &RaftNode) -> Option<NodeFacts> {
         let mut facts = NodeFacts::default();
-        facts.access = self.gate.get()?.upgrade()?.enforced_mode();
+        (facts.access, facts.shop_keys_idle_ms) =
+            self.gate.get()?.upgrade().map(|gate| (gate.enforced_mode(), Some(gate.shop_keys_idle_ms())))?;
         // Skipped in a simulation, whose result must not depend on the real machine.
         if !cfg!(feature = "simulation") {
             let data = self.config.data.clone();

@@ -38,6 +38,7 @@ use holdfast_api::{BackupReport, MonitorKind, Time};
 use holdfast_client::{Client, ClientConfig};
 use holdfast_inventory::LogIndex;
 use holdfast_node_cli::failure::Failure;
+use holdfast_node_cli::member::addresses::MemberAddresses;
 use holdfast_node_cli::whole_file::UNFINISHED;
 use holdfast_node_cli::{monitor, output};
 use holdfast_node_process::stop;
@@ -59,9 +60,13 @@ use crate::limits::{
     FOLLOW_BASE_BACKOFF, FOLLOW_KEPT_ROUNDS, FOLLOW_LAST_FILE, FOLLOW_ONLY_BASE_EVERY, FOLLOW_READ_EVERY, FOLLOW_RETRY, FOLLOW_RUSH_BYTES,
 };
 
+/// In the folder: the addresses of the members.
+const MEMBERS: &str = "members.json";
+
 struct Follower {
     options: Options,
     name: String,
+    members: MemberAddresses,
     nodes: Nodes,
     stop: CancellationToken,
     /// Where a new row of log files begins, until its first is written.
@@ -99,10 +104,12 @@ pub(super) async fn run(path: &Path, options: Options, config: ClientConfig) -> 
     let folder = list(path)?;
     let cluster = folder.cluster().map_err(|error| Failure::Unsound(error.to_string()))?;
     gaps::note_at_start(&folder)?;
+    let (stop, warn) = (stop::on_signal()?, |text: &str| output::warning(&format!("warning: {text}")));
     let mut follower = Follower {
+        members: MemberAddresses::start(config.clone(), path.join(MEMBERS), cluster.map(|id| id.to_string()), warn).await?,
         name: options.name.clone().unwrap_or_else(|| monitor::default_name(Some(path))),
         nodes: Nodes::new(config, cluster, options.every * FOLLOW_KEPT_ROUNDS, path)?,
-        stop: stop::on_signal()?,
+        stop: stop.clone(),
         begin: None,
         current_at: None,
         is_rush: false,
@@ -120,7 +127,6 @@ pub(super) async fn run(path: &Path, options: Options, config: ClientConfig) -> 
         warning: None,
         options,
     };
-    let stop = follower.stop.clone();
     let ended = stop.run_until_cancelled(follower.follow(path)).await;
     stop.cancel();
     while follower.chores.join_next().await.is_some() {}
@@ -156,6 +162,7 @@ impl Follower {
     async fn follow(&mut self, path: &Path) -> Result<(), Failure> {
         loop {
             let began = Instant::now();
+            self.nodes.move_to(self.members.urls())?;
             let outcome = self.round(&list(path)?).await;
             let warning = outcome.and(self.report(&list(path)?).await).err().map(|failure| self.warning_of(&failure));
             let next = if warning.is_some() { Instant::now() + self.options.every.min(FOLLOW_RETRY) } else { began + self.options.every };
@@ -169,13 +176,15 @@ impl Follower {
         }
     }
 
-    /// Waits until `next`, or until a chore has succeeded.
+    /// Waits until `next`, until a chore has succeeded, or until the nodes have changed. A new node must be asked to keep its log
+    /// before an old one leaves.
     async fn wait(&mut self, next: Instant) {
         loop {
             let done = tokio::select! {
                 biased;
                 Some(done) = self.chores.join_next() => done,
                 () = sleep_until(next) => return,
+                () = self.members.changed() => return,
             };
             let Err(failure) = done.unwrap_or_else(|error| Err(Failure::Failed(error.to_string()))) else {
                 (self.base_at, self.base_backoff) = (Instant::now() + self.options.every, self.options.every);

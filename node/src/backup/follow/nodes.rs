@@ -16,13 +16,13 @@ use crate::backup::download::is_unknown_call;
 use crate::backup::reserve::Reserve;
 use crate::limits::FOLLOW_ATTEMPT;
 
-/// The nodes of the command line.
+/// The nodes that the backup reaches.
 #[derive(Clone)]
 pub(super) struct Nodes {
     /// For all of them, beginning with the one that gives the next base.
     config: ClientConfig,
-    /// One for each, which does not retry.
-    clients: Vec<Client>,
+    /// The address of each, and a client that does not retry.
+    clients: Vec<(String, Client)>,
     reader: BackupReader,
     /// That of the folder's files, or else of the first node that has answered.
     cluster: Option<ClusterId>,
@@ -30,8 +30,8 @@ pub(super) struct Nodes {
     monitored: Vec<Client>,
     have_answered: bool,
     reserve: Reserve,
-    /// The positions of those whose last response named the folder's file system. Older nodes refuse a request with `growth_bytes`.
-    sharing: BTreeSet<usize>,
+    /// The addresses of those whose last response named the folder's file system. Older nodes refuse a request with `growth_bytes`.
+    sharing: BTreeSet<String>,
     /// The room that further bases will take.
     pub(super) growth_bytes: u64,
 }
@@ -48,11 +48,19 @@ pub(super) struct Source {
 impl Nodes {
     pub(super) fn new(config: ClientConfig, cluster: Option<ClusterId>, keep_for: Duration, folder: &Path) -> Result<Self, Failure> {
         let config = ClientConfig { api: Vec::new(), attempt_timeout: FOLLOW_ATTEMPT, ..config };
-        let only = |admin: &String| Client::new(ClientConfig { admin: vec![admin.clone()], retry_for: Duration::ZERO, ..config.clone() });
-        let clients = config.admin.iter().map(only).collect::<Result<_, _>>()?;
+        let clients = clients_of(&config)?;
         let reader = BackupReader::new(rand::random(), None, keep_for.as_millis().try_into().unwrap_or(u64::MAX));
         let (reserve, sharing) = (Reserve::new(folder), BTreeSet::new());
         Ok(Self { config, clients, reader, cluster, monitored: Vec::new(), have_answered: false, reserve, sharing, growth_bytes: 0 })
+    }
+
+    /// Asks these addresses from now on.
+    pub(super) fn move_to(&mut self, urls: Vec<String>) -> Result<(), Failure> {
+        if !self.clients.iter().map(|(url, _)| url).eq(&urls) {
+            self.config.admin = urls;
+            self.clients = clients_of(&self.config)?;
+        }
+        Ok(())
     }
 
     pub(super) fn reserve(&self) -> Reserve {
@@ -120,11 +128,11 @@ impl Nodes {
         outcome
     }
 
-    /// The answer of each node with its place, in the order of the command line.
+    /// The answer of each node with its place in `clients`, in that order.
     async fn ask_all(&self, mut reader: BackupReader) -> Vec<(usize, Result<BackupSource, ClientError>)> {
         let mut calls = JoinSet::new();
-        for (place, client) in self.clients.iter().cloned().enumerate() {
-            reader.growth_bytes = self.sharing.contains(&place).then_some(self.growth_bytes);
+        for (place, (url, client)) in self.clients.iter().cloned().enumerate() {
+            reader.growth_bytes = self.sharing.contains(&url).then_some(self.growth_bytes);
             calls.spawn(async move { (place, client.hold_backup_log(&reader).await) });
         }
         let mut outcomes = calls.join_all().await;
@@ -132,19 +140,20 @@ impl Nodes {
         outcomes
     }
 
-    /// The answers of this cluster's nodes, in the order of the command line. Empty if only nodes before 0.5.0 have answered.
+    /// The answers of this cluster's nodes, in the order of `clients`. Empty if only nodes before 0.5.0 have answered.
     async fn hold(&mut self, after: Option<LogIndex>) -> Result<Vec<(Client, BackupSource)>, Failure> {
         self.reader.after = after.map(|after| after.0);
         let outcomes = self.ask_all(self.reader).await;
         let (mut answers, mut has_older, mut refusal, mut silence) = (Vec::new(), false, None, None);
         self.sharing.clear();
         for (place, outcome) in outcomes {
-            if outcome.as_ref().is_ok_and(|source| self.reserve.note(place, source)) {
-                self.sharing.insert(place);
+            let (url, client) = self.clients[place].clone();
+            if outcome.as_ref().is_ok_and(|source| self.reserve.note(&url, source)) {
+                self.sharing.insert(url);
             }
             match outcome {
                 Ok(source) => match self.admit(&source) {
-                    Ok(()) => answers.push((self.clients[place].clone(), source)),
+                    Ok(()) => answers.push((client, source)),
                     Err(other) => refusal = Some(other),
                 },
                 Err(error) if is_unknown_call(&error) => has_older = true,
@@ -162,6 +171,11 @@ impl Nodes {
         let cluster = source.cluster_id.parse().map_err(|_| Failure::Failed("a node has answered without the id of its cluster".into()))?;
         refuse_other(Some(*self.cluster.get_or_insert(cluster)), cluster)
     }
+}
+
+fn clients_of(config: &ClientConfig) -> Result<Vec<(String, Client)>, ClientError> {
+    let only = |url: &String| Client::new(ClientConfig { admin: vec![url.clone()], retry_for: Duration::ZERO, ..config.clone() });
+    config.admin.iter().map(|url| Ok((url.clone(), only(url)?))).collect()
 }
 
 /// Asks the nodes once what a single backup file must leave free.
