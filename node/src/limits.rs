@@ -128,6 +128,10 @@ pub(crate) const SETUP_LISTEN_FOR: Duration = Duration::from_secs(3);
 pub(crate) const SETUP_MAX_CALLERS: usize = 32;
 /// A continuous backup that runs reports within this time, unless its `--every` is longer than by default.
 pub(crate) const SETUP_BACKUP_REPORTS_WITHIN: Duration = Duration::from_secs(40);
+/// The cluster refuses to leave fewer voters without `--no-spare`. `setup` checks that before it moves a service.
+pub(crate) const SETUP_SPARE_VOTERS: usize = 3;
+/// `setup` runs each webhook sender on so many machines.
+pub(crate) const SETUP_SENDER_MACHINES: usize = 2;
 /// A folder without a record counts as used from this age on.
 pub(crate) const SETUP_UNUSED_FOR: Duration = Duration::from_hours(7 * 24);
 /// A certificate that is this much younger than its authority is not of `init`.

@@ -219,7 +219,7 @@ def a_failed_start_fails_its_command(checks: Checks, operator: Operator, machine
 def surround(checks: Checks, operator: Operator, network: Network) -> None:
     pair, pager = {number: Machine(network, number) for number in balancers.MACHINES}, balancers.Pager(network.site)
     write, prepare, install = blocks(MACHINES_PAGE, SURROUND)
-    _, send = blocks(PAGE, "Send webhooks")
+    (send,) = blocks(MACHINES_PAGE, "Start a sender by hand")
     checks.that("worker_connections" in operator.types(write), "deploy all names the limit of nginx")
     for number, machine in pair.items():
         machine.types(pager.fit(prepare, number))

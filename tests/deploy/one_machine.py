@@ -140,16 +140,19 @@ def replace(checks: Checks, first: Machine, second: Machine) -> None:
     checks.that(voters == [1, 3, 4], f"through sudo, and repeated, a replacement leaves the voters {voters}")
 
 
-def webhook_senders_start(checks: Checks, first: Machine, second: Machine) -> None:
-    def senders() -> int:
-        return len(re.findall(r"^webhook", first.types("cluster/holdfast monitor list"), re.MULTILINE))
+def senders(first: Machine) -> int:
+    return len(re.findall(r"^webhook", first.types("cluster/holdfast monitor list"), re.MULTILINE))
 
-    prepare, send = blocks(PAGE, "Send webhooks")
-    first.types(prepare)
-    first.types(send.replace("https://shop.example", "http://127.0.0.1"))
-    until("the sender's monitor", lambda: senders() == 1)
-    first.types(*blocks(PAGE, "Start a second sender"))
-    until("the second sender's monitor", lambda: senders() == 2)
+
+def a_sender_starts(checks: Checks, first: Machine) -> None:
+    (command,) = blocks(PAGE, "Send webhooks")
+    said = first.types(command.replace("https://shop.example", "http://127.0.0.1"))
+    first.types("cmp cluster/webhook.secret /etc/holdfast/webhook-shop.secret")
+    checks.that(senders(first) == 1 and "cluster/webhook.secret" in said, "one command starts the webhook sender, and names its secret")
+
+
+def two_senders_run(checks: Checks, first: Machine, second: Machine) -> None:
+    checks.that(senders(first) == 2, "the grown cluster has a second sender, also after the replacement of its node")
     for machine in (first, second):
         checks.that(machine.types("pgrep -cf '^[^ ]*holdfast webhook .*--refunds'") == "1", "a webhook sender runs beside a node, with refunds")
         machine.types("systemctl disable --now holdfast-webhook@shop")
@@ -191,7 +194,7 @@ def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("--needrestart", type=Path, required=True, help="a folder with that package, and those of its dependencies that are missing")
     args = parser.parse_args()
-    assert sum((TOP / page).read_text().count("```console") for page in (PAGE, MACHINES_PAGE)) == 19, "a block of the page is not typed"
+    assert sum((TOP / page).read_text().count("```console") for page in (PAGE, MACHINES_PAGE)) == 20, "a block of the page is not typed"
     isolate()
     with Site(args.holdfast, args.base_port) as site:
         network = Network(site)
@@ -199,10 +202,11 @@ def main() -> None:
         start(checks, network, first)
         no_call_moves_the_clock(checks, first)
         refusals_change_nothing(checks, first, second)
+        a_sender_starts(checks, first)
         grow(checks, first, second)
         replace(checks, first, second)
         the_monthly_job_renews(checks, first, second)
-        webhook_senders_start(checks, first, second)
+        two_senders_run(checks, first, second)
         the_journal_has_priorities(checks, first)
         the_package_restarts_no_node(checks, network, first, args.needrestart)
     checks.end()

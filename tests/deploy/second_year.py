@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What befalls a cluster of `holdfast setup` later, under systemd: lost machines, old folders, new addresses, and certificates that end.
+"""What befalls a cluster of `holdfast setup` later, under systemd: lost and replaced machines, old folders, new addresses, and certificates that end.
 
 Needs what `going_live.py` needs for its machines.
 """
@@ -9,16 +9,20 @@ import json
 import re
 import shutil
 import ssl
+import threading
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from http.client import HTTPException
 from pathlib import Path
 from typing import Any
 
-from disaster import await_backup, steps
+from disaster import OWN, await_backup, steps
 from going_live import API, MACHINES_PAGE, PAGE, Operator, process_of
 from harness import SKU, Checks, Site, arguments, blocks, http, isolate, order_of, run, until
 from machines import LOG, Machine, Network, address
+from receiver import receive
 
 # The life of a shortened certificate.
 SECONDS = 40
@@ -169,6 +173,65 @@ def three_machines(year: Year) -> None:
     year.that(not list(year.dir.glob("cluster/restor*")), "no copy of the data stays in the folder")
 
 
+class Shop(threading.Thread):
+    """Buys at one machine, and never repeats a request."""
+
+    def __init__(self, year: Year, place: int) -> None:
+        super().__init__(daemon=True)
+        self.place, self.key = place, year.types("cluster/holdfast key create web --role shop")
+        self.tls, self.done = ssl.create_default_context(cafile=year.dir / "cluster/ca.pem"), threading.Event()
+        self.statuses: dict[str, int] = {}
+        self.start()
+
+    def run(self) -> None:
+        while not self.done.wait(0.1):
+            buyer, status = f"buyer-{len(self.statuses)}", 0
+            with suppress(OSError, HTTPException):
+                status = http("POST", f"https://{address(self.place)}:{API}/v1/orders", order_of(buyer), self.key, tls=self.tls).status
+            self.statuses[buyer] = status
+
+    def calls(self, place: int) -> None:
+        self.place, wanted = place, len(self.statuses) + 2
+        until("an order at the new address", lambda: len(self.statuses) >= wanted)
+
+
+def all_replaced(year: Year) -> None:
+    def running(unit: str) -> list[int]:
+        return [place for place, machine in year.machines.items() if machine.types(f"systemctl is-active {unit} || true") == "active"]
+
+    year.begin(1, 2, 3, 4, 5, 6)
+    told: set[str] = set()
+    url = receive(year.network.site, lambda body, _: told.add(json.loads(body)["data"].get("order", {}).get("buyer", "")), address(OWN))
+    year.types(f"holdfast setup {THREE} --webhook {url}\ncluster/holdfast sku create {SKU} --stock 100000")
+    year.sells_out()
+    shop, (join, remove) = Shop(year, 1), blocks(MACHINES_PAGE, "Replace a machine")[0].splitlines()
+    year.refuses(remove, "2 voters would be left")
+    year.types(join)
+    year.refuses(remove, "key web calls node 1 and no other")
+    year.refuses("holdfast setup --join --replace 1 10.0.0.5", "key web calls node 1 and no other")
+    shop.calls(4)
+    year.mends("the machine with the backup is removed, twice", remove, *blocks(MACHINES_PAGE, "Remove a machine"))
+    year.mends("the second is replaced in one command", "holdfast setup --join --replace 2 10.0.0.5")
+    year.lose(3)
+    year.mends("the third is lost, and removed", "holdfast setup --join --vote 10.0.0.6", "holdfast setup --remove 10.0.0.3")
+    senders, (keeper,) = running("holdfast-webhook@shop"), running("holdfast-backup")
+    is_idle = not any(year.machines[place].types("pgrep -x holdfast || true") for place in (1, 2))
+    year.that(is_idle and len(senders) == 2, f"nothing runs on the removed machines, and the senders are on {senders}")
+    for place in senders:
+        year.machines[place].types("systemctl restart holdfast-webhook@shop")
+    year.machines[keeper].types("systemctl restart holdfast-backup")
+    shop.calls(5 if keeper == 4 else 4)
+    shop.done.set()
+    shop.join()
+    year.that(set(shop.statuses.values()) == {201}, f"no purchase has failed: {dict(Counter(shop.statuses.values()))}")
+    year.machines[keeper].types("systemctl stop 'holdfast@*'")
+    order = json.loads(year.operator.awaits(f"cluster/holdfast buy {SKU} --buyer last --json"))
+    until("a webhook for every order", lambda: {"last", *shop.statuses} <= told)
+    await_backup(year.operator, year.machines[keeper], order)
+    said = year.machines[keeper].types("holdfast restore --check /var/lib/holdfast-backups")
+    year.that(said.count("can restore:") == 1, "the backup has no gap, and goes on while its own node is stopped")
+
+
 def host_names(year: Year) -> None:
     names = "127.0.0.1 localhost\n" + "".join(f"{address(place)} n{place}.test\n" for place in (1, 2, 3))
     (year.dir / "hosts").write_text(names)
@@ -240,7 +303,7 @@ def released_folder(year: Year) -> None:
 
 
 def main() -> None:
-    cases = {case.__name__: case for case in (one_machine, three_machines, host_names, certificates, released_folder)}
+    cases = {case.__name__: case for case in (one_machine, three_machines, all_replaced, host_names, certificates, released_folder)}
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("--released", type=Path, default=Path("holdfast-previous"), help="the program of the previous release, for released_folder")
     parser.add_argument("--only", choices=cases, nargs="+", default=cases)

@@ -1,28 +1,21 @@
 //! Makes sure that a continuous backup runs: beside a node, unless one runs elsewhere.
-//!
-//! Such a backup asks only its own node, so its file stays right through every change of members. Its monitors are named after that node. So
-//! they outlast a new host name, and any copy of the folder can tell when their machine has left.
 
 use std::time::Duration;
 
 use holdfast_api::{AccessRole, ClusterHealth, Monitor, MonitorKind, NewKey, Standing, Time};
 use holdfast_inventory::{Level, NodeId};
 use holdfast_node_cli::failure::Failure;
-use holdfast_node_cli::monitor::HOST_VARIABLE;
 use holdfast_node_cli::output::{self, word};
 use tokio::time::{Instant, sleep};
 
+use super::access::{self, PREFIX, node_of};
 use super::node::Node;
 use super::survey::Contact;
 use super::{SetupArgs, until};
-use crate::init::install::ETC;
+use crate::init::authority;
 use crate::init::install::backup::{FOLDER, Started};
 use crate::init::install::step::Step;
-use crate::init::{authority, host};
 use crate::limits::{SETUP_BACKUP_REPORTS_WITHIN, SETUP_PAUSE};
-
-/// With the node's id, this takes the place of the host name. No host is called so.
-const PREFIX: &str = "holdfast@";
 
 pub(super) async fn keep(args: &SetupArgs, contact: &Contact, nodes: &[Node<'_>]) -> Result<(), Failure> {
     let (client, before) = (&contact.client, contact.client.health().await?);
@@ -74,12 +67,9 @@ pub(super) async fn keep(args: &SetupArgs, contact: &Contact, nodes: &[Node<'_>]
 }
 
 /// Starts the backup beside `node`, and waits until it has reported a folder that is up to date.
-async fn start(Contact { client, status, .. }: &Contact, node: &Node<'_>) -> Result<Started, Failure> {
+pub(super) async fn start(Contact { client, status, .. }: &Contact, node: &Node<'_>) -> Result<Started, Failure> {
     let key = client.create_key_info(&NewKey::new("backups".to_owned(), AccessRole::Backup)).await?.key;
-    let (api, admin, ca) = (host::url(&node.member.api), host::url(&node.member.admin), authority::CERTIFICATE);
-    let (key, name) = (key.reveal(), format!("{PREFIX}{}", node.member.id));
-    let environment =
-        format!("HOLDFAST_API={api}\nHOLDFAST_ADMIN={admin}\nHOLDFAST_CA={ETC}/{ca}\nHOLDFAST_KEY={key}\n{HOST_VARIABLE}={name}\n");
+    let (environment, name) = (access::environment(&node.member, authority::CERTIFICATE, &key), format!("{PREFIX}{}", node.member.id));
     let now = client.health().await?.now.unwrap_or_default();
     let started: Started = node.machine.ask(&Step::BackUp { cluster: status.cluster_id.clone(), environment })?;
     for place in &started.set_aside {
@@ -128,8 +118,4 @@ fn answers(health: &ClusterHealth, node: NodeId) -> bool {
 
 fn logs(health: &ClusterHealth) -> impl Iterator<Item = &Monitor> {
     health.monitors.iter().filter(|monitor| monitor.kind == MonitorKind::BackupLog)
-}
-
-fn node_of(monitor: &Monitor) -> Option<NodeId> {
-    monitor.name.split(':').next()?.strip_prefix(PREFIX)?.parse().ok().map(NodeId)
 }

@@ -7,32 +7,38 @@ use std::fs;
 use holdfast_api::{MemberList, Standing};
 use holdfast_inventory::NodeId;
 use holdfast_node_cli::failure::Failure;
-use holdfast_node_cli::{member, output};
+use holdfast_node_cli::member;
 use holdfast_node_server::config::Member;
 
 use super::machine::Machine;
-use super::survey::{Contact, Survey};
+use super::remove::Leaving;
+use super::survey::Survey;
 use super::{SetupArgs, client, until};
 use crate::init::host::{self, Host};
-use crate::init::install::step::Step;
 use crate::init::sync;
 use crate::init::top::{Top, current};
 
 pub(super) async fn run(args: &SetupArgs) -> Result<(), Failure> {
     let top = Top::read(&args.dir)?;
-    let Some(Contact { list, nodes: running, .. }) = Survey::search(args, &top, &[]).await?.contact(&top).await? else {
+    let Some(contact) = Survey::search(args, &top, &[]).await?.contact(&top).await? else {
         return Err(Failure::Failed(
             "no node that the folder knows answers with a leader. First run `holdfast setup HOST` with any machine that still runs: that \
              learns the members, and renews their certificates. If the cluster is lost, use `--restore BACKUP`"
                 .into(),
         ));
     };
-    let list = sync::follow(&top, list, args.life)?.list;
+    let list = sync::follow(&top, contact.list.clone(), args.life)?.list;
     let before = Top::read(&args.dir)?;
+    // A successor on the same machine keeps the addresses and the services.
+    let old = args.replace.and_then(|old| before.folders.get(&NodeId(old)));
+    let leaving = match old.filter(|old| args.hosts.iter().all(|new| new.name() != host::of_address(&old.peer))) {
+        Some(old) => Leaving::find(args, &contact, old).await?,
+        None => None,
+    };
     let flags = args.replace.map_or_else(|| "--join".to_owned(), |old| format!("--join --replace {old}"));
     let nodes = enroll_all(args, &list, &flags).inspect_err(|_| undo_enrolls(&before))?;
     let top = Top::read(&args.dir)?;
-    let client = client(&top, &current(running.iter().chain(&nodes)).0)?;
+    let client = client(&top, &current(contact.nodes.iter().chain(&nodes)).0)?;
     for node in &nodes {
         Machine::new(node, &args.user).install(&top, node.id, &flags)?;
         let id = node.id.0;
@@ -40,11 +46,9 @@ pub(super) async fn run(args: &SetupArgs) -> Result<(), Failure> {
         until(is_admitted, &format!("node {id} has not joined: open the peer ports to it, or read `journalctl -u holdfast@{id}`")).await?;
         member::await_join(&client, id, args.replace).await?;
     }
-    if let [only] = &running[..]
-        && args.replace == Some(only.id.0)
-        && let Err(failure) = Machine::new(only, &args.user).take(&Step::Renew { key: None })
-    {
-        output::warning(&format!("warning: delete /etc/holdfast/renewal.key on the replaced machine: {}", failure.detail()));
+    if let Some(leaving) = &leaving {
+        Box::pin(leaving.hand_over(args)).await?;
+        leaving.retire(args).await?;
     }
     for node in nodes.iter().filter(|_| args.vote) {
         member::promote(&client, node.id.0).await?;

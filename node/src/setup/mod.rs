@@ -6,17 +6,22 @@
 //! |---|---|
 //! | `found` | a new cluster, and when a folder may found one |
 //! | `join` | further nodes, and replacements |
+//! | `remove` | takes a machine out, and moves what runs beside its node |
 //! | `restore` | a cluster from a backup |
-//! | `upkeep`, `node`, `backups` | how every run ends: addresses, names, certificates and a backup |
+//! | `upkeep`, `node`, `backups`, `senders` | how every run ends: addresses, names, certificates, a backup and the webhook senders |
+//! | `access` | the variables and monitors of a service beside a node |
 //! | `survey` | which nodes answer, and for which cluster |
 //! | `machine` | runs a step as root, here or through SSH |
 
+mod access;
 mod backups;
 mod found;
 mod join;
 mod machine;
 mod node;
+mod remove;
 mod restore;
+mod senders;
 mod survey;
 mod upkeep;
 
@@ -28,6 +33,7 @@ use holdfast_client::{Client, ClientConfig};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::limits::{MEMBER_ATTEMPT, MEMBER_RETRY_FOR};
 use holdfast_node_cli::output::{self, word};
+use holdfast_node_cli::webhook;
 use holdfast_node_server::config::Member;
 use holdfast_node_server::limits::MAX_VOTERS;
 use tokio::time::{sleep, timeout};
@@ -39,7 +45,7 @@ use crate::init::top::Top;
 use crate::init::{DEFAULT_FOLDER, Naming, shell};
 use crate::limits::{SETUP_PAUSE, SETUP_STEP_WITHIN};
 
-/// Set up a cluster on one or more machines: keys, TLS, services and a continuous backup. Or add to it, renew it, or restore it.
+/// Set up a cluster on one or more machines: keys, TLS, services, a continuous backup and webhooks. Or change it, renew it, or restore it.
 ///
 /// Each machine needs the package. It reaches other machines with `ssh`. It writes the folder that `holdfast init` writes, or uses that folder.
 /// It is safe to repeat: a folder founds one cluster. Every run learns the members, renews their certificates, and ends with a backup that
@@ -61,6 +67,15 @@ pub(crate) struct SetupArgs {
     /// Let the one new node take the place and the vote of this member, on its machine or another. The member is removed for ever.
     #[arg(long, value_name = "ID", requires = "join", conflicts_with = "vote")]
     replace: Option<u64>,
+    /// Remove this machine's node for ever. Its backup and its webhook senders first move to the other machines.
+    #[arg(long, value_name = "HOST", conflicts_with_all = ["hosts", "how", "webhook", "name", "also"])]
+    remove: Option<Host>,
+    /// With --remove: allow that fewer than three voters are left. The cluster then stops when one of them is down.
+    #[arg(long, requires = "remove")]
+    no_spare: bool,
+    /// Send webhooks with refunds to this address from now on, from two of the machines. Later runs keep that up.
+    #[arg(long, value_name = "URL", value_parser = webhook::checked_url, conflicts_with_all = ["restore", "replace"])]
+    webhook: Option<String>,
     /// Restore the folder's lost cluster onto the machines, from a file or a folder of backups on this machine. No old node may run.
     #[arg(long, value_name = "BACKUP", conflicts_with_all = ["vote", "replace"])]
     restore: Option<PathBuf>,
@@ -117,6 +132,9 @@ pub(crate) async fn run(args: &SetupArgs) -> Result<(), Failure> {
     let next = if args.join {
         Box::pin(join::run(args)).await?;
         Some("give your shop the new addresses, or run `holdfast deploy all` for its load balancers.".to_owned())
+    } else if let Some(host) = &args.remove {
+        Box::pin(remove::run(args, host)).await?;
+        Some(format!("take {} out of your shop's addresses, or run `holdfast deploy all` for its load balancers.", host.name()))
     } else if let Some(backup) = &args.restore {
         Box::pin(restore::run(args, backup)).await?;
         Some(

@@ -14,6 +14,7 @@ use rustls::pki_types::pem::PemObject as _;
 use super::machine::Machine;
 use crate::init::authority::{self, Authority, Life, Pair};
 use crate::init::folder::{CERTIFICATE, KEY, PUBLIC, SECRET, replace};
+use crate::init::install::senders::Sender;
 use crate::init::install::step::{Installed, Step};
 use crate::init::top::Top;
 use crate::init::{edit, founded, host, sync};
@@ -51,6 +52,10 @@ impl<'a> Node<'a> {
         let own = &installed.member;
         let member = if own.peer == at.peer { own.clone() } else { Member { id: own.id, weight: own.weight, ..at.clone() } };
         Ok((is_ours && !top.gone.contains(&member.id)).then_some(Self { machine, installed, member, is_renewable, renewed: None }))
+    }
+
+    pub(super) fn senders(&self) -> &[Sender] {
+        self.installed.services.as_ref().map_or(&[], |services| &services.senders)
     }
 
     pub(super) fn moves(&self) -> bool {

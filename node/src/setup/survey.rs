@@ -40,6 +40,12 @@ pub(super) struct Contact {
     pub(super) client: Client,
 }
 
+impl Contact {
+    pub(super) fn runs(&self, node: NodeId) -> bool {
+        self.nodes.iter().any(|running| running.id == node)
+    }
+}
+
 impl Survey {
     /// Asks the nodes that the folder knows, and the `further` ones.
     pub(super) async fn take(top: &Top<'_>, further: &[Member]) -> Result<Self, Failure> {

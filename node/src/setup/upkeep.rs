@@ -1,4 +1,4 @@
-//! How every run ends: the folder knows the members, each has its addresses, names and a certificate that lasts, and a backup runs.
+//! How every run ends: the folder knows the members, each has its addresses, names and a certificate that lasts, and the services run.
 //!
 //! The machines come before the cluster, which does not answer once an address has changed or the certificates have ended. A member that was
 //! not named may be out of reach: the others are kept up without it.
@@ -16,7 +16,7 @@ use holdfast_node_server::config::{Config, Member};
 
 use super::node::Node;
 use super::survey::Survey;
-use super::{SetupArgs, backups, until};
+use super::{SetupArgs, backups, senders, until};
 use crate::failure::of_node;
 use crate::init::folder::{CONFIG, read, rewrite};
 use crate::init::install::step::Step;
@@ -51,10 +51,11 @@ pub(super) async fn run(args: &SetupArgs) -> Result<Vec<Member>, Failure> {
     upkeep.nodes[known..].iter_mut().try_for_each(|node| node.update(&top, &synced.members, false, args.life))?;
     upkeep.keep_certificates(&contact.client, synced.members.len() == 1).await?;
     backups::keep(args, &contact, &upkeep.nodes).await?;
+    senders::keep(args, &contact, &upkeep.nodes, &[]).await?;
     upkeep.add_names(&top, &contact.client).await?;
     for (id, why) in &upkeep.missed {
-        let runs = contact.nodes.iter().any(|node| node.id == *id);
-        let advice = if runs { String::new() } else { format!(". If it is lost: `holdfast setup --join --replace {id} HOST`") };
+        let advice =
+            if contact.runs(*id) { String::new() } else { format!(". If it is lost: `holdfast setup --join --replace {id} HOST`") };
         output::warning(&format!("warning: node {id} was left out: {why}{advice}"));
     }
     let health = contact.client.health().await?;

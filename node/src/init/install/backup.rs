@@ -11,11 +11,11 @@ use holdfast_raft::backup::Folder;
 use serde::{Deserialize, Serialize};
 
 use super::files::BACKUP_ENVIRONMENT;
-use super::{ETC, service};
+use super::{ETC, environment, service};
 use crate::init::folder::{SECRET, replace};
 
 pub(super) const UNIT: &str = "holdfast-backup";
-const OFFSITE_UNIT: &str = "holdfast-restic";
+pub(super) const OFFSITE_UNIT: &str = "holdfast-restic";
 /// Where the unit keeps its files.
 pub(crate) const FOLDER: &str = "/var/lib/holdfast-backups";
 /// A folder in it with the files of an earlier cluster has this name, and then that cluster's id.
@@ -46,12 +46,11 @@ pub(crate) fn kept() -> Option<Kept> {
     Some(Kept { cluster: cluster.to_string(), index: index.0, as_of: Time(folder.state_at(index).ok()??.clock.0) })
 }
 
-/// Variables that `environment` does not set stay. A needless restart would break a base off.
-pub(super) fn start(cluster: &str, environment: &str) -> Result<Started, Failure> {
+/// Variables that `variables` does not set stay. A needless restart would break a base off.
+pub(super) fn start(cluster: &str, variables: &str) -> Result<Started, Failure> {
     let file = Path::new(ETC).join(BACKUP_ENVIRONMENT);
     let old = fs::read_to_string(&file).unwrap_or_default();
-    let is_kept = |line: &&str| environment.lines().all(|own| own.split('=').next() != line.split('=').next());
-    let new: String = environment.lines().chain(old.lines().filter(is_kept)).flat_map(|line| [line, "\n"]).collect();
+    let new = environment::merge(variables, &old);
     let other =
         Folder::read(Path::new(FOLDER)).ok().and_then(|folder| folder.cluster().ok()?).map(|id| id.to_string()).filter(|id| id != cluster);
     let was_running = new == old && other.is_none() && service::is_active(UNIT);

@@ -5,9 +5,12 @@
 
 pub(crate) mod backup;
 pub(crate) mod data;
+pub(crate) mod environment;
 mod files;
 pub(crate) mod renewal;
+pub(crate) mod senders;
 mod service;
+pub(crate) mod services;
 pub(crate) mod step;
 mod vacancy;
 

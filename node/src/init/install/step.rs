@@ -15,6 +15,8 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, timeout_at};
 
 use super::files::replace_for;
+use super::senders::{self, Sender};
+use super::services::{self, Offsite, Services};
 use super::vacancy::IDENTITY;
 use super::{ETC, Files, backup, check_addresses, data, renewal, service};
 use crate::failure::of_node;
@@ -36,6 +38,12 @@ pub(crate) enum Step {
     Renew { key: Option<Vec<u8>> },
     /// Starts the continuous backup, and returns [`backup::Started`].
     BackUp { cluster: String, environment: String },
+    /// Starts the copy of that backup to another site.
+    CopyOffsite(Offsite),
+    /// Starts a webhook sender.
+    Send { sender: Sender, authorities: Vec<u8> },
+    /// Stops a removed node for good, and all that runs beside it.
+    Retire { node: NodeId },
     /// Returns how far the machine's continuous backup reaches, as [`backup::Kept`], if it has one.
     FindBackup,
     /// Installs a restored node, whose data follows the line. Without `data` it only checks that it could.
@@ -61,6 +69,8 @@ pub(crate) struct Installed {
     /// Whether [`Step::Update`] replaces its key. A program up to 0.7.0 would ignore the key, and install a certificate that does not fit.
     #[serde(default)]
     pub(crate) takes_key: bool,
+    /// A program of 0.8.0 does not say.
+    pub(crate) services: Option<Services>,
 }
 
 /// Blocks the thread that it is awaited on: the program has no other work.
@@ -89,6 +99,9 @@ pub(crate) async fn run() -> Result<(), Failure> {
         Step::Start { node, restarts } => answer(service::enable(&service::unit(node), restarts)),
         Step::Renew { key } => answer(renewal::set(key)),
         Step::BackUp { cluster, environment } => answer(backup::start(&cluster, &environment)),
+        Step::CopyOffsite(offsite) => answer(services::copy_offsite(&offsite)),
+        Step::Send { sender, authorities } => answer(senders::start(&sender, &authorities)),
+        Step::Retire { node } => answer(services::retire(node)),
         Step::FindBackup => answer(Ok(backup::kept())),
         Step::Receive { node, files, data } => {
             let files = files.checked()?;
@@ -131,6 +144,7 @@ fn inspect() -> Result<Option<Installed>, Failure> {
         keeps_backup,
         awaits_restart,
         takes_key: true,
+        services: Some(services::find()?),
     }))
 }
 
