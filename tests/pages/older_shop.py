@@ -9,7 +9,7 @@ from harness import TOP, run
 from plans import hall, plan_with
 from playwright.sync_api import Page, expect
 from seats import STOPS, add_from_list, lines_of, sell_seats
-from shopping import choose, orders, saved_page, says, sell, set_up_shop, sign_in, start_nginx
+from shopping import choose, says, sell, set_up_shop, start_nginx
 from stage import Stage, press, staged
 from venue import SMALL_HALL, legend, sell_file, written
 
@@ -57,34 +57,6 @@ def its_shop_conf_serves_the_new_page(stage: Stage) -> None:
 
 def its_shop_conf_serves_the_translations(stage: Stage) -> None:
     says(device(stage, sell(stage, "german"), locale="de-DE"), "Maschinell übersetzt")
-
-
-def its_copy_joins_a_line_and_a_new_copy_goes_on(stage: Stage) -> None:
-    stage.ask_for_keys()
-    key = stage.run("key", "create", "web", "--role", "shop")
-    url = sell(stage, "queued", stock=1)
-    stage.run("line", "set", "queued")
-    bob = stage.call("POST", "/v1/skus/queued/line", {"buyer": "bob"})
-    copy = stage.dir / "shop.html"
-    copy.write_text(released(RELEASE_0_2, "node/src/http/pages/shop.html").replace('data-token-url=""', 'data-token-url="/token"'))
-    desk, phone = stage.page(), stage.page()
-    for page in (desk, phone):
-        page.context.unroute_all()
-        sign_in(page, key, sub="ann")
-    desk.goto(url)
-    choose(desk, "Join the line")
-    says(desk, "Ticket 1,")
-    stage.run("order", "release", bob["order"]["id"])
-    says(desk, "It is yours, for now")
-
-    # This shop.conf does not pass on what a buyer has. The browser's storage has it, and joining again finds it.
-    copy.write_text(saved_page(stage, token_url="/token"))
-    desk.goto(f"{url}&again")
-    says(desk, "Your turn has come.")
-    phone.goto(url)
-    says(phone, "If you have joined on another device, joining again finds your place.")
-    choose(phone, "Join the line")
-    says(phone, f"Order {orders(stage, 'queued')[0]['id']}")
 
 
 def its_shop_conf_sells_seats_with_the_new_page(stage: Stage) -> None:
@@ -163,8 +135,9 @@ def play_with_bundle(stage: Stage, release: str) -> None:
     stage.ask_for_keys()
     start_nginx(stage, released(release, "deploy/nginx/shop.conf"))
     set_up_shop(stage, **SHOP)
+    if "texts.js" in released(release, "deploy/nginx/shop.conf"):
+        stage.play(its_shop_conf_serves_the_translations)
     stage.play(
-        its_shop_conf_serves_the_translations,
         its_shop_conf_sells_seats_with_the_new_page,
         the_new_page_fills_a_basket_with_its_cached_script,
         its_copy_fills_a_basket_with_the_new_script,
@@ -174,8 +147,7 @@ def play_with_bundle(stage: Stage, release: str) -> None:
 if __name__ == "__main__":
     with staged(__doc__) as running:
         start_nginx(running, released(RELEASE_0_2, "deploy/nginx/shop.conf"))
-        running.play(its_shop_conf_serves_the_new_page, its_shop_conf_serves_the_translations)
-        running.play(its_copy_joins_a_line_and_a_new_copy_goes_on)
+        running.play(its_shop_conf_serves_the_new_page)
     with staged(__doc__) as running:
         running.ask_for_keys()
         start_nginx(running, released(RELEASE_0_3, "deploy/nginx/shop.conf"))

@@ -39,13 +39,12 @@ async fn only_the_script_for_seats_draws_plans() {
 }
 
 #[tokio::test]
-async fn a_node_has_empty_settings_and_the_script_for_older_copies() {
+async fn a_node_has_empty_settings_and_the_translations() {
     let shop = Shop::selling(1);
     let settings = shop.api(get("/shop/page/settings.json")).await;
     assert_eq!((settings.status.as_u16(), settings.header("content-type")), (200, "application/json"));
     let texts = shop.api(get("/shop/page/texts.js")).await.body.as_str().unwrap().to_owned();
     assert!(texts.contains("Anstellen") && !page().await.contains("Anstellen"));
-    assert_eq!(shop.api(get("/shop/page/line.js?1-2")).await.body, [include_str!("../pages/line.js"), texts.as_str()].concat());
 }
 
 /// The shop page retries an order after a 5xx, a 429 or `key-in-progress`. Any other problem ends the purchase, and the page shows the

@@ -22,8 +22,6 @@ const CACHED: &str = "max-age=300";
 static PAGE: LazyLock<Compressed> = LazyLock::new(|| Compressed::new(include_str!("dist/page.html")));
 static SEATS: LazyLock<Compressed> = LazyLock::new(|| Compressed::new(include_str!("dist/seats.js")));
 static TEXTS: LazyLock<Compressed> = LazyLock::new(|| Compressed::new(include_str!("dist/texts.js")));
-/// The `shop.conf` of 0.6.0 and earlier does not forward `texts.js`, so the page finds the translations here too.
-static LINE: LazyLock<Compressed> = LazyLock::new(|| Compressed::new(concat!(include_str!("../line.js"), include_str!("dist/texts.js"))));
 
 /// Returns the file for `path`, the part of the URL after `/shop/`. A single segment is a SKU's name, and gets the shop page.
 pub(super) fn find(path: &str, request: &HeaderMap) -> Option<Response> {
@@ -32,7 +30,6 @@ pub(super) fn find(path: &str, request: &HeaderMap) -> Option<Response> {
         // Empty settings. A shop that configures the page serves this path from its own proxy, or with `holdfast dev --shop`.
         "page/settings.json" => return Some(file("application/json", "{}", POLICY, CACHED)),
         "page/texts.js" => (SCRIPT, &TEXTS),
-        "page/line.js" => (SCRIPT, &LINE),
         "page/seats.js" => (SCRIPT, &SEATS),
         _ if sku.is_empty() || sku.contains('/') => return None,
         _ => (HTML, &PAGE),

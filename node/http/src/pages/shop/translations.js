@@ -4,8 +4,7 @@ import { backoff } from "./backoff.js";
 import { pause } from "./clock.js";
 import { ENGLISH } from "./texts/en.js";
 
-/** The shop.conf of 0.6.0 and earlier passes on only the second, which has the translations too. */
-const SCRIPTS = ["/shop/page/texts.js", "/shop/page/line.js"];
+const SCRIPT = "/shop/page/texts.js";
 /** A look goes on without them after this. */
 const PATIENCE_MS = 1500;
 
@@ -19,12 +18,10 @@ let due = 0;
 /** @param {() => void} loaded */
 async function load(loaded) {
   due = Infinity;
-  for (const script of SCRIPTS) {
-    // A browser remembers that an address has failed.
-    const { TRANSLATIONS } = await import(failures ? `${script}?${failures}` : script).catch(() => ({}));
-    Object.assign(TEXTS, TRANSLATIONS);
-    if (TRANSLATIONS) return loaded();
-  }
+  // A browser remembers that an address has failed.
+  const { TRANSLATIONS } = await import(failures ? `${SCRIPT}?${failures}` : SCRIPT).catch(() => ({}));
+  Object.assign(TEXTS, TRANSLATIONS);
+  if (TRANSLATIONS) return loaded();
   due = Date.now() + backoff(failures++);
 }
 
