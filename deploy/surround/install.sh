@@ -1,28 +1,28 @@
 #!/bin/sh
 # Installs the files of `holdfast deploy all`, which writes this script beside them. Run it as root, again after every change of members.
 #
-#   install.sh [nginx] [prometheus] [backup] [webhook]        default: all four
+#   install.sh [haproxy] [prometheus] [backup] [webhook]        default: all four
 set -eu
 cd "$(dirname "$0")"
-[ $# -gt 0 ] || set -- nginx prometheus backup webhook
+[ $# -gt 0 ] || set -- haproxy prometheus backup webhook
 for part; do
     case $part in
-    nginx | prometheus | backup | webhook) ;;
-    *) echo "usage: $0 [nginx] [prometheus] [backup] [webhook]" >&2 && exit 2 ;;
+    haproxy | prometheus | backup | webhook) ;;
+    *) echo "usage: $0 [haproxy] [prometheus] [backup] [webhook]" >&2 && exit 2 ;;
     esac
 done
 
 for part; do
     case $part in
-    nginx)
-        install -m 644 nginx/holdfast-* /etc/nginx
-        if grep -qs '^[[:space:]]*ssl_certificate' /etc/nginx/conf.d/holdfast.conf; then
-            echo "/etc/nginx/conf.d/holdfast.conf has your certificate, and stays as it is"
-        else
-            install -m 644 nginx/holdfast.conf /etc/nginx/conf.d
-        fi
-        nginx -t
-        systemctl reload-or-restart nginx
+    haproxy)
+        command -v haproxy >/dev/null || { echo "install Debian's package haproxy first" >&2 && exit 1; }
+        haproxy -c -f haproxy/haproxy.cfg
+        install -m 644 haproxy/holdfast-buyers.map haproxy/holdfast-ca.pem /etc/haproxy
+        install -m 600 haproxy/holdfast-shops.pem /etc/haproxy
+        [ -e /etc/haproxy/holdfast-settings.json ] || install -m 644 haproxy/holdfast-settings.json /etc/haproxy
+        grep -q Holdfast /etc/haproxy/haproxy.cfg || cp /etc/haproxy/haproxy.cfg /etc/haproxy/haproxy.cfg.before-holdfast
+        install -m 644 haproxy/haproxy.cfg /etc/haproxy
+        systemctl reload-or-restart haproxy
         ;;
     prometheus)
         install -m 640 -g prometheus prometheus/* /etc/prometheus

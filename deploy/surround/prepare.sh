@@ -9,9 +9,6 @@ literal() {
     printf '%s' "$1" | sed 's/[\\&|]/\\&/g'
 }
 
-# Each worker then holds 8,000 open feeds. With Debian's 768 connections, a few hundred open pages stop all orders.
-sed -i -e '1i worker_rlimit_nofile 20000;' -e '/^worker_rlimit_nofile/d; s/worker_connections 768/worker_connections 16384/' /etc/nginx/nginx.conf
-
 # Without keepalived, a provider's balancer is in front.
 if [ -d /etc/keepalived ]; then
     sed "s|10.0.0.10|$(literal "$1")|; s|eth0|$(literal "$2")|" keepalived/keepalived.conf >/etc/keepalived/keepalived.conf

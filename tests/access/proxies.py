@@ -1,12 +1,9 @@
 """No proxy turns "unknown" into "no effect", and a page of a listed origin makes every call of a buyer through shop.conf."""
 
 import re
-import resource
-import socket
 import threading
 import time
 from collections.abc import Callable
-from contextlib import ExitStack, suppress
 from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from itertools import product
@@ -21,8 +18,6 @@ ORIGIN = "https://page.example"
 ID = "0" * 26
 WRITES = ["POST /v1/orders", f"POST /v1/orders/{ID}/release", "POST /v1/skus/a/line", f"PATCH /v1/places/{ID}", f"DELETE /v1/places/{ID}"]
 SHOPS_WRITES = ["POST /v1/orders/batch", "DELETE /v1/skus/a/line/places?buyer=ann"]
-# Several times what a worker of nginx passes on and queues.
-CROWD = 1500
 PROBLEM = re.compile(r"urn:holdfast:problem:([a-z-]+)")
 web = httpx.Client(trust_env=False, timeout=60)
 
@@ -115,35 +110,6 @@ def a_busy_moment_costs_a_node_no_reads(cluster: Cluster, checks: Checks, file: 
             reads = [web.get(f"http://{HOST}:{port}{path}", headers={"busy": busy}) for busy in "aaa------"]
             got = {(read.status_code, read.text) for read in reads}, set(reached[-6:])
             checks.that(got == ({(200, path)}, set("abc")), f"{file} repeats {path} after a 503, and keeps that node: {got}")
-
-
-def refusals_of_a_crowd(cluster: Cluster, file: str, head: str) -> list[bytes]:
-    """Sends the request many times at once, while the node answers nothing. Returns what nginx answers by itself."""
-    with ExitStack() as stack:
-        node = stack.enter_context(socket.create_server((HOST, 0), backlog=CROWD))
-        port = stack.enter_context(in_front_of(cluster, upstreams(f"{HOST}:{node.getsockname()[1]}"), file=file))
-        crowd = [stack.enter_context(socket.create_connection((HOST, port))) for _ in range(CROWD)]
-        for caller in crowd:
-            caller.sendall(f"{head}\r\nHost: shop.example\r\n\r\n".encode())
-        # nginx has read the crowd's requests when it answers a later one.
-        web.get(f"http://{HOST}:{port}/nothing")
-        responses = []
-        for caller in crowd:
-            with suppress(BlockingIOError):
-                responses.append(caller.recv(4096, socket.MSG_DONTWAIT))
-        return [response for response in responses if b"problem:overloaded" in response]
-
-
-def nginx_paces_only_browsers(cluster: Cluster, checks: Checks, file: str) -> None:
-    for line in ("POST /v1/orders", "POST /v1/skus/a/line", "OPTIONS /v1/orders", "GET /v1/time", f"GET /v1/orders/{ID}"):
-        refusals = refusals_of_a_crowd(cluster, file, f"{line} HTTP/1.1\r\nOrigin: {ORIGIN}")
-        is_readable = all(b"Access-Control-Allow-Origin: *" in refusal for refusal in refusals)
-        checks.that(bool(refusals) and is_readable, f"{file} refuses {len(refusals)} of {CROWD} browsers' {line}, as any page can read")
-    uncounted = {"a read that never sends its body": f"GET /v1/time HTTP/1.1\r\nOrigin: {ORIGIN}\r\nContent-Length: 9"}
-    if file == "holdfast.conf":
-        uncounted["the fetch of Node"] = "POST /v1/orders HTTP/1.1\r\nSec-Fetch-Mode: cors"
-    for what, head in uncounted.items():
-        checks.that(not refusals_of_a_crowd(cluster, file, head), f"{file} does not count {what}")
 
 
 def nginx_names_its_own_responses(cluster: Cluster, checks: Checks, file: str) -> None:
@@ -353,8 +319,6 @@ def through_shop_conf(cluster: Cluster, checks: Checks, admin: Holdfast) -> None
 
 def main() -> None:
     args, checks = arguments(__doc__).parse_args(), Checks()
-    _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     with running(args.holdfast, args.base_port, f'[http]\ncors_origins = ["{ORIGIN}"]', access_secret=True) as cluster:
         admin = Holdfast(admin=cluster.url(1, "admin"))
         joined_calls_stay_off_the_disk(cluster, checks)
@@ -362,7 +326,6 @@ def main() -> None:
             nginx_repeats_no_write(cluster, checks, file, writes)
             nginx_leaves_out_only_a_node_that_fails(cluster, checks, file)
             a_busy_moment_costs_a_node_no_reads(cluster, checks, file)
-            nginx_paces_only_browsers(cluster, checks, file)
             nginx_names_its_own_responses(cluster, checks, file)
             nginx_reroutes_only_what_had_no_effect(cluster, checks, file, writes)
         sold_out_is_quick(cluster, checks)

@@ -1,6 +1,6 @@
 """What the two machines of "Add a load balancer, monitoring and backups" in docs/operating/machines.md must do.
 
-Needs nginx, keepalived, prometheus, prometheus-alertmanager and curl.
+Needs haproxy, keepalived, prometheus, prometheus-alertmanager and curl.
 """
 
 import json
@@ -8,6 +8,7 @@ import re
 import resource
 import secrets
 import socket
+import ssl
 import threading
 import time
 from contextlib import ExitStack, closing
@@ -19,7 +20,9 @@ from harness import PATIENCE_SECONDS, Checks, Site, until
 from machines import Machine, address
 
 MACHINES, SHARED, OWN = (8, 9), address(10), address(100)
-NAME = "stock.internal"
+NAME, PORT = "stock.internal", 8443
+# `going_live.py` adds the authority of its cluster.
+TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 FEEDS, FEEDS_AT_ONCE, ORDERS = 5_000, 20, 60
 
 
@@ -49,10 +52,15 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
 
 
+def connect(seconds: float = PATIENCE_SECONDS) -> socket.socket:
+    return TLS.wrap_socket(socket.create_connection((SHARED, PORT), seconds), server_hostname=NAME)
+
+
 def order(key: str, buyer: str, seconds: float = PATIENCE_SECONDS) -> int:
     """The status of one attempt at the shared address."""
     headers = {"Host": NAME, "Authorization": f"Bearer {key}", "Content-Type": "application/json", "Idempotency-Key": secrets.token_hex(8)}
-    with closing(HTTPConnection(SHARED, timeout=seconds)) as connection:
+    with closing(HTTPConnection(SHARED)) as connection:
+        connection.sock = connect(seconds)
         connection.request("POST", "/v1/orders", json.dumps({"buyer": buyer, "lines": [{"sku": "crowd", "quantity": 1}]}), headers)
         return connection.getresponse().status
 
@@ -62,7 +70,7 @@ def failed_orders(key: str) -> int:
 
 
 def ask_for_feed(key: str, buyer: str) -> socket.socket:
-    feed = socket.create_connection((SHARED, 80), PATIENCE_SECONDS)
+    feed = connect()
     feed.sendall(f"GET /v1/events?buyer={buyer} HTTP/1.1\r\nHost: {NAME}\r\nAuthorization: Bearer {key}\r\n\r\n".encode())
     return feed
 
@@ -82,7 +90,7 @@ def is_open(feed: socket.socket) -> bool:
             # The last chunk of a response.
             if more.endswith(b"\r\n0\r\n\r\n"):
                 break
-    except BlockingIOError:
+    except ssl.SSLWantReadError:
         return True
     return False
 
@@ -95,7 +103,7 @@ def a_crowd_is_carried(checks: Checks, key: str) -> None:
         feeds: list[socket.socket] = []
         for first in range(0, FEEDS, FEEDS_AT_ONCE):
             feeds += [stack.enter_context(ask_for_feed(key, f"fan-{first + number}")) for number in range(FEEDS_AT_ONCE)]
-            # Only a node sends this header. The empty feed of nginx has status 200 too.
+            # Only a node sends this header. The empty feed of HAProxy has status 200 too.
             assert all(b"holdfast-cluster" in reads(feed, b"\r\n\r\n").lower() for feed in feeds[first:]), f"no feed after {first}"
         checks.that(failed_orders(key) == 0, f"{ORDERS} orders pass beside {FEEDS:,} open feeds")
         followed = range(0, FEEDS, 100)
@@ -129,9 +137,9 @@ def one_may_fail(checks: Checks, key: str, pair: dict[int, Machine]) -> None:
         checks.that(pause < 15 and failed_orders(key) == 0, f"orders pass again {pause:.1f} s after {what}")
 
     first = holder()
-    first.types("systemctl stop nginx")
-    sells_after("the end of nginx")
-    first.types("systemctl start nginx")
+    first.types("systemctl stop haproxy")
+    sells_after("the end of HAProxy")
+    first.types("systemctl start haproxy")
     second = holder()
     assert second is not first
     second.lose()

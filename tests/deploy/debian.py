@@ -58,7 +58,7 @@ def nginx_works_beside_the_default_site(site: Site) -> None:
 
     for page, heading, name in [
         ("docs/operating/load-balancer.md", "Set up nginx", "stock.internal"),
-        ("docs/shop-page.md", "Put it on the internet", "www.example.com"),
+        ("docs/shop-page.md", "With nginx", "www.example.com"),
     ]:
         # The two files do not share an address.
         Path("/etc/nginx/conf.d/holdfast.conf").unlink(missing_ok=True)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Types the manual from `setup` to a restore on other machines, with nginx, Prometheus, the continuous backup and a webhook sender.
+"""Types the manual from `setup` to a restore on other machines, with HAProxy, Prometheus, the continuous backup and a webhook sender.
 
-A disk is replaced, the operator's folder is lost, and then every node. Needs what `going_live.py` needs, nginx, prometheus, openssl and curl.
+A disk is replaced, the operator's folder is lost, and then every node. Needs what `going_live.py` needs, haproxy, prometheus, openssl and curl.
 """
 
 import json
@@ -38,14 +38,15 @@ def scraped() -> dict[str, str]:
 
 
 class Shop:
-    """Calls nginx with the key that it got on the first day."""
+    """Calls HAProxy with the key that it got on the first day."""
 
     def __init__(self, operator: Operator) -> None:
         self.operator, self.key = operator, (operator.dir / "cluster/shop-web.key").read_text().strip()
 
     def calls(self, path: str, *options: str) -> Any:
-        curl = ["curl", "--fail-with-body", "-sS", "--resolve", f"stock.internal:80:{address(AROUND)}", "--oauth2-bearer", self.key]
-        return json.loads(self.operator.awaits(shlex.join([*curl, *options, f"http://stock.internal{path}"])))
+        curl = ["curl", "--fail-with-body", "-sS", "--resolve", f"stock.internal:8443:{address(AROUND)}", "--oauth2-bearer", self.key]
+        curl += ["--cacert", "cluster/ca.pem"]
+        return json.loads(self.operator.awaits(shlex.join([*curl, *options, f"https://stock.internal:8443{path}"])))
 
     def sells(self) -> Any:
         order = {"buyer": secrets.token_hex(8), "lines": [{"sku": "tee-m", "quantity": 1}], "confirm": True}
@@ -142,7 +143,7 @@ def main() -> None:
         surround(checks, operator, around, {machine: node for node, machine in enumerate(ELSEWHERE, 1)}, "after the restore")
         checks.that(shop.calls(f"/v1/orders/{order['id']}")["status"] == "confirmed", "the last order before the backup is there")
         order = shop.sells()
-        checks.that(order["status"] == "confirmed", "the restored cluster sells through nginx, with the old key")
+        checks.that(order["status"] == "confirmed", "the restored cluster sells through HAProxy, with the old key")
         await_backup(operator, around, order)
         direct = operator.types(f"HOLDFAST_CA=callers.pem HOLDFAST_KEY={shop.key} holdfast buy tee-m --buyer direct")
         checks.that("held" in direct, "and directly, with the callers' ca.pem")

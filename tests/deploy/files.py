@@ -2,6 +2,7 @@
 """What the files of deploy/ must say, and where they must agree. Starts nothing, and needs PyYAML from PyPI."""
 
 import json
+import os
 import re
 import tomllib
 from typing import Any
@@ -61,6 +62,16 @@ def the_package_depends_on_what_the_units_run() -> None:
             assert program.endswith("/holdfast") or program in ESSENTIAL or DEBIAN_PACKAGE_OF[program] in depends.split(", "), f"{unit.name} runs {program}"
 
 
+def nginx_has_the_calls_of_buyers() -> None:
+    """With HOLDFAST_BLESS it copies them. `front.py` compares them with the permissions of the endpoints."""
+    calls = re.findall(r"(?m)^(\^\S+) (\w+)$", text("haproxy/holdfast-buyers.map"))
+    copy = "".join(f'    "~{pattern}" {kind};\n' for pattern, kind in calls)
+    wanted, count = re.subn(r"(?s)(?<=    default refused;\n).*?(?=\n})", lambda _: copy.rstrip(), text("nginx/shop.conf"))
+    if os.environ.get("HOLDFAST_BLESS"):
+        (TOP / "deploy/nginx/shop.conf").write_text(wanted)
+    assert calls and count == 1 and text("nginx/shop.conf") == wanted, "run this script with HOLDFAST_BLESS=1"
+
+
 def mixes_clusters(expression: str) -> list[str]:
     """The aggregations, matches and selectors that would take the series of two clusters for one."""
     found = re.findall(rf"\b(?:{AGGREGATIONS})\b(?! by \(job, cluster[,)]| without )", expression)
@@ -88,6 +99,7 @@ def main() -> None:
         the_manifest_agrees_with_its_configuration,
         compose_builds_one_untrained_image,
         the_package_depends_on_what_the_units_run,
+        nginx_has_the_calls_of_buyers,
         no_alert_mixes_clusters,
         every_panel_shows_one_cluster,
     ):

@@ -220,11 +220,10 @@ def surround(checks: Checks, operator: Operator, network: Network) -> None:
     pair, pager = {number: Machine(network, number) for number in balancers.MACHINES}, balancers.Pager(network.site)
     write, prepare, install = blocks(MACHINES_PAGE, SURROUND)
     (send,) = blocks(MACHINES_PAGE, "Start a sender by hand")
-    checks.that("worker_connections" in operator.types(write), "deploy all names the limit of nginx")
+    checks.that(f"https://{balancers.NAME}:{balancers.PORT}" in operator.types(write), "deploy all names the address for shops")
+    balancers.TLS.load_verify_locations(operator.dir / "cluster/ca.pem")
     for number, machine in pair.items():
         machine.types(pager.fit(prepare, number))
-        # The worst case: a busy worker may take all connections.
-        machine.types("sed -i 's/^worker_processes auto/worker_processes 1/' /etc/nginx/nginx.conf")
         machine.types(install)
     pair[min(pair)].types(send.replace("https://shop.example", "http://127.0.0.1"))
     until("doctor to print what the page shows", lambda: is_printed(operator.awaits(*blocks(PAGE, "Ask the doctor"))))

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Types the commands of docs/operating/kubernetes.md, against a real control plane and real nodes. kubelet.py stands in for the rest.
 
-Needs root, ip, openssl, nginx, helm, etcd, kubectl, kube-apiserver, kube-controller-manager and kube-scheduler. It runs in a network of
+Needs root, ip, openssl, haproxy, helm, etcd, kubectl, kube-apiserver, kube-controller-manager and kube-scheduler. It runs in a network of
 its own. At the end it applies the plain manifest.
 """
 
@@ -86,7 +86,7 @@ def the_shop_page_and_the_webhooks_work(it: Installation, order: str, bodies: li
     statuses = [get(path)[0] for path in ("/shop/tee", "/v1/skus/tee/availability", "/v1/cluster")]
     assert statuses == [200, 200, 404], statuses
     until("the order's webhook", lambda: any(order in body for body in bodies))
-    print("ok: nginx serves the shop page and refuses other calls; the sender posts the order")
+    print("ok: HAProxy serves the shop page and refuses other calls; the sender posts the order")
 
 
 def refuses_no_connection(it: Installation, commands: str) -> None:

@@ -5,29 +5,30 @@ Each run has a new cluster. Rates and times are medians of the rounds. Counts of
 
 import argparse
 import math
+import re
 import resource
-import socket
 import time
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from statistics import median
-from urllib.parse import urlsplit
 
-from browsers_site import FRONT, Phase, Shop, make_void
+from browsers_site import NODE_CORES, Phase, Shop, make_void, on
 from harness import NODES, Checks, arguments, isolate
 
 PAGES = 6000
-# With the connections to the nodes, they fill the 16,384 of one worker of nginx.
 LARGEST_WAVE = 12_000
-LOAD_RATE = 1000
-# Straight from a node, a page needs a handshake. If loading fell behind, it would count as polling.
-TLS_LOAD_RATE = 400
-PROTOCOLS = ("TLSv1.2", "TLSv1.3")
-PLAIN_FACTOR = 2
+# Pages a second. With TLS each needs a handshake. If loading fell behind, it would count as polling.
+LOAD_RATE, TLS_LOAD_RATE = 1000, 400
+# Nobody orders for this long before an opening.
+QUIET_SECONDS = 60
+# The longest wait is at most this factor × the control's plus this time, and this share of that with the files of 0.8.0.
+CONTROL_FACTOR, CONTROL_MS, RELEASED_SHARE = 2, 200, 0.2
+UNITS, EARLY_BUYERS, EARLY_WINNERS = 1000, 1200, 900
 # The least successes ÷ capacity, by the percentage of the capacity that arrives.
 LEAST_SHARES = {200: 0.8, 500: 0.7}
+EXCESS_SHARE = 0.8
 # A crowd of which fewer arrive has not been sent.
 LEAST_ARRIVED = 0.9
 SEATS = 20_000
@@ -35,8 +36,6 @@ CONFIRM_P99_MS = 1000
 FAULT_PAGES, FAULT_AFTER_SECONDS, FAULT_WITHIN = 3000, 1, "4s"
 # Two elections of one build differ by about this much.
 FAULT_TOLERANCE_MS = 250
-# More than nginx passes on at once. Its queue alone would make most buyers wait a second.
-SLOW_CALLERS, SLOW_CALLERS_MS = 300, 500
 DEFAULT_MAX_CONNECTIONS, POLLING_FACTOR, POLLING_CORES = 16_384, 1.2, 0.5
 # A page looks at least this often.
 LOOK_SECONDS = 6
@@ -50,7 +49,7 @@ class Trial(Checks):
     @contextmanager
     def shop(self, edit: Callable[[str], str] = str, program: Path | None = None) -> Iterator[Shop]:
         with Shop(program or self.args.holdfast, self.args.generator or self.args.holdfast) as shop:
-            shop.set_up(edit)
+            shop.set_up(edit, on(NODE_CORES))
             yield shop
 
     def confirms(self, what: str, phases: list[Phase]) -> None:
@@ -65,54 +64,92 @@ def ms(quantiles: dict[str, float] | None, name: str) -> float:
     return quantiles[f"{name}_ms"] if quantiles else math.inf
 
 
-def press(shop: Shop, pages: int, *more: str, at_opening: Callable[[], None] | None = None) -> Phase:
-    options = f"--front={FRONT}", f"--pages={pages}", f"--load-rate={LOAD_RATE}", *more
-    return shop.bench("opening", *options, at_opening=at_opening)["the opening"]
-
-
-def wave(trial: Trial, protocol: str, workers: int, pages: int) -> Phase:
-    with trial.shop(lambda config: config.replace("only = true", "only = false") if protocol == "plain" else config) as shop:
-        shop.start_nginx(protocol, workers)
-        return press(shop, pages)
+def press(shop: Shop, pages: int, *more: str, at_opening: Callable[[], None] | None = None) -> dict[str, Phase]:
+    rate = TLS_LOAD_RATE if shop.front.startswith("https") else LOAD_RATE
+    return shop.bench("opening", f"--pages={pages}", f"--load-rate={rate}", *more, at_opening=at_opening)
 
 
 def all_hold(trial: Trial, what: str, pages: int, phases: list[Phase]) -> None:
-    errors = sum(phase["problems"].get(status, 0) for phase in phases for status in ("502", "504"))
-    fewest = min(phase["succeeded"] for phase in phases)
-    trial.that(not errors and fewest == pages, f"{what}: {fewest} hold, after {errors} answers 502 or 504")
+    problems, fewest = sum(sum(phase["problems"].values()) for phase in phases), min(phase["succeeded"] for phase in phases)
+    trial.that(not problems and fewest == pages, f"{what}: {fewest} hold, after {problems} refusals and errors")
     trial.confirms(what, phases)
 
 
-def opening(trial: Trial, workers: int) -> None:
-    rounds = [{protocol: wave(trial, protocol, workers, PAGES) for protocol in ("plain", *PROTOCOLS)} for _ in trial.rounds]
-    took = {protocol: median(each[protocol]["last_success_after_s"] or math.inf for each in rounds) for protocol in rounds[0]}
-    for protocol in PROTOCOLS:
-        what = f"{PAGES} pages, {protocol}, workers: {workers}"
-        all_hold(trial, what, PAGES, [each[protocol] for each in rounds])
-        found = f"the last holds after {took[protocol]:.2f} s, at most {PLAIN_FACTOR} × {took['plain']:.2f} with plain HTTP"
-        trial.that(took[protocol] <= PLAIN_FACTOR * took["plain"], f"{what}: {found}")
+def opening(trial: Trial) -> None:
+    rounds: dict[str, list[dict[str, Phase]]] = {"HAProxy": [], "bare nginx": [], "the other build": []}
+    for _ in trial.rounds:
+        with trial.shop() as shop:
+            shop.start_haproxy()
+            rounds["HAProxy"].append(press(shop, PAGES, f"--seconds={QUIET_SECONDS - PAGES // TLS_LOAD_RATE}"))
+        with trial.shop(lambda config: config.replace("only = true", "only = false")) as shop:
+            shop.start_bare_nginx()
+            rounds["bare nginx"].append(press(shop, PAGES))
+        with trial.shop(program=trial.args.against) as shop:
+            shop.start_own_front()
+            rounds["the other build"].append(press(shop, PAGES, "--patience=15"))
+    longest = []
+    for name, runs in rounds.items():
+        openings = [each["the opening"] for each in runs]
+        waits = [median(ms(phase["wait"], quantile) for phase in openings) for quantile in ("p50", "max")]
+        counts = [median(phase["succeeded"] for phase in openings), median(sum(phase["problems"].values()) for phase in openings)]
+        poll, load = (
+            median(microseconds(each[what], unit) for each in runs) for what, unit in (("waiting", "served"), ("loading", "arrived"))
+        )
+        print(
+            f"FIGURE {name}: {counts[0]:.0f} hold, {counts[1]:.0f} refusals, median wait {waits[0]:.0f} ms, longest {waits[1]:.0f} ms;",
+            end=" ",
+        )
+        print(f"the front takes {poll:.0f} µs for a poll and {load:.0f} µs for a new page", flush=True)
+        longest.append(waits[1])
+    own, control, other = longest
+    all_hold(trial, f"{PAGES} pages", PAGES, [each["the opening"] for each in rounds["HAProxy"]])
+    trial.that(own <= CONTROL_FACTOR * control + CONTROL_MS, f"the longest wait is {own:.0f} ms, behind a bare nginx {control:.0f} ms")
+    trial.that(own <= RELEASED_SHARE * other, f"the longest wait is {own:.0f} ms, with the other build {other:.0f} ms")
 
 
-def largest(trial: Trial, workers: int) -> None:
-    for protocol in PROTOCOLS:
-        phases = [wave(trial, protocol, workers, LARGEST_WAVE) for _ in trial.rounds]
-        all_hold(trial, f"{LARGEST_WAVE} pages, {protocol}, workers: {workers}", LARGEST_WAVE, phases)
+def microseconds(phase: Phase, unit: str) -> float:
+    return float(1e6 * phase["nodes_cores"] * phase["seconds"] / phase[unit])
 
 
-def slow_callers(trial: Trial) -> None:
-    """Callers that never finish their bodies must not take the places of nginx's limit."""
-    with trial.shop() as shop, ExitStack() as callers:
-        shop.start_nginx(PROTOCOLS[0], 1)
+def arrival(trial: Trial) -> None:
+    """The name of a buyer ends with her rank among those who press."""
+    early = []
+    for _ in trial.rounds if trial.is_full else range(1):
+        with trial.shop() as shop:
+            shop.start_haproxy()
+            press(shop, PAGES, f"--stock={UNITS}")
+            (sku,) = (one["sku"] for one in shop.ask("sku", "list") if one["stock"] == UNITS)
+            winners = shop.ask("order", "list", f"--sku={sku}", f"--limit={UNITS}")["orders"]
+            early.append(sum(int(re.findall(r"\d+$", order["buyer"])[0]) < EARLY_BUYERS for order in winners))
+    trial.that(median(early) >= EARLY_WINNERS, f"{median(early):.0f} of {UNITS} winners are among the first {EARLY_BUYERS} who pressed")
 
-        def at_opening() -> None:
-            for _ in range(SLOW_CALLERS):
-                caller = callers.enter_context(socket.create_connection((urlsplit(FRONT).hostname, 80)))
-                caller.sendall(b"POST /v1/orders HTTP/1.1\r\nHost: shop.example\r\nContent-Length: 99\r\n\r\n{")
 
-        phase = press(shop, FAULT_PAGES, f"--within-ms={FAULT_WITHIN}", at_opening=at_opening)
-    what = f"{FAULT_PAGES} pages beside {SLOW_CALLERS} slow callers"
-    all_hold(trial, what, FAULT_PAGES, [phase])
-    trial.that(ms(phase["wait"], "p50") < SLOW_CALLERS_MS, f"{what}: the median wait is {ms(phase['wait'], 'p50'):.0f} ms")
+def largest(trial: Trial) -> None:
+    # HAProxy reserves two files for each connection.
+    pages = min(LARGEST_WAVE, resource.getrlimit(resource.RLIMIT_NOFILE)[1] // 2 - 1000)
+    phases = []
+    for _ in trial.rounds:
+        with trial.shop() as shop:
+            shop.start_haproxy()
+            phases.append(press(shop, pages)["the opening"])
+    all_hold(trial, f"{pages} pages", pages, phases)
+
+
+def excess(trial: Trial) -> None:
+    """The public front has no TLS here: its handshakes would take the generator's core long before the nodes are busy."""
+    rounds = []
+    for _ in trial.rounds:
+        with trial.shop() as shop:
+            shop.start_haproxy(lambda text: re.sub(r' ssl crt "\$HOLDFAST_CERTIFICATE".*', "", text), "http")
+            shop.slow_down()
+            rounds.append(shop.bench("visits", "--at=500", "--seconds=20"))
+    crowds = [(each["500 %"], each["capacity"]["succeeded_per_second"]) for each in rounds]
+    arrived = min(crowd["arrived"] / crowd["seconds"] / capacity for crowd, capacity in crowds)
+    trial.that(arrived >= LEAST_ARRIVED * 5, f"excess: {arrived:.1f} times the capacity arrived")
+    share = median(crowd["succeeded_per_second"] / capacity for crowd, capacity in crowds)
+    trial.that(share >= EXCESS_SHARE, f"excess: {share:.2f} of the capacity succeeded, at least {EXCESS_SHARE}")
+    trial.that(not any("timeout" in crowd["problems"] for crowd, _ in crowds), "excess: every request is answered within its deadline")
+    trial.confirms("excess", [crowd for crowd, _ in crowds])
 
 
 def visits(trial: Trial, button: str) -> None:
@@ -139,14 +176,14 @@ def visits(trial: Trial, button: str) -> None:
 def fault(trial: Trial, name: str, strike: Callable[[Shop, int], None]) -> None:
     def once(program: Path) -> Phase:
         with trial.shop(program=program) as shop:
-            shop.start_nginx(PROTOCOLS[0], 1)
+            shop.start_own_front()
             leader = shop.leader()
 
             def at_opening() -> None:
                 time.sleep(FAULT_AFTER_SECONDS)
                 strike(shop, leader)
 
-            return press(shop, FAULT_PAGES, f"--within-ms={FAULT_WITHIN}", at_opening=at_opening)
+            return press(shop, FAULT_PAGES, f"--within-ms={FAULT_WITHIN}", at_opening=at_opening)["the opening"]
 
     new, old = zip(*((once(trial.args.holdfast), once(trial.args.against)) for _ in trial.rounds), strict=True)
     fewest = min(phase["succeeded"] for phase in new)
@@ -173,13 +210,15 @@ def polling(trial: Trial) -> None:
 FAULTS: dict[str, Callable[[Trial], None]] = {
     "fault-kill": partial(fault, name="the leader is killed", strike=Shop.kill),
     "fault-silence": partial(fault, name="the leader's machine drops all packets", strike=Shop.silence),
+    "fault-drain": partial(fault, name="the leader is drained", strike=Shop.drain),
 }
 CASES: dict[str, Callable[[Trial], None]] = {
-    **{f"opening-{workers}": partial(opening, workers=workers) for workers in (1, 2)},
-    **{f"largest-{workers}": partial(largest, workers=workers) for workers in (1, 2)},
+    "opening": opening,
+    "arrival": arrival,
+    "largest": largest,
+    "excess": excess,
     **{f"visits-{button}": partial(visits, button=button) for button in ("unit", "seat", "join")},
     **FAULTS,
-    "slow": slow_callers,
     "polling": polling,
 }
 
@@ -187,15 +226,15 @@ CASES: dict[str, Callable[[Trial], None]] = {
 def main() -> None:
     parser = arguments(__doc__)
     parser.add_argument("--generator", type=Path, help="the program that makes the load, if the nodes' build has no `bench opening`")
-    parser.add_argument("--against", type=Path, help="the other build of the faults, with its own nginx file")
+    parser.add_argument("--against", type=Path, help="the other build of the opening and the faults, with its own front")
     parser.add_argument("--rounds", type=int, default=1)
     parser.add_argument("--full", action="store_true", help="longer visits, also at twice the capacity; polling at the default limit")
     groups = sorted({name.partition("-")[0] for name in CASES} | set(CASES))
     parser.add_argument("--only", nargs="+", choices=groups, default=list(CASES), metavar="CASE", help=", ".join(groups))
     args = parser.parse_args()
     chosen = [name for name in CASES if name.startswith(tuple(args.only))]
-    if args.rounds < 1 or FAULTS.keys() & chosen and not args.against:
-        parser.error("--rounds must be at least 1, and the faults need --against")
+    if args.rounds < 1 or {"opening", *FAULTS} & set(chosen) and not args.against:
+        parser.error("--rounds must be at least 1, and the opening and the faults need --against")
     args.generator, args.against = (path and path.resolve() for path in (args.generator, args.against))
     isolate()
     make_void()

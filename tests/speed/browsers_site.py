@@ -1,12 +1,11 @@
-"""A shop that follows the manual, for browsers.py: a cluster of `holdfast init`, behind the unedited shop.conf of `holdfast deploy all`.
+"""A shop that follows the manual, for browsers.py: a cluster of `holdfast init`, behind the unedited files of `holdfast deploy all`.
 
-It needs a network of its own, because those files name fixed ports. The nodes share the first core, and nginx and the load the others.
+It needs a network of its own, because those files name fixed ports. The nodes share the first core, and the front and the load the others.
 """
 
 import json
 import os
 import signal
-import ssl
 import subprocess
 import sys
 import time
@@ -14,23 +13,29 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from harness import LISTENERS, NODES, PATIENCE_SECONDS, Cluster, http, run, until
+import haproxy
+from harness import HOST, LISTENERS, NODES, PATIENCE_SECONDS, http, run, until
 
-FRONT = "http://127.0.0.1"
 FIRST_PORT = 7110
 CORES = sorted(os.sched_getaffinity(0))
 NODE_CORES, OTHER_CORES = CORES[:1], CORES[1:] or CORES
 # Beside a busy process, a thread with this niceness gets a tenth of the core.
 SLOW_NICENESS = 10
 # The limits are those of the manual.
-MAIN = """daemon off; user root; worker_processes {workers}; worker_rlimit_nofile 20000; pid /run/nginx.pid;
-events {{ worker_connections 16384; }}
-http {{
+NGINX = """daemon off; master_process off; worker_rlimit_nofile 20000; pid /run/nginx.pid;
+events { worker_connections 16384; }
+http {
     access_log off;
     client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path f; uwsgi_temp_path u; scgi_temp_path s;
-    proxy_ssl_protocols {protocol};
-    include {site};
-}}
+    proxy_ssl_protocols TLSv1.3;
+    include shop.conf;
+}
+"""
+BARE = """upstream nodes { least_conn; SERVERS keepalive 4096; }
+server {
+    listen 80 backlog=4096;
+    location / { proxy_pass http://nodes; proxy_http_version 1.1; proxy_set_header Connection ""; proxy_set_header Host $http_host; }
+}
 """
 
 Phase = dict[str, Any]
@@ -55,50 +60,43 @@ def make_void() -> None:
     run("ip", "rule", "del", "pref", 0)
 
 
-class Shop(Cluster):
+class Shop(haproxy.SecureCluster):
     def __init__(self, program: Path, generator: Path) -> None:
         super().__init__(program, FIRST_PORT)
         self.generator = generator
-        self.data = self.dir / "cluster"
-        self.shop_key = ""
+        # Where browsers call, where the shop confirms if not at the nodes, and the process of the front.
+        self.front, self.shops_front, self.front_pid = "", "", 0
 
     def address(self, node: int, listener: str = "api") -> str:
         return f"{host(node)}:{FIRST_PORT + LISTENERS.index(listener)}"
 
-    def environment(self) -> dict[str, str]:
-        return super().environment() | {"HOLDFAST_CA": str(self.data / "ca.pem"), "HOLDFAST_SHOP_KEY": self.shop_key}
+    def start_haproxy(self, edit: Callable[[str], str] = str, scheme: str = "https") -> None:
+        self.front_pid = self.enter_context(haproxy.in_front_of(self, edit, on(OTHER_CORES))).pid
+        self.front, self.shops_front = f"{scheme}://{HOST}:{FIRST_PORT}", f"https://{HOST}:{FIRST_PORT + 1}"
 
-    def is_ready(self, node: int) -> bool:
-        if self.processes[node].poll() is not None:
-            raise RuntimeError(f"node {node} has ended")
-        return http("GET", f"{self.url(node)}/readyz", tls=self.tls).status == 200
-
-    def set_up(self, edit: Callable[[str], str]) -> None:
-        """`edit` changes the configuration of each node."""
-        run(self.program, "init", *map(host, NODES), cwd=self.dir)
-        self.tls = ssl.create_default_context(cafile=self.data / "ca.pem")
-        for node in NODES:
-            config = self.data / f"node-{node}/cluster.toml"
-            config.write_text(edit(config.read_text()))
-            command = [*on(NODE_CORES), str(self.program), "serve", f"--node={node}", "--bootstrap", "--stop-on-stdin-close"]
-            with (self.dir / f"node-{node}.log").open("a") as log:
-                self.processes[node] = subprocess.Popen(command, cwd=config.parent, stdin=subprocess.PIPE, stdout=log, stderr=log)
-        until("the nodes", lambda: all(map(self.is_ready, NODES)))
-        self.operator_key = self.run("key", "root", "--secret-file", self.data / "node-1/access.secret")
-        self.shop_key = self.run("key", "create", "shop-web", "--role", "shop")
-
-    def start_nginx(self, protocol: str, workers: int) -> None:
-        """`protocol` is that to the nodes: a version of TLS, which is nginx's default in some release, or `plain`."""
-        self.run("deploy", "all", "--server-name", "stock.internal")
+    def start_own_front(self) -> None:
+        """That of the program. Release 0.8.0 writes files for nginx."""
+        self.run("deploy", "all", "--server-name", HOST)
         folder = self.data / "deploy/nginx"
-        (folder / "plain.conf").write_text((folder / "shop.conf").read_text().replace("proxy_pass https:", "proxy_pass http:"))
-        site, version = ("plain.conf", "TLSv1.3") if protocol == "plain" else ("shop.conf", protocol)
-        (folder / "nginx.conf").write_text(MAIN.format(workers=workers, protocol=version, site=site))
+        if not folder.exists():
+            return self.start_haproxy()
         run("mount", "-t", "tmpfs", "none", "/var/cache")
         self.callback(run, "umount", "--lazy", "/var/cache")
-        cores = OTHER_CORES if workers <= len(OTHER_CORES) else CORES
-        self.start("nginx", *on(cores), "nginx", "-e", "stderr", "-p", folder, "-c", "nginx.conf")
-        until("nginx", lambda: http("GET", f"{FRONT}/v1/time").status == 200)
+        return self.start_nginx(folder)
+
+    def start_bare_nginx(self) -> None:
+        """The control: it filters, caches and encrypts nothing."""
+        (self.dir / "shop.conf").write_text(BARE.replace("SERVERS", "".join(f"server {self.address(node)}; " for node in NODES)))
+        self.start_nginx(self.dir)
+
+    def start_nginx(self, folder: Path) -> None:
+        (folder / "nginx.conf").write_text(NGINX)
+        self.front_pid = self.start("nginx", *on(OTHER_CORES), "nginx", "-e", "stderr", "-p", folder, "-c", "nginx.conf").pid
+        self.front = f"http://{HOST}"
+        until("nginx", lambda: http("GET", f"{self.front}/v1/time").status == 200)
+
+    def drain(self, node: int) -> None:
+        self.run("member", "drain", node)
 
     def slow_down(self) -> None:
         """Makes the nodes so slow that a generator beside them can send five times their capacity."""
@@ -117,8 +115,12 @@ class Shop(Cluster):
         return max(self.metric(node, "holdfast_raft_term") for node in NODES)
 
     def bench(self, *options: object, at_opening: Callable[[], None] | None = None) -> dict[str, Phase]:
-        """The phases of `holdfast bench` by name. The generator fails if a retry has bought a second unit."""
-        pids = ",".join(str(process.pid) for process in self.processes.values())
+        """The phases of `holdfast bench` by name. The generator fails if a retry has bought a second unit.
+
+        Behind a front, `nodes_cores` is the processor time of that front.
+        """
+        pids = self.front_pid or ",".join(str(process.pid) for process in self.processes.values())
+        options += (f"--front={self.front}",) * bool(self.front) + (f"--api={self.shops_front}",) * bool(self.shops_front)
         command = [*on(OTHER_CORES), str(self.generator), "bench", *map(str, options), "--json", f"--pids={pids}"]
         with (self.dir / "bench.log").open("w") as log:
             process = self.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log, env=os.environ | self.environment()))
@@ -139,5 +141,5 @@ def described(phase: Phase) -> str:
     waits = " ".join(f"{name} {phase['wait'][f'{name}_ms']:.0f}" for name in ("mean", "p50", "p99", "max")) if phase["wait"] else "-"
     names = "arrived", "unsent", "succeeded", "refused", "gave_up", "served", "problems"
     counts = ", ".join(f"{name} {phase[name]}" for name in names if phase[name])
-    cores = ", ".join(f"{name} {phase[f'{name}_cores'] or 0:.2f}" for name in ("nodes", "generator"))
+    cores = ", ".join(f"{name} {phase[key] or 0:.2f}" for name, key in (("server", "nodes_cores"), ("generator", "generator_cores")))
     return f"{phase['what']}, {phase['seconds']:.1f} s: {counts}; lost {phase['lost_connections']}; ms {waits}; cores: {cores}"

@@ -119,10 +119,10 @@ prometheus:
   # The alerts cover all clusters, so one release is enough.
   rules: true
 
-# The public shop page: nginx behind the Service NAME-shop, which passes on only what buyers need.
+# The public shop page: HAProxy behind the Service NAME-shop, which passes on only what buyers need.
 shop:
   enabled: false
-  image: docker.io/library/nginx:1.30
+  image: docker.io/library/haproxy:3.2
   replicas: 2
   # The page's settings.json: see docs/shop-page.md.
   settings: {}

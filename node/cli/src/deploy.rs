@@ -67,7 +67,7 @@ fn shall_sell(record: &MemberSeat) -> bool {
 }
 
 /// The text of `holdfast-servers.conf`, without its last line break.
-pub fn servers(list: &MemberList) -> String {
+fn servers(list: &MemberList) -> String {
     let mut lines =
         vec!["# Written by `holdfast deploy nginx`. holdfast.conf includes it, and explains why each node is listed twice.".to_owned()];
     let sellers = list.members.iter().filter(|record| shall_sell(record));

@@ -4,12 +4,14 @@
 //! `shipped/` are links to those of the repository's `deploy/`, so that the source package has them.
 
 mod files;
+mod haproxy;
 #[cfg(test)]
 mod tests;
 
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::PathBuf;
+use std::time::SystemTime;
 
 use clap::{Args, Subcommand};
 use holdfast_api::{AccessRole, NewKey};
@@ -21,7 +23,7 @@ use holdfast_node_cli::output;
 use holdfast_node_cli::whole_file::folder_of;
 
 use self::files::{Cluster, Keys};
-use crate::init::authority::Life;
+use crate::init::authority::{Authority, CERTIFICATE, Life};
 use crate::init::folder::{replace, unwritable};
 use crate::init::top::Top;
 use crate::init::{DEFAULT_FOLDER, host, sync};
@@ -38,7 +40,7 @@ pub(crate) struct DeployArgs {
 
 #[derive(Debug, Subcommand)]
 enum DeployCommand {
-    /// Write the files of nginx, keepalived, Prometheus, Alertmanager, the continuous backup and the webhook sender for a running cluster of
+    /// Write the files of HAProxy, keepalived, Prometheus, Alertmanager, the continuous backup and the webhook sender for a running cluster of
     /// `holdfast init`, with authority and keys. It also does `holdfast enroll --sync`. Run it again when members have changed.
     All(AllArgs),
     Nginx(NginxArgs),
@@ -46,7 +48,7 @@ enum DeployCommand {
 
 #[derive(Debug, Args)]
 struct AllArgs {
-    /// The name or IPv4 address by which shops call nginx.
+    /// The name or IPv4 address by which shops call HAProxy. It gets a certificate of the cluster's authority.
     #[arg(long, value_name = "NAME", value_parser = host::further_name)]
     server_name: String,
     /// The folder that `holdfast init` wrote. It names the cluster to ask, and gets the files in `deploy`.
@@ -75,7 +77,8 @@ async fn write_all(args: &AllArgs) -> Result<(), Failure> {
     output::lines(&synced.lines)?;
     let top = Top::read(&args.dir)?;
     let (shared_name, authorities) = (top.shared_name(&synced.called)?, top.authorities()?);
-    let cluster = Cluster { synced: &synced, server_name: &args.server_name, shared_name, authorities, keys: keys(&top).await? };
+    let front = Authority::open(&args.dir)?.new_front_pair(&args.server_name, SystemTime::now())?;
+    let cluster = Cluster { synced: &synced, front, shared_name, authorities, keys: keys(&top).await? };
     let out = args.dir.join(FOLDER);
     for (name, content, mode) in cluster.files() {
         let file = out.join(name);
@@ -86,7 +89,7 @@ async fn write_all(args: &AllArgs) -> Result<(), Failure> {
     output::line("")?;
     output::table(["WRITTEN", "INSTALL IT IN"], &files::FOLDERS.map(row))?;
     output::line("")?;
-    output::line(files::RAISE_CONNECTIONS)?;
+    output::line(&format!("Shops call https://{}:8443, and trust {}.", args.server_name, args.dir.join(CERTIFICATE).display()))?;
     output::line(files::SCRIPTS)
 }
 

@@ -3,8 +3,8 @@
 //! Its name is made from its key. So the key alone can sign later certificates, without a parser of X.509, and two authorities in one
 //! `ca.pem` never have the same name.
 //!
-//! New keys are P-256. Releases up to 0.7.0 made P-384 keys, with which a handshake costs a node three times as much. A renewal replaces
-//! such a key of a node. The authority keeps its key, because every caller trusts it, and it signs keys of either kind.
+//! New keys are P-384. Release 0.8.0 made P-256 keys, and a renewal replaces such a key of a node. The authority signs keys of either kind.
+//! Only `holdfast enroll --new-authority` replaces its own key, because every caller must first trust the new one.
 
 use std::ops::Range;
 use std::path::Path;
@@ -23,7 +23,7 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName};
 use rustls::server::ParsedCertificate;
 
-use super::folder::{read, unreadable, write_public, write_secret};
+use super::folder::{PUBLIC, SECRET, read, replace, unreadable, write_public, write_secret};
 use super::host;
 use crate::limits::{AUTHORITY_LIFE, CERTIFICATE_BACKDATED, CERTIFICATE_DAYS, MAX_CERTIFICATE_DAYS};
 
@@ -31,7 +31,7 @@ pub(crate) const CERTIFICATE: &str = "ca.pem";
 pub(crate) const KEY: &str = "ca.key";
 
 /// Every certificate lists this name, for a proxy that checks one name for all nodes. It needs no entry in DNS.
-pub(super) const SHARED_NAME: &str = "node.holdfast.internal";
+pub(crate) const SHARED_NAME: &str = "node.holdfast.internal";
 
 /// The option `--days`.
 #[derive(Clone, Copy, Debug, Args)]
@@ -69,11 +69,13 @@ pub(crate) struct Authority {
 
 impl Authority {
     /// Makes a new one, and writes its two files into `folder`. Its `ca.pem` also lists the `earlier` authorities.
+    ///
+    /// The key comes last. After a crash between the two files, an earlier key still finds its certificate.
     pub(crate) fn create(folder: &Path, earlier: &[u8], now: SystemTime) -> Result<Self, Failure> {
         let (key, ends_at) = (new_key()?, now + AUTHORITY_LIFE);
         let params = valid(own_params(&key), now..ends_at);
-        write_public(&folder.join(CERTIFICATE), [params.self_signed(&key).map_err(failed)?.pem().as_bytes(), earlier].concat())?;
-        write_secret(&folder.join(KEY), key.serialize_pem())?;
+        replace(&folder.join(CERTIFICATE), [params.self_signed(&key).map_err(failed)?.pem().as_bytes(), earlier].concat(), PUBLIC)?;
+        replace(&folder.join(KEY), key.serialize_pem(), SECRET)?;
         Ok(Self { issuer: Issuer::new(params, key), life: now..ends_at })
     }
 
@@ -112,7 +114,13 @@ impl Authority {
         self.sign(&new_key()?, member, further, end, now)
     }
 
-    /// A certificate for the hosts of `member` and the `further` names. It ends with the authority at the latest, as callers refuse it then.
+    /// A new key for the load balancer of shops, with its certificate. That lasts as long as the authority, because no node could warn
+    /// before its end. It lacks [`SHARED_NAME`], so its key cannot pose as a node.
+    pub(crate) fn new_front_pair(&self, name: &str, now: SystemTime) -> Result<Pair, Failure> {
+        self.certify(&new_key()?, "Holdfast front".into(), vec![name.into()], now..self.life.end)
+    }
+
+    /// A certificate for the hosts of `member` and the `further` names.
     pub(crate) fn sign(
         &self,
         key: &KeyPair,
@@ -121,17 +129,22 @@ impl Authority {
         end: SystemTime,
         now: SystemTime,
     ) -> Result<Pair, Failure> {
-        let end = end.min(self.life.end);
-        if end <= now {
-            return Err(Failure::Failed(format!("the authority has ended at {}: check this machine's clock", time(end))));
-        }
         let mut names: Vec<String> = [&member.api, &member.admin].map(|address| host::of_address(address).to_owned()).into();
         names.extend_from_slice(further);
         names.push(SHARED_NAME.into());
         names.sort_unstable();
         names.dedup();
-        let mut params = valid(CertificateParams::new(names).map_err(failed)?, now..end);
-        params.distinguished_name = called(format!("Holdfast node {}", member.id));
+        self.certify(key, format!("Holdfast node {}", member.id), names, now..end)
+    }
+
+    /// The certificate ends with the authority at the latest, as callers refuse it then.
+    fn certify(&self, key: &KeyPair, subject: String, names: Vec<String>, life: Range<SystemTime>) -> Result<Pair, Failure> {
+        let end = life.end.min(self.life.end);
+        if end <= life.start {
+            return Err(Failure::Failed(format!("the authority has ended at {}: check this machine's clock", time(end))));
+        }
+        let mut params = valid(CertificateParams::new(names).map_err(failed)?, life.start..end);
+        params.distinguished_name = called(subject);
         (params.is_ca, params.use_authority_key_identifier_extension) = (IsCa::ExplicitNoCa, true);
         (params.key_usages, params.extended_key_usages) =
             (vec![KeyUsagePurpose::DigitalSignature], vec![ExtendedKeyUsagePurpose::ServerAuth]);
@@ -141,19 +154,19 @@ impl Authority {
 }
 
 pub(super) fn new_key() -> Result<KeyPair, Failure> {
-    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(failed)
+    KeyPair::generate_for(&PKCS_ECDSA_P384_SHA384).map_err(failed)
 }
 
-/// Whether handshakes with this key are needlessly expensive.
-pub(super) fn is_slow(key: &KeyPair) -> bool {
-    key.algorithm() == &PKCS_ECDSA_P384_SHA384
+/// Whether the key is shorter than a new one.
+pub(super) fn is_short(key: &KeyPair) -> bool {
+    key.algorithm() == &PKCS_ECDSA_P256_SHA256
 }
 
-/// The key for a node's next certificate: its present one, unless that is slow.
+/// The key for a node's next certificate: its present one, unless that is short.
 ///
 /// Write the key before the certificate. After a crash between the two the certificate is still due, and the next run signs the new key.
 pub(crate) fn next_key(key: KeyPair) -> Result<KeyPair, Failure> {
-    if is_slow(&key) { new_key() } else { Ok(key) }
+    if is_short(&key) { new_key() } else { Ok(key) }
 }
 
 /// Whether the first certificate in `pem` is that of `key`.

@@ -1,4 +1,4 @@
-//! `holdfast enroll`: makes the folder of a node that joins, renews a node's certificate, or syncs the operator's folder.
+//! `holdfast enroll`: makes the folder of a node that joins, renews a node's certificate, replaces the authority, or syncs the operator's folder.
 
 use std::path::PathBuf;
 use std::time::SystemTime;
@@ -15,7 +15,7 @@ use super::host::{self, Host};
 use super::top::{Top, current};
 use super::{DEFAULT_FOLDER, sync};
 
-/// Make the folder of a node that joins, renew a node's certificate, or bring the operator's folder up to date.
+/// Make the folder of a node that joins, renew a node's certificate, replace the authority, or bring the operator's folder up to date.
 ///
 /// It needs the folder that `holdfast init` wrote. Only --sync talks to a node. A new node gets the `cluster.toml` and the secrets at the top
 /// of that folder.
@@ -26,17 +26,21 @@ pub(crate) struct EnrollArgs {
     #[arg(value_name = "HOST", group = "what")]
     host: Option<Host>,
     /// Id of the new node. Default: the highest in the folder, plus one.
-    #[arg(long, value_name = "ID", conflicts_with_all = ["renew", "sync"], value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, value_name = "ID", conflicts_with_all = ["renew", "sync", "new_authority"], value_parser = clap::value_parser!(u32).range(1..))]
     node: Option<u32>,
     /// The node that has this host so far, and whose disk is lost. Without it, a host that has a node is refused.
-    #[arg(long, value_name = "ID", conflicts_with_all = ["renew", "sync"])]
+    #[arg(long, value_name = "ID", conflicts_with_all = ["renew", "sync", "new_authority"])]
     replace: Option<u64>,
     /// Replace `cert.pem` in the folder of this node. Its key stays, unless you add --new-key.
     #[arg(long, value_name = "ID", group = "what")]
     renew: Option<u64>,
     /// With --renew, replace `key.pem` too. The node then needs both files.
-    #[arg(long, conflicts_with_all = ["host", "sync"])]
+    #[arg(long, conflicts_with_all = ["host", "sync", "new_authority"])]
     new_key: bool,
+    /// Replace the authority's key, and give each node's folder a new key and certificate. `ca.pem` then lists the new authority and the
+    /// earlier ones, so the cluster keeps selling.
+    #[arg(long, group = "what")]
+    new_authority: bool,
     /// Ask the cluster for its members, and write them into `cluster.toml` and `operator.sh`. A member without a folder gets one.
     #[arg(long, group = "what")]
     sync: bool,
@@ -58,6 +62,7 @@ pub(super) fn write(args: &EnrollArgs) -> Result<String, Failure> {
     match (&args.host, args.renew) {
         (Some(host), _) => top.add(host, args.node.map(|id| NodeId(id.into())), args.replace.map(NodeId), args.life),
         (None, Some(id)) => top.renew(NodeId(id), args.new_key, args.life),
+        (None, None) if args.new_authority => top.replace_authority(args.life),
         (None, None) => Err(Failure::Usage("name a host, or a node with --renew".into())),
     }
 }
@@ -103,7 +108,7 @@ impl Top<'_> {
         }))
     }
 
-    /// By default even a slow key stays, because an operator's script may copy only the certificate.
+    /// By default even a short key stays, because an operator's script may copy only the certificate.
     fn renew(&self, id: NodeId, replaces_key: bool, life: Life) -> Result<String, Failure> {
         let (member, folder, now) = (self.running(id)?, self.folder(id), SystemTime::now());
         let authority = Authority::open(self.dir)?;
@@ -117,9 +122,28 @@ impl Top<'_> {
         let (file, host) = (file.display(), host::of_address(&member.admin));
         let files = if replaces_key { format!("it and the new {KEY}") } else { "it".to_owned() };
         let mut lines = vec![format!("{file} is valid until {}: copy {files} to {host}. The node needs no restart.", pair.ends_at)];
-        if authority::is_slow(&key) {
-            lines.push("Its key is P-384, which makes new connections three times as expensive. To replace it, add --new-key.".into());
+        if authority::is_short(&key) {
+            lines.push("Its key is P-256, and new keys are P-384. To replace it, add --new-key.".into());
         }
+        Ok(lines.join("\n"))
+    }
+
+    /// Changes no machine: callers must trust the new authority before a node uses it. A second run replaces one that was broken off.
+    fn replace_authority(&self, life: Life) -> Result<String, Failure> {
+        Authority::create(self.dir, &self.authorities()?, SystemTime::now())?;
+        let (file, authorities) = (self.dir.join(authority::CERTIFICATE), self.authorities()?);
+        let mut lines = vec![format!(
+            "{} lists the new authority first. Give it to every caller, and install the files of `holdfast deploy all`. Only then:",
+            file.display()
+        )];
+        let (members, _) = current(self.nodes().values());
+        for member in members.iter().filter(|member| self.folders.contains_key(&member.id)) {
+            let folder = self.folder(member.id);
+            replace(&folder.join(authority::CERTIFICATE), &authorities, PUBLIC)?;
+            self.renew(member.id, true, life)?;
+            lines.push(format!("  copy {} to {}", folder.join("*.pem").display(), host::of_address(&member.admin)));
+        }
+        lines.push("The nodes need no restart. End with `holdfast setup`.".into());
         Ok(lines.join("\n"))
     }
 

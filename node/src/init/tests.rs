@@ -92,7 +92,7 @@ fn tree(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
 fn is_trusted(top: &Path, node: u64, name: &str, days: u64) -> bool {
     let read = |file: &str| CertificateDer::from_pem_slice(&fs::read(top.join(file)).unwrap()).unwrap();
     let mut roots = RootCertStore::empty();
-    roots.add(read("ca.pem")).unwrap();
+    roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&fs::read(top.join("ca.pem")).unwrap()).map(Result::unwrap));
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let verifier = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider).build().unwrap();
     let at = UnixTime::since_unix_epoch(UNIX_EPOCH.elapsed().unwrap() + Duration::from_hours(24 * days));
@@ -198,9 +198,9 @@ fn a_renewal_replaces_one_certificate_and_nothing_else() {
     assert!(is_trusted(&top, 2, "b", 300) && is_trusted(&top, 2, "stock.internal", 300) && !is_trusted(&top, 1, "a", 3));
 }
 
-/// Gives a node a key as releases up to 0.7.0 made it, with a certificate for ten days.
-pub(crate) fn give_slow_key(top: &Path, node: u64, host: &str) {
-    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P384_SHA384).unwrap();
+/// Gives a node a key as release 0.8.0 made it, with a certificate for ten days.
+pub(crate) fn give_short_key(top: &Path, node: u64, host: &str) {
+    let key = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
     let member = host.parse::<Host>().unwrap().member(NodeId(node));
     let now = SystemTime::now();
     let pair = Authority::open(top).unwrap().sign(&key, &member, &[], now + Duration::from_hours(240), now).unwrap();
@@ -208,25 +208,43 @@ pub(crate) fn give_slow_key(top: &Path, node: u64, host: &str) {
     fs::write(top.join(format!("node-{node}/cert.pem")), pair.certificate).unwrap();
 }
 
-/// Whether a node's folder has a P-256 key and its certificate.
-pub(crate) fn has_fast_pair(folder: &Path) -> bool {
+/// Whether a node's folder has a P-384 key and its certificate.
+pub(crate) fn has_long_pair(folder: &Path) -> bool {
     let key = authority::read_key(&folder.join("key.pem")).unwrap();
-    key.algorithm() == &rcgen::PKCS_ECDSA_P256_SHA256 && authority::certifies(&fs::read(folder.join("cert.pem")).unwrap(), &key)
+    key.algorithm() == &rcgen::PKCS_ECDSA_P384_SHA384 && authority::certifies(&fs::read(folder.join("cert.pem")).unwrap(), &key)
 }
 
 #[test]
-fn new_keys_are_p256_and_enroll_replaces_an_older_one_only_on_request() {
+fn new_keys_are_p384_and_enroll_replaces_an_older_one_only_on_request() {
     let (_room, top) = written("init a b c");
-    assert!(has_fast_pair(&top.join("node-1")));
-    assert_eq!(authority::read_key(&top.join(authority::KEY)).unwrap().algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
-    give_slow_key(&top, 2, "b");
-    let slow = fs::read(top.join("node-2/key.pem")).unwrap();
+    assert!(has_long_pair(&top.join("node-1")));
+    assert_eq!(authority::read_key(&top.join(authority::KEY)).unwrap().algorithm(), &rcgen::PKCS_ECDSA_P384_SHA384);
+    give_short_key(&top, 2, "b");
+    let short = fs::read(top.join("node-2/key.pem")).unwrap();
     typed(&top, "enroll --renew 2").unwrap();
-    assert!(fs::read(top.join("node-2/key.pem")).unwrap() == slow);
+    assert!(fs::read(top.join("node-2/key.pem")).unwrap() == short);
     typed(&top, "enroll --renew 2 --new-key").unwrap();
     loaded(&top, 2);
-    assert!(has_fast_pair(&top.join("node-2")) && is_trusted(&top, 2, "b", 300));
+    assert!(has_long_pair(&top.join("node-2")) && is_trusted(&top, 2, "b", 300));
     assert_eq!(fs::metadata(top.join("node-2/key.pem")).unwrap().permissions().mode() & 0o077, 0);
+}
+
+#[test]
+fn callers_trust_the_running_nodes_and_the_new_files_after_a_change_of_the_authority() {
+    let (_room, top) = written("init a b c");
+    typed(&top, "enroll b --replace 2").unwrap();
+    let (running, key) = (fs::read(top.join("node-1/cert.pem")).unwrap(), fs::read(top.join(authority::KEY)).unwrap());
+    typed(&top, "enroll --new-authority").unwrap();
+    let new = Authority::open(&top).unwrap();
+    assert!(fs::read(top.join(authority::KEY)).unwrap() != key && !new.has_issued(&running));
+    assert_eq!(fs::metadata(top.join(authority::KEY)).unwrap().permissions().mode() & 0o077, 0);
+    for (node, host) in [(1, "a"), (3, "c"), (4, "b")] {
+        let folder = top.join(format!("node-{node}"));
+        assert!(new.has_issued(&fs::read(folder.join("cert.pem")).unwrap()) && has_long_pair(&folder) && is_trusted(&top, node, host, 300));
+        assert_eq!(fs::read(folder.join("ca.pem")).unwrap(), fs::read(top.join("ca.pem")).unwrap());
+    }
+    fs::write(top.join("node-1/cert.pem"), running).unwrap();
+    assert!(is_trusted(&top, 1, "a", 300));
 }
 
 #[test]

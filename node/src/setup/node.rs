@@ -82,7 +82,7 @@ impl<'a> Node<'a> {
         }
         sync::follow_node(top, &self.member, members, life)?;
         if !self.is_renewable {
-            return self.machine.say("its certificate is of another authority, and stays: docs/operating/tls.md#renew-it");
+            return self.machine.say("its certificate is of another authority, and stays: docs/operating/tls.md#change-the-authority");
         }
         replace(&top.folder(node).join(KEY), &self.installed.key, SECRET)?;
         replace(&top.folder(node).join(CERTIFICATE), &self.installed.certificate, PUBLIC)

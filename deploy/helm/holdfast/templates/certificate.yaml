@@ -10,7 +10,7 @@ spec:
   issuerRef: {{ toJson .Values.tls.issuerRef }}
   dnsNames: {{ include "holdfast.dnsNames" (list . .Release.Namespace) }}
   usages: [digital signature, server auth]
-  privateKey: { algorithm: ECDSA }
+  privateKey: { algorithm: ECDSA, size: 384, rotationPolicy: Always }
   # With cert-manager's default times, `holdfast doctor` would fail shortly before each renewal.
   duration: 8760h
   renewBefore: 2160h

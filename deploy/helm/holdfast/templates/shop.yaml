@@ -1,49 +1,44 @@
-{{- define "holdfast.nginx" -}}
-# /dev/shm is the one place where the pod may write. It has 64 MB.
-nginx.conf: |
-  daemon off;
-  pid /dev/shm/nginx.pid;
-  error_log stderr warn;
-  worker_processes 2;
-  worker_rlimit_nofile 20000;
-  events { worker_connections 16384; }
-  http {
-      types { text/html html; }
-      access_log off;
-      {{- range list "client_body" "proxy" "fastcgi" "uwsgi" "scgi" }}
-      {{ . }}_temp_path /dev/shm/{{ . }};
-      {{- end }}
-      proxy_ssl_verify on;
-      proxy_ssl_trusted_certificate ca.crt;
-      proxy_ssl_name {{ include "holdfast.name" . }};
-      include shop.conf;
-  }
-# The Service chooses a node for each connection, so every entry is one more attempt.
-holdfast-servers.conf: |
-  {{- range until 3 }}
-  server {{ include "holdfast.name" $ }}:7110 max_fails=0;
-  {{- end }}
-shop.conf: |
-  {{- .Files.Get "files/shop.conf"
-    | replace "proxy_pass http://holdfast" "proxy_pass https://holdfast"
-    | replace "listen 80 backlog=4096;" "listen 8080 backlog=4096;\n    include /dev/shm/listen*.conf;"
-    | replace "/var/cache/holdfast-shop" "/dev/shm/cache"
-    | replace "max_size=64m" "max_size=32m"
-    | nindent 2 }}
+{{/*
+The public front of deploy/haproxy, fitted to a pod. The Ingress ends the buyers' TLS.
+
+The Service chooses a ready node for each connection. So there are no health checks, and each of three entries is one more attempt. Without
+Holdfast-Reroute a node that does not sell closes its connections, which then move to other nodes.
+*/}}
+{{- define "holdfast.haproxy" -}}
+{{- $name := include "holdfast.name" . }}
+{{- $settings := toJson .Values.shop.settings }}
+{{- $servers := list }}
+{{- range list 1 2 3 }}{{ $servers = append $servers (printf "    server service-%d %s:7110${2}" . $name) }}{{ end }}
+{{- $text := .Files.Get "files/haproxy.cfg" }}
+{{- $text = regexReplaceAll "(?m)^ *#.*\n|^ +(user|group|default-server check|option httpchk|http-request set-header Holdfast-Reroute) .*\n" $text "" }}
+{{- $text = regexReplaceAll "(?s)frontend shops .*?\n\n|\\.if defined\\(HOLDFAST_CERTIFICATE\\)\n" $text "" | replace "default_backend reads\n.endif" "default_backend reads" }}
+{{- $text = regexReplaceAll "(?m)^    bind .*$" $text "    bind \"$$LISTEN\" v4v6" }}
+{{- $text = regexReplaceAll "(?m)^    server node-1 \\S+ weight 1( track \\S+)?(.*)$" $text (join "\n" $servers) -}}
+holdfast-settings.json: {{ quote $settings }}
+holdfast-buyers.map: |
+  {{- .Files.Get "files/holdfast-buyers.map" | trim | nindent 2 }}
+haproxy.cfg: |
+  {{- $text
+    | replace "global\n" (printf "global\n    nbthread 2\n    fd-hard-limit 65536\n    tune.bufsize %d\n" (max 16384 (add 2048 (len $settings))))
+    | replace "libc,none" "libc"
+    | replace "node.holdfast.internal" $name
+    | trim | nindent 2 }}
 {{- end }}
 
 {{- if .Values.shop.enabled }}
+{{- if contains "nginx" .Values.shop.image }}
+{{- fail "the shop page is now served by HAProxy: remove shop.image from your values, or name an image of HAProxy 2.6 or later" }}
+{{- end }}
 {{- $release := include "holdfast.name" . }}
 {{- $name := printf "%s-shop" $release }}
-{{- $pod := dict "top" . "own" .Values.shop "name" $name "component" "shop" "settings" (include "holdfast.nginx" .) -}}
+{{- $pod := dict "top" . "own" .Values.shop "name" $name "component" "shop" "settings" (include "holdfast.haproxy" .) -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}
   {{- include "holdfast.objectLabels" (list $ $name "shop") | nindent 2 }}
 data:
-  settings.json: {{ toJson .Values.shop.settings | quote }}
-  {{- include "holdfast.nginx" . | nindent 2 }}
+  {{- include "holdfast.haproxy" . | nindent 2 }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -61,14 +56,15 @@ spec:
       {{- include "holdfast.pod" $pod | nindent 6 }}
       automountServiceAccountToken: false
       containers:
-        - name: nginx
+        - name: haproxy
           image: {{ .Values.shop.image }}
           command:
             - sh
             - -ec
             - |
-              [ ! -e /proc/net/if_inet6 ] || echo 'listen [::]:8080 backlog=4096;' > /dev/shm/listen.conf
-              exec nginx -e stderr -c /etc/holdfast/nginx.conf
+              export LISTEN=:8080
+              [ ! -e /proc/net/if_inet6 ] || LISTEN='[::]:8080'
+              exec haproxy -W -db -f /etc/holdfast/haproxy.cfg
           ports:
             - { name: http, containerPort: 8080 }
           readinessProbe:
@@ -80,17 +76,12 @@ spec:
           {{- include "holdfast.container" $pod | nindent 10 }}
           volumeMounts:
             - { name: config, mountPath: /etc/holdfast, readOnly: true }
-            - { name: page, mountPath: /var/www/holdfast, readOnly: true }
       volumes:
         - name: config
           projected:
             sources:
               - configMap: { name: {{ $name }} }
-              - secret: { name: {{ $release }}-tls, items: [{ key: ca.crt, path: ca.crt }] }
-        - name: page
-          projected:
-            sources:
-              - configMap: { name: {{ $name }}, items: [{ key: settings.json, path: settings.json }] }
+              - secret: { name: {{ $release }}-tls, items: [{ key: ca.crt, path: holdfast-ca.pem }] }
 ---
 apiVersion: v1
 kind: Service

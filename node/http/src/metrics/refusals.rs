@@ -14,7 +14,7 @@ const NEWCOMERS: &str = "newcomers";
 const WATCHED: [(&str, u64, &str); 6] = [
     ("overloaded", 10, "orders or reads were refused as `overloaded`"),
     (CONNECTIONS, 10, "connections were refused: raise `http.max_connections` and the limit on open files, or use a load balancer"),
-    (NEWCOMERS, 10, "new connections waited in vain: the node is short of processor time. Put nginx in front, which reuses connections"),
+    (NEWCOMERS, 10, "new connections waited in vain: the node is short of processor time. Put HAProxy in front, which reuses connections"),
     ("apply-before-passed", 1, "requests arrived after their deadline: compare the clocks of this node and of its callers"),
     ("outcome-unknown", 1, "requests were not committed in time: check the disk and the network with `holdfast doctor`"),
     ("internal", 1, "requests failed with `internal`: the node's log has the cause"),

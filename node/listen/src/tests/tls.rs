@@ -128,6 +128,14 @@ async fn one_port_takes_plain_http_and_tls_with_bodies_of_every_size() {
 }
 
 #[tokio::test]
+async fn the_key_exchange_is_post_quantum() {
+    let site = Site::new();
+    let (server, _) = site.start(true, bounds()).await;
+    let client = site.connect(&server).await.unwrap();
+    assert_eq!(client.get_ref().1.negotiated_key_exchange_group().unwrap().name(), rustls::NamedGroup::X25519MLKEM768);
+}
+
+#[tokio::test]
 async fn with_only_plain_http_is_told_to_use_https() {
     let site = Site::new();
     let (server, _) = site.start(true, bounds()).await;

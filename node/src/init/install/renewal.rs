@@ -72,7 +72,7 @@ mod tests {
     use std::time::{Duration, UNIX_EPOCH};
 
     use super::*;
-    use crate::init::tests::{give_slow_key, has_fast_pair, written};
+    use crate::init::tests::{give_short_key, has_long_pair, written};
 
     #[test]
     fn only_an_own_certificate_is_renewed_from_half_of_its_life_on() {
@@ -91,18 +91,18 @@ mod tests {
     }
 
     #[test]
-    fn a_renewal_replaces_a_slow_key_also_after_a_crash_between_the_two_files() {
+    fn a_renewal_replaces_a_short_key_also_after_a_crash_between_the_two_files() {
         let (_room, top) = written("init a --days 10");
         let etc = top.join("node-1");
         fs::copy(top.join(authority::KEY), etc.join(AUTHORITY_KEY)).unwrap();
-        give_slow_key(&top, 1, "a");
+        give_short_key(&top, 1, "a");
         let old = read(&etc.join(CERTIFICATE)).unwrap();
         let later = SystemTime::now() + Duration::from_hours(6 * 24);
         let keys = [(); 2].map(|()| {
             fs::write(etc.join(CERTIFICATE), &old).unwrap();
-            assert!(!has_fast_pair(&etc) && renew(&etc, later).unwrap().is_some() && has_fast_pair(&etc));
+            assert!(!has_long_pair(&etc) && renew(&etc, later).unwrap().is_some() && has_long_pair(&etc));
             read(&etc.join(KEY)).unwrap()
         });
-        assert!(keys[0] == keys[1], "a fast key stays");
+        assert!(keys[0] == keys[1], "a P-384 key stays");
     }
 }
