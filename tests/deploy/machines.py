@@ -67,6 +67,9 @@ class Network:
         for unit in UNITS:
             with suppress(FileNotFoundError):
                 shutil.copy(root / f"usr/lib/systemd/system/{unit}.service", root / "units")
+        # These machines have no journal, whose socket the unit of HAProxy mounts.
+        (root / "units/haproxy.service.d").mkdir()
+        (root / "units/haproxy.service.d/log.conf").write_text("[Service]\nBindReadOnlyPaths=\n")
         # What this system has enabled must not start.
         shutil.rmtree(root / "etc/systemd/system")
         (root / "etc/systemd/system").mkdir()
