@@ -90,7 +90,7 @@ fn a_level_never_falls_and_one_that_this_build_does_not_know_is_not_read() {
 
     let newer = Level(Level::NEWEST.0 + 1);
     let refused = codec::read_command(&codec::encode(&Command::RaiseLevel { to: newer })).expect_err("it is refused");
-    assert_eq!(refused.to_string(), "the cluster uses level 16, and this build knows levels up to 15: start a newer build");
+    assert_eq!(refused.to_string(), "the cluster uses level 17, and this build knows levels up to 16: start a newer build");
 }
 
 /// Creates a cluster whose clock starts at `began`, and that has a record of every kind that expires or is forgotten after some time.

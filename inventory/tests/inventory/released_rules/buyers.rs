@@ -21,12 +21,12 @@ impl Run {
         }
     }
 
-    fn some_order(&mut self) -> Option<OrderRef> {
+    pub(super) fn some_order(&mut self) -> Option<OrderRef> {
         let recent: Vec<OrderRef> = self.world.contents.keys().rev().take(6).copied().collect();
         (!recent.is_empty()).then(|| self.pick(&recent))
     }
 
-    fn buyer(&mut self) -> String {
+    pub(super) fn buyer(&mut self) -> String {
         format!("buyer-{}", self.below(12))
     }
 
@@ -65,7 +65,7 @@ impl Run {
         Request::Order(request).with(options)
     }
 
-    fn give_back(&mut self, order: OrderRef) -> Request<'static> {
+    pub(super) fn give_back(&mut self, order: OrderRef) -> Request<'static> {
         let mut options: OrderOptions = self.one_in(3).then_some(OrderOption::WriteOff).into_iter().collect();
         let first = OrderLine { units: 1, ..self.world.contents[&order].lines[0] };
         let status = self.world.state.order(order).map_or(Status::Confirmed, |now| now.status.status);
@@ -81,7 +81,7 @@ impl Run {
         self.step(order, Request::Cancel, options)
     }
 
-    fn step(
+    pub(super) fn step(
         &self,
         order: OrderRef,
         kind: impl FnOnce(Transition<'static>) -> Request<'static>,

@@ -1,10 +1,11 @@
 //! The rules of released levels never change. Each seed crosses hours, halts, lines, seats and every kind of caller at random, and all
-//! outcomes, events and snapshots must hash to what release 0.7.0 has computed.
+//! outcomes, events and snapshots must hash to what the releases have computed.
 //!
-//! Never change the draws in `buyers.rs` and `merchant.rs`, or the hashes. A new level gets draws of its own, and its hash after its release.
+//! Never change the draws or the hashes. A level with new rules gets a file of draws, such as `payments.rs`, and its hash after its release.
 
 mod buyers;
 mod merchant;
+mod payments;
 
 use std::collections::BTreeMap;
 use std::hash::Hasher;
@@ -18,13 +19,14 @@ const SEEDS: u64 = 250;
 const STEPS: u64 = 200;
 
 /// Each level with the hash of its seeds.
-const RELEASED: [(u16, u64); 6] = [
+const RELEASED: [(u16, u64); 7] = [
     (7, 0x7bfd_a847_2fd6_57e6),
     (10, 0xb307_4eb9_4df0_6cb7),
     (11, 0x6cdc_f9e2_e874_322d),
     (12, 0x58fd_7901_c696_6c64),
     (13, 0x2662_7283_8677_9e79),
     (14, 0x4fc5_2388_5f4d_d49d),
+    (15, 0xddbf_b173_dadb_7b6e),
 ];
 
 /// A sale with three goods, which may share a hall, and a SKU that stands alone.
@@ -41,8 +43,38 @@ struct Run {
 
 #[test]
 fn released_levels_decide_and_write_what_they_did() {
-    let hash_of = |level| (0..SEEDS).fold(0, |sum, seed| Run::play(Level(level), seed).wrapping_add(sum));
-    assert_eq!(RELEASED.map(|(level, _)| (level, hash_of(level))), RELEASED);
+    assert_eq!(RELEASED.map(|(level, _)| (level, hash_of(Level(level)))), RELEASED);
+}
+
+#[cfg(feature = "planted-bugs")]
+#[test]
+#[ignore = "plants bugs"]
+fn bugs_in_the_rules_of_level_15_change_its_hash() {
+    use holdfast_inventory::planted::{Planted, plant};
+    let released = hash_of(Level::L15_PAYMENTS);
+    let bugs = [
+        Planted::OutageTakesHolds,
+        Planted::BonusUnbounded,
+        Planted::PostponingTakesOffers,
+        Planted::UntilUnbounded,
+        Planted::LateTakesSharedCapacity,
+        Planted::HonourRefused,
+        Planted::ReturnWithoutRefund,
+        Planted::RefundMissesPayment,
+        Planted::DropLiveChoice,
+        Planted::NewChoiceNotQueued,
+    ];
+    let is_unseen = |bug: &Planted| {
+        plant(Some(*bug));
+        hash_of(Level::L15_PAYMENTS) == released
+    };
+    let unseen: Vec<Planted> = bugs.into_iter().filter(is_unseen).collect();
+    plant(None);
+    assert_eq!(unseen, []);
+}
+
+fn hash_of(level: Level) -> u64 {
+    (0..SEEDS).fold(0, |sum, seed| Run::play(level, seed).wrapping_add(sum))
 }
 
 impl Run {
@@ -53,7 +85,13 @@ impl Run {
         run.set_up();
         for _ in 0..STEPS {
             run.world.clock += run.below(40);
-            let command = if run.one_in(4) { run.merchant() } else { run.batch() };
+            let command = if level >= Level::L15_PAYMENTS && run.one_in(2) {
+                run.of_payments()
+            } else if run.one_in(4) {
+                run.merchant()
+            } else {
+                run.batch()
+            };
             run.apply(command);
         }
         run.hash.write(&bytes(&run.world.state));
@@ -62,6 +100,10 @@ impl Run {
 
     fn batch(&mut self) -> Command<'static> {
         let requests = (0..=self.below(2)).map(|_| self.request()).collect();
+        self.batch_of(requests)
+    }
+
+    fn batch_of(&self, requests: Vec<Request<'static>>) -> Command<'static> {
         let session = self.world.state.session_of(NodeId(1)).unwrap();
         Command::Batch(Batch { session: session.id, seq: Seq(session.last_seq.0 + 1), requests })
     }
