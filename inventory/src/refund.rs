@@ -1,4 +1,4 @@
-//! The record of a refund, from [`Level::REFUND_RECORDS`](crate::Level::REFUND_RECORDS) on. `state/requests/refund.rs` writes it.
+//! The record of a refund, from [`Level::REFUND_RECORDS`](crate::Level::REFUND_RECORDS) on. `requests/refund.rs` writes it.
 //!
 //! The serialized layouts are frozen: append variants, but never add a field.
 

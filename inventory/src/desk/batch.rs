@@ -11,7 +11,7 @@ use crate::desk::gather::LaunchRule;
 use crate::desk::limits::ENTRY_HEADER_BYTES;
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, DeskConfig, Effect, Records};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{LogIndex, MAX_CHANGES, MAX_SCAN_WORDS, MonotonicTime, NodeId, OrderRef, Seq, Status};
 
 impl<W> Desk<W> {
@@ -47,7 +47,7 @@ impl<W> Desk<W> {
     /// Handles the response to the read index request that was sent at `sent`. A quorum must have confirmed the leader.
     pub fn fresh(&mut self, now: MonotonicTime, sent: MonotonicTime, read_index: LogIndex, records: &impl Records) {
         self.begin(records);
-        let sent = if planted::is(Planted::ReadIndexDatedByAnswer) { now } else { sent };
+        planted!(ReadIndexDatedByAnswer => let sent = now);
         // Compare with the last entry passed to this Desk, not with the state: the Desk's cached views may be older than the state.
         if self.read_indexes.answered(sent, read_index, self.applied.0) {
             self.on_read_index(now, records);
@@ -83,12 +83,8 @@ impl<W> Desk<W> {
         self.launch_rule.batch_left(now, items.len());
         let bytes = flight::encode(session, seq, &items);
         self.effects.push(Effect::Propose(bytes.clone()));
-        if planted::is(Planted::AcceptGap) {
-            self.effects.push(Effect::Propose(flight::encode::<W>(session, Seq(seq.0 + 1), &[])));
-        }
-        if planted::is(Planted::AcknowledgeBeforeCommit) {
-            self.acknowledge_early(&mut items);
-        }
+        planted!(AcceptGap => self.effects.push(Effect::Propose(flight::encode::<W>(session, Seq(seq.0 + 1), &[]))));
+        planted!(AcknowledgeBeforeCommit => self.acknowledge_early(&mut items));
         let backoff = self.config.resend_after;
         let is_cut = !self.forming.is_empty();
         self.flight = Some(Flight { seq, bytes, items, is_cut, resend_at: now.after(backoff), backoff });
@@ -113,7 +109,8 @@ impl<W> Desk<W> {
         let fitting = self.forming.iter().take(self.config.max_batch_requests).take_while(|pending| {
             let bytes = flight::most_bytes(&pending.submitted.request);
             scanned += pending.scan_words();
-            changes += usize::from(pending.change.is_some() && !planted::is(Planted::EventsUnbounded));
+            changes += usize::from(pending.change.is_some());
+            planted!(EventsUnbounded => changes = 0);
             let fits = bytes <= room && scanned <= MAX_SCAN_WORDS && changes <= MAX_CHANGES;
             room = room.saturating_sub(bytes);
             fits

@@ -62,7 +62,7 @@ pub use records::*;
 
 use std::collections::{BTreeSet, VecDeque};
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{Attempt, LogIndex, MonotonicTime, NodeId, SessionId, SkuId, Stamp};
 use flight::Flight;
 use gather::LaunchRule;
@@ -197,7 +197,8 @@ impl<W> Desk<W> {
 
     /// Whether a read index shows that the local state is at most [`fresh_for`](DeskConfig::fresh_for) old.
     pub fn is_fresh(&self, now: MonotonicTime) -> bool {
-        self.read_indexes.is_fresh(now, self.config.fresh_for) || planted::is(Planted::SoldOutWhileCutOff)
+        planted!(SoldOutWhileCutOff => return true);
+        self.read_indexes.is_fresh(now, self.config.fresh_for)
     }
 
     /// Sales per SKU, for the report to the leader. Leaves out SKUs that were idle at the last call.

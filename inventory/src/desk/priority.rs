@@ -9,7 +9,7 @@ use crate::Request;
 use crate::desk::Desk;
 use crate::desk::limits::{NEW_ORDERS_PART, STEPS_ROOM_PART};
 use crate::desk::pending::Pending;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 
 impl<W> Pending<W> {
     fn is_step(&self) -> bool {
@@ -27,7 +27,8 @@ impl<W> Desk<W> {
     pub(super) fn is_full_for(&self, pending: &Pending<W>) -> bool {
         let most = self.config.max_waiting;
         let reserved = if pending.is_step() { 0 } else { most / STEPS_ROOM_PART };
-        self.queued() >= most - reserved && !planted::is(Planted::QueueWithoutBound)
+        planted!(QueueWithoutBound => return false);
+        self.queued() >= most - reserved
     }
 
     /// Takes the requests of the next batch. If all fit, they keep the order of their arrival.

@@ -7,7 +7,7 @@
 use crate::desk::pending::Pending;
 use crate::desk::route::Placement;
 use crate::desk::{ClusterTime, Desk, Records};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{APART_SEATS, MonotonicTime, OrderLine, OrderLines, Refusal, Request, SkuId, Stamp, sale};
 
 /// What the Desk computes on arrival for an order in a sale or a presale, or for seats.
@@ -25,7 +25,8 @@ impl<W> Desk<W> {
     /// Returns `None` unless the request is an order in a sale or a presale, or an order for seats.
     #[inline]
     pub(super) fn in_sale(&mut self, time: ClusterTime, pending: &Pending<W>, records: &impl Records) -> Option<Box<InSale>> {
-        let written = &pending.order().filter(|_| !planted::is(Planted::DeskForgetsSale))?.lines;
+        planted!(DeskForgetsSale => return None);
+        let written = &pending.order()?.lines;
         let mut is_of_sale = false;
         let all = sale::with_implied(written, |sku| {
             let view = &self.sku_cache.load(sku, self.generation, records)?.view;
@@ -100,7 +101,8 @@ impl<W> Pending<W> {
     /// Recomputes the sales above an order's goods before the order is re-evaluated: the goods may have entered or left a sale
     /// meanwhile.
     pub(super) fn follow_moves(&mut self, records: &impl Records) {
-        let Some(order) = self.order().filter(|_| !planted::is(Planted::DeskForgetsSale)) else { return };
+        planted!(DeskForgetsSale => return);
+        let Some(order) = self.order() else { return };
         let all = records.state().with_implied(&order.lines);
         let (implied, scan_words) = (OrderLines::from(&all[order.lines.len()..]), scan_words(&all, &self.submitted.request, records));
         match &mut self.in_sale {

@@ -11,7 +11,7 @@ use crate::desk::pending::Pending;
 use crate::desk::route::Placement;
 use crate::desk::sales::certain_refusal;
 use crate::desk::{Desk, Records};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::{Room, SeatParty};
 use crate::{Inventory, Journey, LogIndex, MonotonicTime, Refusal, SkuId};
 
@@ -23,8 +23,10 @@ pub(super) struct KnownRooms(BTreeMap<(SkuId, Journey), (LogIndex, Room)>);
 impl KnownRooms {
     fn refusal(&mut self, party: &SeatParty, state: &Inventory) -> Option<Refusal> {
         let (key, changed_at) = ((party.map, party.journey), state.sku(party.map)?.changed_at);
+        planted!(KeepFailedSearch if self.0.get(&key).is_some_and(|(_, room)| state.seat_refusal(party, *room).is_some())
+            => let changed_at = self.0[&key].0);
         if let Some(&(read_at, room)) = self.0.get(&key)
-            && (read_at == changed_at || planted::is(Planted::KeepFailedSearch) && state.seat_refusal(party, room).is_some())
+            && read_at == changed_at
         {
             return state.seat_refusal(party, room);
         }
@@ -48,8 +50,9 @@ impl<W> Desk<W> {
         records: &impl Records,
     ) -> Placement {
         let Some((order, first)) = pending.order().and_then(|order| Some((order, order.lines.first()?))) else { return by_lines };
+        planted!(DeskSkipsMap => return by_lines);
         // Leave malformed order lines to `apply`, which alone validates them.
-        if order.lines.iter().any(|line| line.units == 0) || planted::is(Planted::DeskSkipsMap) {
+        if order.lines.iter().any(|line| line.units == 0) {
             return by_lines;
         }
         let state = records.state();

@@ -6,7 +6,7 @@
 
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, Effect, Records, SessionNow};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{Attempt, MonotonicTime, OpenSession, Seq, SessionId, SessionOpened};
 
 /// This node's open session, or the progress of its request for one.
@@ -41,7 +41,8 @@ impl SessionState {
 
     pub(super) fn batch_done(&mut self) {
         if let Some((_, seq)) = &mut self.open {
-            seq.0 += 1 + u64::from(planted::is(Planted::AcceptGap));
+            seq.0 += 1;
+            planted!(AcceptGap => seq.0 += 1);
         }
     }
 
@@ -169,9 +170,7 @@ impl<W> Desk<W> {
         }
         let flying = self.flight.take().map_or_default(|flight| flight.items);
         let mut forming = std::mem::take(&mut self.forming);
-        if planted::is(Planted::ForgetWaitersOfSession) {
-            forming.clear();
-        }
+        planted!(ForgetWaitersOfSession => forming.clear());
         for mut pending in flying.into_iter().chain(forming) {
             if pending.waiter.is_none() {
                 // Nobody waits for a response: this is the Desk's own return of units, or its caller has already got "outcome unknown".

@@ -17,7 +17,7 @@ use crate::desk::flight::Flight;
 use crate::desk::limits::SETTLE_PAUSE;
 use crate::desk::pending::Pending;
 use crate::desk::{Answer, Desk, Effect, Records};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{BatchOutcomes, LogIndex, MonotonicTime, OrderLine, Outcome, Refusal, SkuId, Stamp};
 
 /// An applied batch with requests that still need their responses. Their units are no longer provisional.
@@ -54,9 +54,8 @@ impl<W> Desk<W> {
         self.settled_at = Some(now);
         // Release the provisional units of all requests before re-evaluating any of them.
         for (pending, outcome) in items.iter().zip(&outcomes.outcomes) {
-            if !(planted::is(Planted::KeepProvisional) && matches!(outcome, Outcome::Refused(_))) {
-                self.release_claims(pending);
-            }
+            planted!(KeepProvisional if matches!(outcome, Outcome::Refused(_)) => continue);
+            self.release_claims(pending);
         }
         let (items, outcomes) = (items.into_iter(), Arc::clone(outcomes));
         self.settling = Some(Settling { items, due: now, outcomes, is_cut, answered: 0, forming: self.forming.len() });
@@ -113,8 +112,8 @@ impl<W> Desk<W> {
 
     /// The log index for the responses: that of the entry that decided the batch.
     fn answered_index(&self, batch: &BatchOutcomes) -> LogIndex {
-        let session = self.session().filter(|_| planted::is(Planted::AnswerIndexOfSession));
-        session.map_or(batch.index, |session| LogIndex(session.0))
+        planted!(AnswerIndexOfSession => return self.session().map_or(batch.index, |session| LogIndex(session.0)));
+        batch.index
     }
 
     /// Handles a request whose units `apply` found in other nodes' slices. The request waits for a refill like a new one, unless an

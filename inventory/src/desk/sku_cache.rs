@@ -10,7 +10,7 @@ use crate::desk::Records;
 use crate::desk::limits::{LOW_WATER, POOL_SHARE, REFILL_LASTS};
 use crate::desk::pending::Pending;
 use crate::desk::rate::Rate;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{LogIndex, Mode, MonotonicTime, SkuId, SkuView, Stamp};
 
 /// The value of `CachedSku::generation` that marks a cached view as invalid. No Desk's own counter ever reaches it.
@@ -75,7 +75,8 @@ impl<W> CachedSku<W> {
             Mode::Sliced if !patient => self.view.pool / POOL_SHARE,
             Mode::Sliced | Mode::Pooled => self.view.pool,
         };
-        let most = self.view.slice.saturating_add(pool) + u64::from(planted::is(Planted::AdmitBeyondSlice));
+        let most = self.view.slice.saturating_add(pool);
+        planted!(AdmitBeyondSlice => let most = most + 1);
         most.saturating_sub(self.provisional)
     }
 

@@ -2,7 +2,7 @@
 
 use super::limits::{MAX_EVER, MAX_PRESENT, MAX_VOTERS};
 use super::{Addresses, Admission, MAX_MEMBER_WEIGHT, MemberCommand, MemberRecord, MemberRecords, MemberRefusal, RecordChange, Stay};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{Level, NodeId};
 
 impl MemberRecords {
@@ -247,7 +247,8 @@ impl MemberRecords {
     /// another change can take out.
     fn refuse_second_vote_change(&self, node: NodeId) -> Result<(), MemberRefusal> {
         let is_other = |other: &&MemberRecord| other.node != node && other.stay != Stay::Leaving && !self.has_its_vote(other.node);
-        let changing = self.records.iter().find(is_other).filter(|_| !planted::is(Planted::ChangeTwoVotes));
+        planted!(ChangeTwoVotes => return Ok(()));
+        let changing = self.records.iter().find(is_other);
         changing.map_or(Ok(()), |other| Err(MemberRefusal::VoteChange { node: other.node }))
     }
 

@@ -45,7 +45,7 @@ pub use way_out::*;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{MemberRecord, MonotonicTime, NodeId, SessionId, Standing, Stay};
 
 /// The next step towards the wanted membership.
@@ -142,7 +142,9 @@ impl MembershipReconciler {
     /// Like [`MembershipReconciler::look`] for member records that are not applied yet, to find out whether a change could be completed.
     pub fn plan(&self, now: MonotonicTime, view: &View<'_>) -> MembershipPlan {
         let mut plan = MembershipPlan::default();
-        if view.records.membership().is_joint() && !planted::is(Planted::StayJoint) {
+        let is_joint = view.records.membership().is_joint();
+        planted!(StayJoint => let is_joint = false);
+        if is_joint {
             self.end_joint(view, &mut plan);
             return plan;
         }

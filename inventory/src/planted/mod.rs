@@ -1,11 +1,38 @@
 //! Bugs that tests plant, one at a time, to show that the tests catch them.
 //!
-//! Without the feature `planted-bugs`, `is` is constantly false, and the compiler removes every planted bug. The core runs on its caller's
-//! thread, so its bugs are planted per thread. Other crates get their switch from `planted_switch!`.
+//! Each bug of this crate is a `planted!` statement of its own, which a reader can skip: the code is right without it. Without the feature
+//! `planted-bugs` the compiler removes those statements. The core runs on its caller's thread, so its bugs are planted per thread. Other
+//! crates get their switch from `planted_switch!`.
 
 mod bugs;
 
 pub use bugs::Planted;
+
+/// While one of the named bugs is planted and the condition holds, gives a variable another value, or runs a statement.
+///
+/// ```text
+/// planted!(ApplyTooLate => let is_late = false);
+/// planted!(ReturnSkipsRetired if sku.retired => continue);
+/// ```
+macro_rules! planted {
+    ($($bug:ident)|+ $(if $when:expr)? => let $name:ident = $wrong:expr) => {
+        let $name = if ($($crate::planted::is($crate::planted::Planted::$bug))||+) $(&& $when)? { $wrong } else { $name };
+    };
+    ($bug:ident $(if $when:expr)? => $wrong:expr) => {
+        if $crate::planted::is($crate::planted::Planted::$bug) $(&& $when)? {
+            $wrong;
+        }
+    };
+}
+
+pub(crate) use planted;
+
+/// Rotates `items` by another distance at each call, so that replicas differ as if they iterated a hash map.
+pub(crate) fn shuffle<T>(items: &mut [T]) {
+    if items.len() > 1 {
+        items.rotate_left(switch::order() % items.len());
+    }
+}
 
 /// Defines `plant` and `is` for the enum `Planted` of the calling module.
 ///
@@ -154,7 +181,7 @@ mod switch {
     }
 }
 
-pub(crate) use switch::{is, order, wall};
+pub(crate) use switch::{is, wall};
 #[cfg(feature = "planted-bugs")]
 pub use switch::{plant, plant_everywhere, set_wall};
 

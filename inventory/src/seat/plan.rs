@@ -12,7 +12,7 @@ use siphasher::sip::SipHasher13;
 use thiserror::Error;
 
 use super::{Label, MAX_PLAN_BYTES, MAX_PLAN_SEATS, MAX_ROW_SEATS, PlanId, SEAT_BYTES, Seat, check_seat_name};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{Command, NameError, OperatorCommand, codec};
 
 /// A row of a seat plan: consecutive seats that count as side by side. The serialized layout is frozen: never add a field.
@@ -258,7 +258,8 @@ fn pack(rows: &[Row]) -> (Vec<u32>, Vec<Word>) {
     let (mut firsts, mut words, mut first) = (vec![0], Vec::<Word>::new(), 0_u32);
     for row in rows {
         let seats = u64::MAX >> (MAX_ROW_SEATS - row.seats.len());
-        let joined = if planted::is(Planted::JoinOverAisle) { seats } else { seats >> 1 };
+        let joined = seats >> 1;
+        planted!(JoinOverAisle => let joined = seats);
         match words.last_mut().filter(|word| word.seats.count_zeros() >= seats.count_ones()) {
             Some(word) => {
                 let used = word.seats.count_ones();

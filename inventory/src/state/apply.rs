@@ -6,8 +6,8 @@
 use super::entry::{EntryContext, Touched};
 use super::limits::MAX_SWEPT;
 use super::{Inventory, hooks};
-use crate::planted::{self, Planted};
-use crate::state::tables::sku::Sku;
+use crate::planted::{self, planted};
+use crate::state::ledger::sku::Sku;
 use crate::{
     Applied, BatchApplied, BatchResult, Command, CommandOutcome, Entry, EventKind, Level, LogIndex, Membership, SessionOpened, SkuId,
 };
@@ -87,22 +87,14 @@ impl Inventory {
 
     fn conclude(&mut self, mut cx: EntryContext, outcome: CommandOutcome) -> Applied {
         cx.touched.sort_unstable_by_key(|touched| touched.sku);
-        if planted::is(Planted::HashOrder) && cx.touched.len() > 1 {
-            let by = planted::order() % cx.touched.len();
-            cx.touched.rotate_left(by);
-        }
+        planted!(HashOrder => planted::shuffle(&mut cx.touched));
         let touched = std::mem::take(&mut cx.touched);
         for Touched { sku: id, available_before } in &touched {
             let Some(sku) = self.skus.record(*id) else { continue };
             assert!(sku.is_conserved(), "conservation of SKU {id} is broken at {}: {sku:?}", cx.index);
-            let is_planted = [Planted::ReturnSkipsSale, Planted::MoveSoldGoods, Planted::ReturnImpliedLine, Planted::ReturnSkipsRetired]
-                .into_iter()
-                .any(planted::is);
-            assert!(
-                self.adds_up(sku) || is_planted,
-                "conservation of sale {id} is broken at {}: its goods do not add up to {sku:?}",
-                cx.index
-            );
+            let adds_up = self.adds_up(sku);
+            planted!(ReturnSkipsSale | MoveSoldGoods | ReturnImpliedLine | ReturnSkipsRetired => let adds_up = true);
+            assert!(adds_up, "conservation of sale {id} is broken at {}: its goods do not add up to {sku:?}", cx.index);
             assert!(
                 hooks::is_conserved(self, sku),
                 "conservation of the seats of SKU {id} is broken at {}: they differ from {sku:?}",

@@ -65,8 +65,11 @@ impl Inventory {
     /// Hash of the digest so far and of the whole state.
     fn state_hash(&self, touched: &[SkuId]) -> u128 {
         let mut hash = Keyed::new(self.secret(), Domain::State);
-        hash.u128(self.digest).u128(self.keys.sum()).u128(self.orders_sum()).u128(self.held.sum());
-        hash.u128(self.buyers.sum()).u128(self.adjustments.sum()).u64(self.keyless).u64(self.buyer_cursor as u64);
+        hash.u128(self.digest).u128(self.ledger.keys().sum()).u128(self.orders_sum()).u128(self.ledger.held().sum());
+        hash.u128(self.ledger.buyers().sum())
+            .u128(self.adjustments.sum())
+            .u64(self.ledger.keyless())
+            .u64(self.ledger.buyer_cursor() as u64);
         self.sessions.hash_into(&mut hash);
         hash.u64(self.members.len() as u64);
         for member in self.members.iter() {
@@ -76,7 +79,7 @@ impl Inventory {
         if self.level >= Level::LEVEL_IS_STORED {
             hash.u64(self.level.0.into());
             self.timeline.hash_into(&mut hash);
-            hash.u128(self.parts.sum());
+            hash.u128(self.ledger.parts().sum());
         }
         if self.level >= Level::MEMBER_RECORDS {
             hash.bytes(&codec::encode(&*self.member_records));

@@ -2,7 +2,7 @@
 
 use super::Sku;
 use super::prefetch::prefetch_ahead;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{Event, EventKind, LogIndex, MAX_CHANGES, OrderOption, OrderOptions, OrderRef, Seats, SkuId, Stamp};
 
 /// Collects the events and the changed (*touched*) SKUs while an entry is applied.
@@ -46,7 +46,8 @@ impl EntryContext {
     /// entry now has more than `MAX_CHANGES` of them. No Desk proposes such a batch.
     pub(super) fn has_room_for_change(&mut self) -> bool {
         self.changes += 1;
-        self.changes <= MAX_CHANGES || planted::is(Planted::EventsUnbounded)
+        planted!(EventsUnbounded => return true);
+        self.changes <= MAX_CHANGES
     }
 
     /// The position that the next event will have among the events of this entry.
@@ -60,9 +61,7 @@ impl EntryContext {
 
     #[inline]
     pub(super) fn record(&mut self, kind: EventKind) {
-        if matches!(kind, EventKind::Acted(_)) && planted::is(Planted::ForgetActs) && self.index.0.is_multiple_of(3) {
-            return;
-        }
+        planted!(ForgetActs if matches!(kind, EventKind::Acted(_)) && self.index.0.is_multiple_of(3) => return);
         let position = self.next_position();
         if let Some(last) = self.events.last() {
             prefetch_ahead(&last.position, size_of::<Event>());

@@ -85,7 +85,7 @@ impl Fill {
 impl Inventory {
     /// Returns the usage of every bounded table. Iterates over all waiting lines.
     pub fn fills(&self) -> Fills {
-        let (more, parts) = (self.more_params, self.parts.len() as u64);
+        let (more, parts) = (self.more_params, self.ledger.parts().len() as u64);
         Fills {
             orders: self.fill_of_orders(),
             skus: Fill { used: self.skus.numbers().into(), limit: self.params().max_skus.into() },
@@ -109,7 +109,7 @@ impl Inventory {
 
     #[inline]
     pub(super) fn fill_of_orders(&self) -> Fill {
-        Fill { used: self.keys.len() as u64 + self.keyless, limit: self.params().max_orders }
+        Fill { used: self.ledger.keys().len() as u64 + self.ledger.keyless(), limit: self.params().max_orders }
     }
 
     pub(super) fn fill_of_adjustments(&self) -> Fill {
@@ -122,13 +122,13 @@ impl Inventory {
         let (plans, maps) = self.maps.counts();
         Gauges {
             skus: self.skus.len() as u64,
-            keys: self.keys.len() as u64,
-            orders: self.orders.len() as u64,
-            held_orders: self.held.len() as u64,
-            keyless_orders: self.keyless,
-            buyers: self.buyers.len() as u64,
+            keys: self.ledger.keys().len() as u64,
+            orders: self.ledger.orders().len() as u64,
+            held_orders: self.ledger.held().len() as u64,
+            keyless_orders: self.ledger.keyless(),
+            buyers: self.ledger.buyers().len() as u64,
             adjustments: self.adjustments.len() as u64,
-            part_keys: self.parts.len() as u64,
+            part_keys: self.ledger.parts().len() as u64,
             open_sessions: self.sessions.iter().filter(|session| session.open).count() as u64,
             lines: self.lines.len() as u64,
             places: self.lines.places(),

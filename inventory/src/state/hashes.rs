@@ -2,7 +2,7 @@
 
 use super::hashing::{Domain, Keyed};
 use crate::order::units_of;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{
     BuyerHash, Fingerprint, KeyHash, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, PlaceRef, Receipt, RefundId, Secret, codec,
 };
@@ -49,7 +49,10 @@ impl Hashes {
                 | OrderOption::CartBegan(_)
                 | OrderOption::Audited(_)
                 | OrderOption::Entered(_) => &mut hash,
-                OrderOption::Former(_) if !planted::is(Planted::HashReadAt) => &mut hash,
+                OrderOption::Former(_) => {
+                    planted!(HashReadAt => _ = hash.u64(0).bytes(&codec::encode(option)));
+                    &mut hash
+                }
                 later => hash.u64(0).bytes(&codec::encode(later)),
             };
         }

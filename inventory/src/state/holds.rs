@@ -38,7 +38,7 @@ impl Inventory {
     pub fn live_holds<'a>(&'a self, orders: &'a [OrderRef]) -> impl Iterator<Item = Option<LiveHold<'a>>> {
         orders.chunks(STEPS_AHEAD).flat_map(move |orders| {
             let packed: SmallVec<Packed, STEPS_AHEAD> = orders.iter().copied().filter_map(Packed::try_new).collect();
-            let holds: SmallVec<&Hold, STEPS_AHEAD> = self.held.fetch(&packed).map(|rest| &rest[0].1).collect();
+            let holds: SmallVec<&Hold, STEPS_AHEAD> = self.ledger.held().fetch(&packed).map(|rest| &rest[0].1).collect();
             HeldOrder::prefetch(&holds);
             orders.iter().map(move |order| self.live_hold(Packed::try_new(*order)?))
         })
@@ -47,14 +47,14 @@ impl Inventory {
     /// The held orders after `after`, oldest first, each with its handle if it lacks its notes.
     pub fn holds_after(&self, after: Option<OrderRef>) -> impl Iterator<Item = (OrderRef, Option<MissingNotes>)> {
         let from = after.and_then(Packed::try_new).map_or(0, |after| after.0 + 1);
-        self.held.records_from(Packed(from)).map(|(at, hold)| (at.order(), MissingNotes::check(hold).err()))
+        self.ledger.held().records_from(Packed(from)).map(|(at, hold)| (at.order(), MissingNotes::check(hold).err()))
     }
 
     fn live_hold(&self, at: Packed) -> Option<LiveHold<'_>> {
-        let hold: &Hold = self.held.get(at)?;
+        let hold: &Hold = self.ledger.held().get(at)?;
         let status =
             Some(self.status_of_hold(hold)).filter(|status| matches!(status, Status::Held { until, .. } if *until > self.clock))?;
-        let seats = self.held_seats.get(at).map_or(&[][..], |seats| seats);
+        let seats = self.ledger.held_seats().get(at).map_or(&[][..], |seats| seats);
         Some(LiveHold { order: &hold.order, status, seats, notes: MissingNotes::check(hold) })
     }
 

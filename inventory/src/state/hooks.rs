@@ -8,9 +8,9 @@ use std::borrow::Cow;
 
 use super::entry::EntryContext;
 use super::holds::Deadline;
+use super::ledger::sku::Use;
 use super::selling::Reason;
 use super::tables::records::{HeldOrder, Phase};
-use super::tables::sku::Use;
 use super::{Inventory, Sku};
 use crate::{Author, Command, NodeId, OrderLine, OrderOptions, OrderRef, Refusal, Seated, Seats, SkuId, Stamp};
 

@@ -18,12 +18,11 @@
 //! | module | holds |
 //! |---|---|
 //! | `apply`, `entry` | what every entry does: clock, sweep, command, notices, digest |
-//! | `requests` | one file for each request of a batch |
+//! | `ledger` | unit counts and orders, and all code that can change them: the requests of a batch, and the sweep |
 //! | `selling` | whether goods sell, and which reason stops which caller |
-//! | `sweep` | expiry of holds, keys and other records |
 //! | `hooks` | all that the core asks of the features, and tells them |
 //! | `sales` | SKUs above others, and presales |
-//! | `holds`, `payments`, `read` | read access; where an order's payment is kept |
+//! | `holds`, `read` | read access |
 //! | `tables`, `prefetch` | the records, and the collections that hold them; fetching their memory early |
 //! | `hashes`, `batch_hashes`, `hashing`, `sip` | keyed hashes |
 //!
@@ -36,7 +35,8 @@
 //! | `restore` | the first state of a cluster that is made from a backup |
 //! | `fills`, `offer` | how full the tables are; what a buyer can get of a SKU |
 //!
-//! `tests/tidy/src/state_core.rs` lists the files that may name a feature, and fails if any other does.
+//! The compiler keeps features and commands from writing what the ledger owns. `tests/tidy/src/state_core.rs` guards the other direction:
+//! it lists the files that may name a feature, and fails if any other does.
 
 mod apply;
 mod batch_hashes;
@@ -49,18 +49,16 @@ mod hashes;
 mod hashing;
 mod holds;
 mod hooks;
+mod ledger;
 mod limits;
 mod offer;
-mod payments;
 mod prefetch;
 mod read;
-mod requests;
 mod restore;
 mod sales;
 mod selling;
 mod sip;
 mod snapshot;
-mod sweep;
 mod tables;
 
 use std::sync::Arc;
@@ -70,6 +68,7 @@ pub(crate) use features::seats::{Room, SeatParty};
 pub use fills::{Fill, Fills, Gauges};
 pub use hashes::{Hashes, reference_hash};
 pub use holds::LiveHold;
+pub use ledger::sku::{Sku, Slice, UnitCounts};
 pub use limits::MAX_PARTS_OF_BUYER;
 pub use offer::StoppedGoods;
 pub use read::OrderNow;
@@ -80,24 +79,22 @@ pub use snapshot::writer::SnapshotChunks;
 pub use tables::erased::ErasedOrders;
 pub use tables::records::{HoldNotes, MissingNotes};
 pub use tables::session::Session;
-pub use tables::sku::{Sku, Slice};
 
 use crate::{
-    AcceptedGaps, BuyerHash, Epoch, Fingerprint, HistoryBegin, KeyHash, Level, LogIndex, MemberRecords, Monitor, MoreParams, NodeId,
-    Params, Policy, Seats, Secret, Stamp,
+    AcceptedGaps, Epoch, HistoryBegin, KeyHash, Level, LogIndex, MemberRecords, Monitor, MoreParams, NodeId, Params, Policy, Secret, Stamp,
 };
 use features::imports::Imports;
 use features::lines::LineTable;
 use features::pauses::Pauses;
 use features::remedies::Remedies;
 use features::seats::Maps;
-use limits::{HOLD_GRANULE, KEEP_GRANULE};
+use ledger::Ledger;
+use limits::KEEP_GRANULE;
 use sales::Sales;
 use snapshot::singles::Latest;
 use tables::deadlines::Deadlines;
 use tables::gradual_map::GradualMap;
-use tables::pages::{Packed, Pages};
-use tables::records::{Adjustment, Buyer, Hold, KeyEntry, Marks, OrderRecord, PartEntry};
+use tables::records::Adjustment;
 use tables::session::Sessions;
 use tables::sku_table::SkuTable;
 use tables::slots::Slots;
@@ -122,26 +119,9 @@ pub struct Inventory {
     members: Arc<[NodeId]>,
     sessions: Sessions,
     skus: SkuTable,
-    keys: GradualMap<KeyHash, KeyEntry>,
-    orders: Pages<OrderRecord>,
-    held: Pages<Hold>,
-    /// The seats of each held order that has any. For all other orders the state keeps only a fingerprint of the seats.
-    held_seats: Pages<Seats>,
-    /// The payments from before [`Level::PAYMENT_IN_RECORD`]. Empty below [`Level::PAYMENT_IDS`].
-    payments: Pages<Fingerprint>,
-    buyers: GradualMap<BuyerHash, Buyer>,
+    ledger: Ledger,
     adjustments: GradualMap<KeyHash, Adjustment>,
-    /// Idempotency keys of partial returns. Empty below [`Level::PARTIAL_RETURNS`].
-    parts: GradualMap<KeyHash, PartEntry>,
-    hold_deadlines: Deadlines<Packed>,
-    key_deadlines: Deadlines<KeyHash>,
-    order_deadlines: Deadlines<Packed>,
     adjustment_deadlines: Deadlines<KeyHash>,
-    part_deadlines: Deadlines<KeyHash>,
-    /// Number of remembered orders whose idempotency key is forgotten. They count towards the limit on remembered orders.
-    keyless: u64,
-    /// The shard of the hash map `buyers` in which the next tick looks for buyers to forget.
-    buyer_cursor: usize,
     level: Level,
     /// Maps cluster time to log indexes. Empty below [`Level::FORGETS_QUIET_BUYERS`].
     timeline: Timeline,
@@ -158,13 +138,6 @@ pub struct Inventory {
     slots: Slots,
     erased: ErasedOrders,
     latest: Latest,
-    /// For each erased order, the hash of its buyer's name, so that a cancel can still lower the units counted towards that buyer's limits.
-    /// Empty below [`Level::ERASED_ORDERS_STAY`].
-    erased_buyers: Pages<BuyerHash>,
-    /// For each held or expired order that named a presale, the hash of the presale's name. See [`Level::HOLDS_KEEP_PRESALE`].
-    presales: Pages<Fingerprint>,
-    /// Empty below [`Level::RESEATING`].
-    marks: Pages<Marks>,
     /// The last entry before [`Level::REFUND_RECORDS`]. None below that level.
     refunds_begin: Option<LogIndex>,
     /// Parameters that were added after the first release. They have their defaults below [`Level::MORE_PARAMS`].
@@ -206,21 +179,9 @@ impl Inventory {
             members: Arc::new([]),
             sessions: Sessions::default(),
             skus: SkuTable::new(secret),
-            keys: GradualMap::new(secret),
-            orders: Pages::new(secret),
-            held: Pages::new(secret),
-            held_seats: Pages::new(secret),
-            payments: Pages::new(secret),
-            buyers: GradualMap::new(secret),
+            ledger: Ledger::new(secret),
             adjustments: GradualMap::new(secret),
-            parts: GradualMap::new(secret),
-            hold_deadlines: Deadlines::new(HOLD_GRANULE),
-            key_deadlines: Deadlines::new(KEEP_GRANULE),
-            order_deadlines: Deadlines::new(KEEP_GRANULE),
             adjustment_deadlines: Deadlines::new(KEEP_GRANULE),
-            part_deadlines: Deadlines::new(KEEP_GRANULE),
-            keyless: 0,
-            buyer_cursor: 0,
             level: Level::L0_FIRST_RELEASE,
             timeline: Timeline::default(),
             member_records: Arc::default(),
@@ -232,9 +193,6 @@ impl Inventory {
             erased: ErasedOrders::default(),
             latest: Latest::default(),
             maps: Maps::default(),
-            erased_buyers: Pages::new(secret),
-            presales: Pages::new(secret),
-            marks: Pages::new(secret),
             refunds_begin: None,
             more_params: MoreParams::default(),
             history_begin: None,

@@ -163,7 +163,7 @@ impl Inventory {
 
     /// Looks up the order that was created with this idempotency key, and the fingerprint of its request.
     pub fn find_key(&self, key: KeyHash) -> Option<KeyRecord> {
-        self.keys.get(key).map(|entry| KeyRecord { order: entry.order.order(), fingerprint: entry.fingerprint })
+        self.ledger.keys().get(key).map(|entry| KeyRecord { order: entry.order.order(), fingerprint: entry.fingerprint })
     }
 
     /// The order that was created with this idempotency key. Used to answer a request that was refused for reusing the key.
@@ -173,7 +173,7 @@ impl Inventory {
 
     /// Looks up a partial return by its idempotency key. The record names the order whose units were returned.
     pub fn find_part_key(&self, key: KeyHash) -> Option<KeyRecord> {
-        self.parts.get(key).map(|entry| KeyRecord { order: entry.order.order(), fingerprint: entry.fingerprint })
+        self.ledger.parts().get(key).map(|entry| KeyRecord { order: entry.order.order(), fingerprint: entry.fingerprint })
     }
 
     /// How long an order with these lines is held if it requests no hold time. Zero means that it is confirmed at once.
@@ -187,7 +187,8 @@ impl Inventory {
     /// None if the state has forgotten the order. Also None if `order` is an erased copy from a peer, and this node has not applied the
     /// erasure yet.
     pub fn is_current(&self, order: &Order, seats: &[Seated]) -> Option<bool> {
-        let record = self.orders.get(Packed::try_new(order.at)?).filter(|_| !order.is_erased() || self.erased.contains(order.at))?;
+        let record =
+            self.ledger.orders().get(Packed::try_new(order.at)?).filter(|_| !order.is_erased() || self.erased.contains(order.at))?;
         Some(order_fingerprint(self.secret(), order, seats) == record.content)
     }
 
@@ -198,7 +199,7 @@ impl Inventory {
 
     /// Whether the state remembers that this order was replaced. The id of the replacement is only in the order log.
     pub fn is_replaced(&self, order: OrderRef) -> bool {
-        Packed::try_new(order).and_then(|at| self.orders.get(at)).is_some_and(|record| record.replaced)
+        Packed::try_new(order).and_then(|at| self.ledger.orders().get(at)).is_some_and(|record| record.replaced)
     }
 
     /// Whether `id` is the payment of the order. None if the state remembers no payment of it.
@@ -208,20 +209,20 @@ impl Inventory {
 
     fn payment_of(&self, order: OrderRef) -> Option<Fingerprint> {
         let at = Packed::try_new(order)?;
-        self.kept_payment(at, self.orders.get(at).filter(|record| record.phase != Phase::Expired)?)
+        self.kept_payment(at, self.ledger.orders().get(at).filter(|record| record.phase != Phase::Expired)?)
     }
 
     /// An order's current status. None if it never existed, or is forgotten; then the order log has its last status.
     pub fn order(&self, order: OrderRef) -> Option<OrderNow<'_>> {
         let at = Packed::try_new(order)?;
-        let record = self.orders.get(at)?;
+        let record = self.ledger.orders().get(at)?;
         let Some(status) = record.status() else {
-            let held = self.held.get(at)?;
+            let held = self.ledger.held().get(at)?;
             let now = match self.status_of_hold(held) {
                 Status::Held { until, .. } if until <= self.clock => StatusAt { status: Status::Expired, since: until },
                 status => StatusAt { status, since: record.since },
             };
-            let seats = self.held_seats.get(at).map_or(&[][..], |seats| seats);
+            let seats = self.ledger.held_seats().get(at).map_or(&[][..], |seats| seats);
             return Some(OrderNow { status: now, content: Some(&held.order), seats, notes: held.notes.get() });
         };
         Some(OrderNow { status: StatusAt { status, since: record.since }, content: None, seats: &[], notes: None })
@@ -229,18 +230,18 @@ impl Inventory {
 
     /// The ids of all remembered orders, whether held or finished, oldest first.
     pub fn orders(&self) -> impl Iterator<Item = OrderRef> {
-        let pages = self.orders.page_keys().filter_map(|first| self.orders.page(first));
+        let pages = self.ledger.orders().page_keys().filter_map(|first| self.ledger.orders().page(first));
         pages.flat_map(|page| page.iter().map(|(at, _)| at.order()))
     }
 
     /// The buyer's latest order. [`Order::previous`] leads to the earlier ones.
     pub fn buyer_latest(&self, buyer: &str) -> Option<OrderRef> {
-        self.buyers.get(self.buyer_hash(buyer)).map(|record| record.latest.order())
+        self.ledger.buyers().get(self.buyer_hash(buyer)).map(|record| record.latest.order())
     }
 
     /// Units of a SKU that a buyer has, held and confirmed.
     pub fn buyer_units(&self, buyer: BuyerHash, sku: SkuId) -> u32 {
-        self.buyers.get(buyer).map_or(0, |record| record.units(sku))
+        self.ledger.buyers().get(buyer).map_or(0, |record| record.units(sku))
     }
 
     /// Checks that one more order would exceed neither the buyer's limit nor the cluster's limit on remembered orders.
@@ -249,22 +250,27 @@ impl Inventory {
     ///
     /// [`Refusal::Capacity`] if either limit is reached.
     pub fn has_room(&self, buyer: Option<BuyerHash>) -> Result<(), Refusal> {
-        self.validate_capacity(buyer.and_then(|buyer| self.buyers.get(buyer)))
+        self.validate_capacity(buyer.and_then(|buyer| self.ledger.buyers().get(buyer)))
     }
 
     /// An upper bound on how long the oldest hold that still awaits expiry has been past its deadline. Zero while expiry keeps up.
     pub fn expiry_lag(&self) -> Millis {
-        self.hold_deadlines.lag(self.clock)
+        self.ledger.hold_deadlines().lag(self.clock)
     }
 
     /// The earliest cluster time at which an entry would expire a hold, close the draw of a waiting line, or serve a place.
     pub fn next_deadline(&self) -> Option<Stamp> {
-        self.hold_deadlines.next().into_iter().chain(hooks::next_work(self)).min()
+        self.ledger.hold_deadlines().next().into_iter().chain(hooks::next_work(self)).min()
     }
 
     /// The earliest cluster time at which an entry would forget an idempotency key, an order or an adjustment.
     pub fn next_forgetting(&self) -> Option<Stamp> {
-        let firsts = [self.key_deadlines.next(), self.order_deadlines.next(), self.adjustment_deadlines.next(), self.part_deadlines.next()];
+        let firsts = [
+            self.ledger.key_deadlines().next(),
+            self.ledger.order_deadlines().next(),
+            self.adjustment_deadlines.next(),
+            self.ledger.part_deadlines().next(),
+        ];
         firsts.into_iter().flatten().min()
     }
 }

@@ -6,11 +6,8 @@
 use std::sync::Arc;
 
 use super::Inventory;
-use super::limits::HOLD_GRANULE;
-use super::tables::deadlines::Deadlines;
-use super::tables::records::Hold;
 use super::tables::session::Sessions;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{Applied, Entry, FirstMember, Level, LogIndex, MemberRecords, Membership, Millis, NodeId, Policy, SkuId};
 
 impl Inventory {
@@ -21,20 +18,12 @@ impl Inventory {
     /// is part of the hash by which the state verifies the order.
     pub fn set_time_back(&mut self, by: Millis) {
         self.clock = self.clock.before(by);
-        self.orders.update_all(|_, record| record.set_back(by));
-        self.hold_deadlines = Deadlines::new(HOLD_GRANULE);
-        self.held.update_all(|at, held| {
-            Hold::make_mut(held).until = held.until.before(by);
-            self.hold_deadlines.push(held.until, at);
-        });
+        self.ledger.set_back(by);
         let adjusted: Vec<_> = (0..self.adjustments.pages()).flat_map(|page| self.adjustments.page(page)).map(|(key, _)| *key).collect();
         for key in adjusted {
             self.adjustments.update(key, |adjustment| adjustment.made = adjustment.made.before(by));
         }
-        self.key_deadlines.set_back(by);
-        self.order_deadlines.set_back(by);
         self.adjustment_deadlines.set_back(by);
-        self.part_deadlines.set_back(by);
         self.timeline.set_back(by);
         for entry in [&mut self.latest.erasure, &mut self.latest.backup].into_iter().flatten() {
             entry.stamp = entry.stamp.before(by);
@@ -96,9 +85,9 @@ impl Inventory {
         if self.level >= Level::RESTORES_ARE_RECORDED {
             self.latest.backup = None;
         }
-        if !planted::is(Planted::RestoreIsOutage) {
-            self.excuse_gaps_until(self.clock);
-        }
+        let excused_until = self.clock;
+        planted!(RestoreIsOutage => let excused_until = crate::Stamp(0));
+        self.excuse_gaps_until(excused_until);
         self.forget_outage_report();
         self.stop_lines();
         self.stop_maps();

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::MAX_ERASED_AT_ONCE;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{BuyerHash, Fingerprint, OrderRef, PlaceRef};
 
 /// The orders and places from which a buyer is erased. The serialized layout is frozen: never add a field.
@@ -47,9 +47,7 @@ impl Erasure {
     pub fn pieces(mut self) -> Vec<Self> {
         self.places.sort_unstable();
         self.orders.sort_unstable();
-        if planted::is(Planted::EraseNewestFirst) {
-            self.orders.reverse();
-        }
+        planted!(EraseNewestFirst => self.orders.reverse());
         let (mut places, mut orders) = (self.places.into_iter(), self.orders.into_iter());
         let next = || {
             let places: Vec<_> = places.by_ref().take(MAX_ERASED_AT_ONCE).collect();

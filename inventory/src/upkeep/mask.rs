@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{BuyerHash, BuyerName, Doubt, ErasedOrders, EventKind, KeyHash, Order, OrderOption, RefundDue};
 
 /// Removes the personal data of erased orders from an event. Returns true if the event changed.
@@ -13,9 +13,9 @@ pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
     if erased.is_empty() {
         return false;
     }
+    planted!(MaskOnlyAccepted if !matches!(kind, EventKind::Accepted { .. }) => return false);
     match kind {
         EventKind::Accepted { order, status: _ } => mask_order(order, erased),
-        _ if planted::is(Planted::MaskOnlyAccepted) => false,
         EventKind::Changed { content, order: _, status: _ } | EventKind::Reduced { content, order: _, returned: _, left: _, status: _ } => {
             content.as_mut().is_some_and(|order| needs_mask(order, erased) && mask_order(Arc::make_mut(order), erased))
         }

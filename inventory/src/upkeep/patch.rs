@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::UpkeepRefusal;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{Millis, Params};
 
 /// Changes of [`Params`]. `None` keeps a value. The serialized layout is frozen: never add a field.
@@ -40,7 +40,9 @@ impl Params {
             max_hold_ttl: max_hold_ttl.unwrap_or(self.max_hold_ttl),
             ..*self
         };
-        if params.max_hold_ttl < self.max_hold_ttl && !planted::is(Planted::LowerLongestHold) {
+        let is_lowered = params.max_hold_ttl < self.max_hold_ttl;
+        planted!(LowerLongestHold => let is_lowered = false);
+        if is_lowered {
             return Err(UpkeepRefusal::HoldLowered { now: self.max_hold_ttl });
         }
         params.check_changeable().map_err(UpkeepRefusal::Param)?;

@@ -1,5 +1,5 @@
 //! The core of the replicated state does not know its features: it names neither their state nor their functions, and reaches them only
-//! through a short file of hooks.
+//! through a short file of hooks. The compiler guards the other direction: a feature cannot write what `state/ledger` owns.
 //!
 //! The check reads text. It does not follow a call from the core into one of the few files that may name a feature.
 
@@ -19,7 +19,7 @@ const NOT_CORE: [&str; 17] = [
     "features/",
     "hooks.rs",
     // The dispatchers.
-    "requests/mod.rs",
+    "ledger/requests/mod.rs",
     "commands/mod.rs",
     // These concern the whole state.
     "mod.rs",
@@ -48,6 +48,23 @@ fn the_hooks_are_few() {
     let pages = pages_ending(".rs");
     let hooks = pages.iter().find(|page| page.path == HOOKS).expect("the hooks have moved");
     assert!(functions(hooks).count() <= MOST_HOOKS);
+}
+
+#[test]
+fn a_planted_bug_is_a_statement_of_its_own() {
+    let pages = pages_ending(".rs");
+    let hidden = pages.iter().filter(|page| page.path.starts_with(STATE)).flat_map(|page| {
+        product_lines(page)
+            .filter(|(_, line)| hides_a_switch(line))
+            .map(|(number, _)| format!("{}:{number}: begin a line with `planted!`", page.path))
+    });
+    none(&hidden.collect::<Vec<_>>());
+    assert!(hides_a_switch("if is_late && !planted::is(Planted::ApplyTooLate) {"));
+    assert!(hides_a_switch("Phase::Held => planted!(CancelTwice => return),"));
+}
+
+fn hides_a_switch(line: &str) -> bool {
+    line.contains("Planted::") || line.contains("planted!") && !line.trim_start().starts_with("planted!")
 }
 
 fn breaches(pages: &[Page]) -> Vec<String> {
@@ -119,7 +136,7 @@ fn words(code: &str) -> impl Iterator<Item = &str> {
 fn a_core_file_that_names_a_feature_is_found() {
     let mut pages = pages_ending(".rs");
     let mut found = |code: &str| {
-        pages.push(Page { path: format!("{STATE}requests/new.rs"), text: format!("impl Inventory {{\n{code}") });
+        pages.push(Page { path: format!("{STATE}ledger/requests/new.rs"), text: format!("impl Inventory {{\n{code}") });
         let found = breaches(&pages).len();
         pages.pop();
         found

@@ -8,7 +8,7 @@ use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::MAX_TEXT_CHARS;
 use crate::state::tables::records::Adjustment;
-use crate::{AdjustStock, EventKind, Fingerprint, KeyHash, MapRefusal, SkuDone, SkuId, SkuRefusal, Stamp};
+use crate::{AdjustStock, Fingerprint, KeyHash, MapRefusal, SkuDone, SkuId, SkuRefusal, Stamp};
 
 /// The fields common to all changes of stock, such as adjusting it or blocking seats.
 pub(in crate::state) struct Change<'a> {
@@ -70,17 +70,6 @@ impl Inventory {
         self.adjustments.insert(key, record);
         self.adjustment_deadlines.push(record.kept_until(self.params().idempotency_ttl), key);
         self.move_stock(cx, change.sku, delta, change.reason, change.reference);
-    }
-
-    /// Changes pool and stock by a validated `delta`, and records the event.
-    pub(in crate::state) fn move_stock(&mut self, cx: &mut EntryContext, id: SkuId, delta: i64, reason: &str, reference: Option<&str>) {
-        let stock = self.touch(cx, id, |sku| {
-            sku.pool = sku.pool.saturating_add_signed(delta);
-            sku.stock = sku.stock.saturating_add_signed(delta);
-            sku.stock
-        });
-        let (reason, reference) = (reason.into(), reference.map(Into::into));
-        cx.record(EventKind::Adjusted { sku: id, delta, stock: stock.unwrap_or(0), reason, reference });
     }
 
     fn adjustment_key(&self, key: &str) -> KeyHash {

@@ -5,8 +5,6 @@
 //! whereas a log entry needs none. This design has two costs: a paused node's units cannot be sold until it is reclaimed after 2 s, and
 //! every response waits until the node has applied the request's entry.
 
-use std::sync::Arc;
-
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{CommandOutcome, SessionId};
@@ -25,9 +23,6 @@ impl Inventory {
     pub(in crate::state) fn shut(&mut self, cx: &mut EntryContext, id: SessionId) {
         let Some(session) = self.sessions.get_mut(id) else { return };
         session.open = false;
-        let skus = Arc::unwrap_or_clone(std::mem::take(&mut session.skus));
-        for sku in skus {
-            self.touch(cx, sku, |sku| sku.give_back(id, u64::MAX));
-        }
+        self.pool_slices_of(cx, id);
     }
 }

@@ -1,15 +1,11 @@
 //! `CreateSku`: puts a SKU on sale, with all stock in the pool. A SKU starts pooled if it has little stock, is a sale, belongs to a sale,
 //! or has a seating plan.
 
-use std::sync::Arc;
-
-use smallvec::SmallVec;
-
 use super::patch_sku::{patched, settings_in_bounds};
 use crate::state::entry::{EntryContext, Touched};
 use crate::state::features::seats::Map;
 use crate::state::{Inventory, Sku};
-use crate::{CreateSku, LateConfirm, LogIndex, Mode, Settings, SkuDone, SkuId, SkuOptions, SkuRefusal, Version};
+use crate::{CreateSku, LateConfirm, LogIndex, Mode, Settings, SkuDone, SkuId, SkuOptions, SkuRefusal};
 
 impl Inventory {
     pub(in crate::state) fn create_sku(
@@ -57,26 +53,7 @@ impl Inventory {
             self.validate_new_map(create.stock, &settings.options)?.map_or((None, create.stock), |(map, stock)| (Some(map), stock));
         let is_of_sale = settings.options.is_sale() || settings.options.sale().is_some();
         let few = params.pooled_below_per_node.saturating_mul(self.sellers().len().max(1) as u64);
-        let sku = Sku {
-            id: SkuId(id),
-            name: Arc::new(create.name.clone()),
-            settings: Arc::new(settings),
-            version: Version(1),
-            mode: if stock < few || is_of_sale || map.is_some() { Mode::Pooled } else { Mode::Sliced },
-            stopped: None,
-            halt: None,
-            stock,
-            pool: stock,
-            held: 0,
-            confirmed: 0,
-            slices: SmallVec::new(),
-            changed_at: index,
-            removed: false,
-            retired: false,
-            is_short: false,
-            waiting: None,
-            sliced: 0,
-        };
-        Ok((sku, map))
+        let mode = if stock < few || is_of_sale || map.is_some() { Mode::Pooled } else { Mode::Sliced };
+        Ok((Sku::new(SkuId(id), create.name.clone(), settings, mode, stock, index), map))
     }
 }

@@ -10,7 +10,6 @@
 
 use std::collections::BTreeSet;
 
-use crate::planted::{self, Planted};
 use crate::state::entry::EntryContext;
 use crate::state::hashing::order_fingerprint;
 use crate::state::tables::pages::Packed;
@@ -65,7 +64,7 @@ impl Inventory {
         }
         let mut contents = Vec::new();
         for &order in &erasure.orders {
-            let Some(record) = Packed::try_new(order).and_then(|at| self.orders.get(at)) else { continue };
+            let Some(record) = Packed::try_new(order).and_then(|at| self.ledger.orders().get(at)) else { continue };
             let current = read(order)?.filter(|(content, seats)| self.is_current(content, seats) == Some(true));
             let masked = current
                 .map_or(0, |(content, seats)| order_fingerprint(self.secret(), &Order { buyer: BuyerName::default(), ..content }, &seats));
@@ -88,21 +87,15 @@ impl Inventory {
         let BuyerErasure { erasure, buyer, contents } = command;
         let decision = self.decide_piece(erasure)?;
         let mut masked = Vec::new();
-        for (at, record) in decision.orders.iter().filter_map(|at| Some((*at, self.orders.get(*at)?))) {
+        for (at, record) in decision.orders.iter().filter_map(|at| Some((*at, self.ledger.orders().get(*at)?))) {
             let content = contents.iter().find(|content| content.order == at.order() && content.named.0 == record.content);
             masked.push((at, content.ok_or(UpkeepRefusal::OrderChanged)?.masked));
         }
         // Validation is done: change the state.
         for (at, content) in masked {
-            self.orders.update(at, |record| record.content = content.0);
-            if planted::is(Planted::EraseForgetsPayment) {
-                self.payments.remove(at);
-                self.orders.update(at, |record| record.payment = None);
-            }
+            self.mask_order(at, content);
         }
-        if self.has_counts(*buyer) && !planted::is(Planted::ErasedStaysCounted) {
-            decision.orders.iter().for_each(|at| self.erased_buyers.insert(*at, *buyer));
-        }
+        decision.orders.iter().for_each(|at| self.keep_erased_buyer(*at, *buyer));
         Ok(self.erase(cx, decision))
     }
 
@@ -145,7 +138,7 @@ impl Inventory {
         let new = erasure.orders.iter().filter(|order| !self.erased.contains(**order));
         let orders: BTreeSet<Packed> = new.map(packed).collect::<Option<_>>().ok_or(UpkeepRefusal::OutOfBounds)?;
         let places = self.places_to_erase(&erasure.places);
-        let keyed = orders.iter().find(|at| self.orders.get(**at).is_some_and(|record| record.keyed)).map(|at| at.order());
+        let keyed = orders.iter().find(|at| self.ledger.orders().get(**at).is_some_and(|record| record.keyed)).map(|at| at.order());
         // Check the places too: a waiting line may have created an order for one after the proposing node listed the buyer's orders.
         if let Some(order) = keyed.or_else(|| places.iter().find_map(|place| self.order_of_place(*place))) {
             return Err(UpkeepRefusal::BuyerActive { order });

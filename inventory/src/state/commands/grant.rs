@@ -9,8 +9,7 @@ impl Inventory {
     pub(in crate::state) fn grant(&mut self, cx: &mut EntryContext, grants: &[Grant]) -> CommandOutcome {
         for grant in grants {
             if self.may_grant(grant) {
-                self.touch(cx, grant.sku, |sku| sku.grant(grant.session, grant.units));
-                self.sessions.note_slice(grant.session, grant.sku, true);
+                self.grant_slice(cx, grant);
             }
         }
         CommandOutcome::Done

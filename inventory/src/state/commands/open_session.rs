@@ -10,7 +10,7 @@
 
 use std::sync::Arc;
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, Session};
 use crate::{OpenSession, Seq, SessionId, SessionOpened};
@@ -30,11 +30,8 @@ impl Inventory {
         };
         // Validation is done: change the state.
         if let Some(session) = replaced {
-            if let Some(stranded) = self.sessions.get_mut(session).filter(|_| planted::is(Planted::StrandSlices)) {
-                stranded.open = false;
-            } else {
-                self.shut(cx, session);
-            }
+            planted!(StrandSlices => if let Some(stranded) = self.sessions.get_mut(session) { stranded.skus = Arc::default() });
+            self.shut(cx, session);
         }
         let id = SessionId(cx.index.0);
         self.sessions.insert(Session {

@@ -7,7 +7,7 @@
 
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, Sku};
-use crate::{EventKind, Level, SKU_REMOVED, SessionId, SkuDone, SkuId, SkuRefusal, Version};
+use crate::{EventKind, Level, SKU_REMOVED, SkuDone, SkuId, SkuRefusal, Version};
 
 impl Inventory {
     pub(in crate::state) fn remove_sku(
@@ -20,7 +20,8 @@ impl Inventory {
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         let stock = sku.stock;
         // Validation is done: change the state.
-        self.take_off(cx, id, Sku::clear);
+        self.clear_stock(cx, id);
+        self.take_off(cx, id);
         if stock > 0 {
             let delta = 0_i64.saturating_sub_unsigned(stock);
             cx.record(EventKind::Adjusted { sku: id, delta, stock: 0, reason: SKU_REMOVED.into(), reference: None });
@@ -28,23 +29,15 @@ impl Inventory {
         Ok(done)
     }
 
-    /// Takes a SKU out of its sale, deletes its waiting line and its seat map, and frees its name. `last_change` is applied to the SKU
-    /// before its removal, and must empty its slices.
-    pub(super) fn take_off(&mut self, cx: &mut EntryContext, id: SkuId, last_change: impl FnOnce(&mut Sku)) {
+    /// Takes a SKU out of its sale, deletes its waiting line and its seat map, and frees its name. It must have no slices.
+    pub(super) fn take_off(&mut self, cx: &mut EntryContext, id: SkuId) {
         let Some(sku) = self.skus.get(id) else { return };
-        let slices: Vec<SessionId> = sku.slices.iter().map(|slice| slice.session).collect();
         self.note_in_sale(id, sku.sale(), false);
-        self.touch(cx, id, |sku| {
-            last_change(sku);
-            sku.waiting = None;
-        });
+        self.touch(cx, id, |sku| sku.waiting = None);
         self.set_halt(cx, id, None);
         self.remedies.note_removed(id);
         self.lines.remove(id);
         self.maps.remove(id);
-        for session in slices {
-            self.sessions.note_slice(session, id, false);
-        }
         self.skus.remove(id);
     }
 

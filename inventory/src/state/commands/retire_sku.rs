@@ -4,7 +4,7 @@
 //! A retired SKU counts as removed, so ordinary lookups do not find it. But its record keeps its unit counts and its sale, and its orders
 //! can still be cancelled. Their units return to its pool, where nobody can buy them, and to the sales above it as usual.
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, Sku};
 use crate::{Level, Mode, SkuDone, SkuId, SkuRefusal, Version};
@@ -20,12 +20,9 @@ impl Inventory {
             return Err(SkuRefusal::HasHolds { held: sku.held });
         }
         // A call-off spares retired goods, so these buyers would get neither goods nor a refund.
-        if self.level >= Level::CALL_OFF_STOPS_RETIRING
-            && !sku.is_sale()
-            && sku.confirmed > 0
-            && self.is_called_off(id)
-            && !planted::is(Planted::RetireUnrefunded)
-        {
+        let owes_refunds = self.level >= Level::CALL_OFF_STOPS_RETIRING && !sku.is_sale() && sku.confirmed > 0 && self.is_called_off(id);
+        planted!(RetireUnrefunded => let owes_refunds = false);
+        if owes_refunds {
             return Err(SkuRefusal::InUse { held: 0, confirmed: sku.confirmed });
         }
         self.validate_removal_by_sales(sku)?;
@@ -51,10 +48,9 @@ impl Inventory {
         let sku = self.validate_retirement(id, if_version)?;
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         // Validation is done: change the state.
-        self.take_off(cx, id, |sku| {
-            sku.pool_all();
-            (sku.mode, sku.retired) = (Mode::Pooled, true);
-        });
+        self.pool_slices(cx, id);
+        self.touch(cx, id, |sku| (sku.mode, sku.retired) = (Mode::Pooled, true));
+        self.take_off(cx, id);
         self.note_retired(id);
         Ok(done)
     }

@@ -1,6 +1,6 @@
 //! Validates the commands that create, change and remove SKUs, or that set up a waiting line, against the rules for sales.
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::{Inventory, Sku};
 use crate::{Level, MAX_LINE_SKUS, MAX_PATH, MAX_SALE_SKUS, SaleRefusal, Settings, SettingsPatch, SkuId, SkuRefusal, Stamp};
 
@@ -71,7 +71,9 @@ impl Inventory {
         if sku.is_sale() {
             return Err(SaleRefusal::SaleMoves.into());
         }
-        if sku.held + sku.confirmed > 0 && !planted::is(Planted::MoveSoldGoods) {
+        let is_in_use = sku.held + sku.confirmed > 0;
+        planted!(MoveSoldGoods => let is_in_use = false);
+        if is_in_use {
             return Err(SkuRefusal::InUse { held: sku.held, confirmed: sku.confirmed });
         }
         match sku.sale() {

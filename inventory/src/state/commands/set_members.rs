@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{CommandOutcome, Level, Membership, NodeId, SessionId, Standing};
@@ -14,9 +14,8 @@ impl Inventory {
         let gone: Vec<SessionId> =
             self.sessions.iter().filter(|session| session.open && dropped(&session.node)).map(|session| session.id).collect();
         for session in gone {
-            if !planted::is(Planted::KeepSessionOfRemoved) {
-                self.shut(cx, session);
-            }
+            planted!(KeepSessionOfRemoved => continue);
+            self.shut(cx, session);
         }
         self.members = membership.members.as_slice().into();
         if self.level >= Level::MEMBER_RECORDS {

@@ -4,7 +4,7 @@
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{CommandOutcome, Mode, SessionId, SkuId};
+use crate::{CommandOutcome, Mode, SkuId};
 
 impl Inventory {
     pub(in crate::state) fn set_mode(&mut self, cx: &mut EntryContext, skus: &[SkuId], mode: Mode) -> CommandOutcome {
@@ -17,17 +17,5 @@ impl Inventory {
             }
         }
         CommandOutcome::Done
-    }
-
-    /// Moves all slices of a SKU back to its pool.
-    pub(in crate::state) fn pool_slices(&mut self, cx: &mut EntryContext, id: SkuId) {
-        let sliced = self.touch(cx, id, |sku| {
-            let sessions: Vec<SessionId> = sku.slices.iter().map(|slice| slice.session).collect();
-            sku.pool_all();
-            sessions
-        });
-        for session in sliced.unwrap_or_default() {
-            self.sessions.note_slice(session, id, false);
-        }
     }
 }

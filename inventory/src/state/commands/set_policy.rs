@@ -1,7 +1,7 @@
 //! `SetPolicy`: replaces the access policy, if the caller has seen the latest version. A repeated command has no further effect, so a
 //! caller that got no response can retry safely.
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::{MAX_POLICY_BYTES, Policy, PolicyRefusal, PolicySet, SetPolicy};
 
@@ -12,7 +12,9 @@ impl Inventory {
         }
         if !self.has_policy(set) {
             let version = self.policy.version;
-            if set.if_version != version && !planted::is(Planted::OverwritePolicy) {
+            let is_stale = set.if_version != version;
+            planted!(OverwritePolicy => let is_stale = false);
+            if is_stale {
                 return Err(PolicyRefusal::VersionStale { version });
             }
             // Validation is done: change the state.

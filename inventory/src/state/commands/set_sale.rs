@@ -5,7 +5,7 @@
 //! closed during its halt, opening ends only that close. A job that closes, adjusts and opens so leaves the halt as it found it. Only
 //! the key of `Open` tells its retry from a second opening. `EndClose` never ends a halt, also not one that began after the close.
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{Fingerprint, Level, SkuDone, SkuId, SkuRefusal};
@@ -14,7 +14,8 @@ impl Inventory {
     pub(in crate::state) fn set_sale(&mut self, cx: &mut EntryContext, id: SkuId, open: bool) -> Result<SkuDone, SkuRefusal> {
         let sku = self.skus.get(id).ok_or(SkuRefusal::Unknown)?;
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
-        let (is_halted, keeps_halt) = (sku.halt.is_some(), self.is_closed_since_halt(id) && !planted::is(Planted::OpenEndsAnyHalt));
+        let (is_halted, keeps_halt) = (sku.halt.is_some(), self.is_closed_since_halt(id));
+        planted!(OpenEndsAnyHalt => let keeps_halt = false);
         // A SKU that is called off is always stopped.
         let stopped = if open { sku.stopped.filter(|_| keeps_halt && sku.is_called_off()) } else { Some(cx.clock) };
         // Validation is done: change the state.

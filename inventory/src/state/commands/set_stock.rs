@@ -10,7 +10,7 @@
 //! reopened or gets a stock that covers its orders.
 
 use super::adjust_stock::{Change, texts_in_bounds};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::{Inventory, Sku};
@@ -38,7 +38,9 @@ impl Inventory {
             self.pool_slices(cx, *id);
         }
         self.change_stock(cx, &change, delta, done);
-        if is_short && !planted::is(Planted::ShortfallStaysOpen) {
+        let closes = is_short;
+        planted!(ShortfallStaysOpen => let closes = false);
+        if closes {
             self.set_sale(cx, *id, false)?;
         }
         if self.level >= Level::SHORTFALLS {
@@ -55,7 +57,9 @@ impl Inventory {
     /// Validates the command. Returns the change of the stock, and whether the requested stock is less than the held and confirmed units.
     /// None if the command changes nothing.
     fn validate_stock(&self, sku: &Sku, set: &SetStock) -> Result<Option<(i64, bool)>, SkuRefusal> {
-        if set.if_stock.is_some_and(|seen| seen != sku.stock) && !planted::is(Planted::IgnoreIfStock) {
+        let is_stale = set.if_stock.is_some_and(|seen| seen != sku.stock);
+        planted!(IgnoreIfStock => let is_stale = false);
+        if is_stale {
             return Err(SkuRefusal::StockStale { stock: sku.stock });
         }
         let in_orders = sku.held + sku.confirmed;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 
 use super::entry::EntryContext;
 use super::{Inventory, Sku};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{MAX_PATH, Mode, OrderLine, Path, SkuId};
 
 /// An index of the SKUs under each sale. It is derived from the SKUs, so snapshots do not store it.
@@ -106,10 +106,11 @@ impl Inventory {
 
     /// Marks the sales above each SKU that this entry has changed as changed (*touched*) too.
     pub(super) fn touch_sales(&mut self, cx: &mut EntryContext) {
+        planted!(RestockWakesNobody => return);
         // Loop by index, because touching a sale appends to `cx.touched`.
         let mut at = 0;
         while let Some(touched) = cx.touched.get(at).filter(|_| self.level >= crate::Level::SALES) {
-            if let Some(sale) = self.skus.record(touched.sku).and_then(Sku::sale).filter(|_| !planted::is(Planted::RestockWakesNobody)) {
+            if let Some(sale) = self.skus.record(touched.sku).and_then(Sku::sale) {
                 self.touch(cx, sale, |_| ());
             }
             at += 1;

@@ -1,6 +1,6 @@
 //! The rules for presales. An order that names a running presale may buy before the SKU's opening time; all other rules still apply.
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::tables::records::Buyer;
 use crate::state::{Hashes, Inventory, Sku};
 use crate::{Fingerprint, Level, Presale, Refusal, SkuId, Stamp};
@@ -52,13 +52,15 @@ impl Inventory {
     /// the order's presale, so any presale that has begun is accepted.
     pub(in crate::state) fn fits_own_presale(&self, sku: &Sku, own: Option<Fingerprint>, buyer: Option<&Buyer>, units: u32) -> bool {
         let presales = sku.settings.options.presales();
-        let takes_any = self.level < Level::HOLDS_KEEP_PRESALE || planted::is(Planted::LateConfirmInAnyPresale);
+        let takes_any = self.level < Level::HOLDS_KEEP_PRESALE;
+        planted!(LateConfirmInAnyPresale => let takes_any = true);
         let is_own = |presale: &&Presale| takes_any || own == Some(Hashes::new(*self.secret()).presale(&presale.name));
         let fits = |presale: &Presale| {
             presale.opens_at <= self.clock
                 && validate_limit(sku, presale, buyer, units).and_then(|()| validate_ceiling(sku, presale, units)).is_ok()
         };
-        takes_any && presales.is_empty() || presales.iter().filter(is_own).any(fits) || planted::is(Planted::LateConfirmPastPresale)
+        planted!(LateConfirmPastPresale => return true);
+        takes_any && presales.is_empty() || presales.iter().filter(is_own).any(fits)
     }
 
     /// The most units that the named presale may sell. None if it has no ceiling, or is not running at `clock`.

@@ -11,7 +11,7 @@ pub(super) use table::{Caller, Exception, Reason};
 
 use super::sales::presales;
 use super::{Inventory, Sku, hooks};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{Level, OrderLine, SkuId, Stamp};
 use table::{Cell, cell};
 
@@ -49,8 +49,9 @@ impl Inventory {
     /// Like [`stop`](Self::stop), but only for the reasons that a waiting line gives.
     #[inline]
     pub(super) fn stop_by_line(&self, sku: &Sku, caller: Caller, clock: Stamp, is_met: impl Fn(Exception) -> bool) -> Option<Reason> {
-        let is_planted = planted::is(if caller == Caller::Exchange { Planted::SwapPastLine } else { Planted::SellPastTheLine });
-        sku.waiting.filter(|_| !is_planted)?;
+        planted!(SwapPastLine if caller == Caller::Exchange => return None);
+        planted!(SellPastTheLine if caller != Caller::Exchange => return None);
+        sku.waiting?;
         // The cell comes first, because asking the line costs more.
         let stops =
             |reason: &Reason| self.stops(*reason, caller, sku, clock, &is_met) && hooks::line_claims(self, sku, *reason, clock, None);
@@ -130,12 +131,13 @@ impl Sku {
     #[inline]
     fn has(&self, reason: Reason, clock: Stamp) -> bool {
         let is_early = || self.settings.opens_at.is_some_and(|opens_at| clock < opens_at);
+        planted!(PresaleIgnoresStop if reason == Reason::Closed && is_early() => return false);
         match reason {
             Reason::Ended => self.settings.closes_at.is_some_and(|closes_at| closes_at <= clock),
             Reason::CalledOff => self.is_called_off(),
             Reason::Paused => self.paused_at().is_some(),
             Reason::Shortfall => self.is_short,
-            Reason::Closed => self.stopped.is_some() && !(planted::is(Planted::PresaleIgnoresStop) && is_early()),
+            Reason::Closed => self.stopped.is_some(),
             Reason::NotOpen => is_early(),
             Reason::Draw | Reason::HeldBack | Reason::Queue | Reason::Turn | Reason::LeftWaiting => false,
         }
@@ -158,7 +160,7 @@ mod tests {
         Arc::make_mut(&mut sku.settings).closes_at = Some(Stamp(200));
         for halt in [None, Some(Halt::Paused(began)), Some(Halt::CalledOff(began))] {
             for (stopped, is_short) in [(None, false), (Some(Stamp(1)), false), (Some(Stamp(1)), true)] {
-                let sku = Sku { stopped, halt, is_short, ..sku.clone() };
+                (sku.stopped, sku.halt, sku.is_short) = (stopped, halt, is_short);
                 for clock in [99, 100, 199, 200].map(Stamp) {
                     let sells = state.stop(&sku, Caller::Order, clock, |_| false).is_none();
                     assert_eq!(sells, sku.view(None).sale_state(clock) == SaleState::Open, "{sku:?} at {clock:?}");

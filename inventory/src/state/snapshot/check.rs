@@ -71,9 +71,8 @@ mod tests {
     use std::sync::Arc;
 
     use super::*;
-    use crate::state::limits::{COMPARED_SKUS, DENSE_PAGE_RECORDS};
-    use crate::state::tables::gradual_map::GradualMap;
-    use crate::{Entry, KeyHash, Sku, SkuId, fuzz};
+    use crate::state::limits::COMPARED_SKUS;
+    use crate::{Entry, SkuId, fuzz};
 
     fn change_a_setting(state: &mut Inventory, sku: SkuId) {
         Arc::make_mut(&mut state.skus.kept_mut(sku).unwrap().settings).hold_ttl.0 ^= 1;
@@ -92,7 +91,9 @@ mod tests {
         let mut sound = fuzz::sold();
         let (first, last) = (sound.skus.get(SkuId(0)).unwrap().clone(), 2 * COMPARED_SKUS);
         for id in (sound.skus.numbers()..=last).map(SkuId) {
-            assert!(sound.skus.push(Sku { id, removed: true, retired: true, ..first.clone() }));
+            let mut sku = first.clone();
+            (sku.id, sku.removed, sku.retired) = (id, true, true);
+            assert!(sound.skus.push(sku));
         }
         let digest = |mut state: Inventory, level| {
             state.level = level;
@@ -119,22 +120,6 @@ mod tests {
                 let loads = reader.push(&bytes).and_then(|()| reader.finish()).is_ok();
                 assert_eq!(check.push(&bytes).and_then(|()| check.finish()).is_ok(), loads, "byte {at}");
             }
-        }
-    }
-
-    #[test]
-    fn a_duplicate_key_is_found_although_the_sums_are_right() {
-        let count = 3 * DENSE_PAGE_RECORDS as u128;
-        for distinct in [count, count - 9] {
-            let mut state = fuzz::sold();
-            let (shards, record) = (state.keys.shards(), state.keys.page(0)[0].1);
-            let key = |at: u128| KeyHash((at % distinct).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835));
-            state.keys = GradualMap::unfilled(*state.secret());
-            assert!(state.keys.push_page((0..count).map(|at| (key(at), record)).collect()));
-            assert_eq!(state.keys.place_all(shards), distinct == count);
-            let mut check = SnapshotCheck::default();
-            state.snapshot().for_each(|chunk| check.push(&chunk).unwrap());
-            assert_eq!(check.finish().is_ok(), distinct == count);
         }
     }
 }

@@ -198,7 +198,8 @@ fn with_more((sku, max_hold_ttl, removed): (Sku, Option<Millis>, bool)) -> Sku {
 
 fn with_options((mut sku, options, removed): (Sku, SkuOptions, bool)) -> Sku {
     Arc::make_mut(&mut sku.settings).options = options;
-    Sku { removed, ..sku }
+    sku.removed = removed;
+    sku
 }
 
 /// Reads the records that [`PartsOnto::counted`] wrote. None if they are malformed, or if bytes are left over after them.

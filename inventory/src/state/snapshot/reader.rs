@@ -11,7 +11,7 @@ use super::part::{LENGTH_BYTES, MAGIC, Part, VERSION, VERSION_WITH_LEVEL};
 use super::singles::{Head, Raised, ReturnKeys, Shards, Sums};
 use super::thinning::Thinning;
 use crate::codec::{CodecError, MAX_DECODED_BYTES};
-use crate::planted::{self, Planted};
+use crate::state::ledger::Ledger;
 use crate::state::tables::gradual_map::GradualMap;
 use crate::state::tables::sku_table::SkuTable;
 use crate::state::tables::timeline::Timeline;
@@ -102,14 +102,14 @@ impl SnapshotReader {
             return Err(SnapshotError::Damaged("it is incomplete"));
         };
         let removed = self.thinning.unwrap_or_default();
-        let has_parts = self
-            .return_keys
-            .is_none_or(|keys| state.parts.place_all(keys.shards) && state.parts.sum().wrapping_add(removed.return_keys) == keys.sum);
+        let has_parts = self.return_keys.is_none_or(|keys| {
+            state.ledger.index_parts(keys.shards) && state.ledger.parts().sum().wrapping_add(removed.return_keys) == keys.sum
+        });
         let placed = run(state.jobs(&shards)) == [true; 3] && !removed.has_duplicate;
         if state.sums() != end {
             return Err(SnapshotError::Damaged("records are missing or changed"));
         }
-        if !placed || !has_parts || !state.imports.is_indexed() || state.buyer_cursor >= state.buyers.shards() {
+        if !placed || !has_parts || !state.imports.is_indexed() || state.ledger.buyer_cursor() >= state.ledger.buyers().shards() {
             return Err(SnapshotError::Damaged("a key occurs twice, or the number of shards is impossible"));
         }
         if state.level >= Level::MEMBER_RECORDS && state.member_records.is_empty() {
@@ -193,11 +193,8 @@ impl Inventory {
             is_bootstrapped: head.is_bootstrapped,
             members: head.members.into(),
             skus: SkuTable::new(secret),
-            keys: GradualMap::unfilled(secret),
-            buyers: GradualMap::unfilled(secret),
+            ledger: Ledger::unfilled(secret, head.keyless, head.buyer_cursor),
             adjustments: GradualMap::unfilled(secret),
-            keyless: head.keyless,
-            buyer_cursor: head.buyer_cursor,
             ..Self::founded(Founding { params: head.params, secret })
         };
         head.sessions.into_iter().for_each(|session| state.sessions.insert(session));
@@ -250,23 +247,13 @@ impl Inventory {
                 let timeline =
                     Timeline::from_marks(timeline).filter(|_| self.level == Level::L0_FIRST_RELEASE && level >= Level::LEVEL_IS_STORED);
                 self.level = level;
-                self.parts = GradualMap::unfilled(*self.secret());
+                self.ledger.expect_parts(self.founding.secret);
                 timeline.map(|timeline| self.timeline = timeline).is_some()
             }
             Part::Skus(skus) => skus.into_iter().all(|sku| self.skus.push(sku)),
             Part::Seats(part) => self.fill_seats(part),
             Part::Line(part) => self.fill_line(part),
-            Part::Keys(records) => self.keys.push_page(records),
-            Part::Buyers(records) => records.iter().all(|(_, buyer)| buyer.is_normal()) && self.buyers.push_page(records),
             Part::Adjustments(records) => self.adjustments.push_page(records),
-            Part::Orders(first, records) => self.orders.push_page_unsummed(first, records),
-            Part::Held(first, records) => self.held.push_page_unsummed(first, records),
-            Part::HoldsDue(bucket, entries) => self.hold_deadlines.push_chunk(bucket, entries),
-            Part::KeysDue(bucket, entries) if planted::is(Planted::ReadDeadlinesLate) => {
-                self.key_deadlines.push_chunk(bucket.saturating_add(1), entries)
-            }
-            Part::KeysDue(bucket, entries) => self.key_deadlines.push_chunk(bucket, entries),
-            Part::OrdersDue(bucket, entries) => self.order_deadlines.push_chunk(bucket, entries),
             Part::AdjustmentsDue(bucket, entries) => self.adjustment_deadlines.push_chunk(bucket, entries),
             Part::SkusWithMore(_) | Part::ReturnKeys(_) | Part::ReturnKeysDue(..) if self.level < Level::LEVEL_IS_STORED => false,
             Part::SkusWithOptions(_) if self.level < Level::OPTION_LISTS => false,
@@ -275,35 +262,38 @@ impl Inventory {
             Part::Erased(..) if self.level < Level::ERASURE => false,
             Part::ErasedBuyers(..) if self.level < Level::ERASED_ORDERS_STAY => false,
             Part::Presales(..) if self.level < Level::HOLDS_KEEP_PRESALE => false,
+            Part::Marks(..) if self.level < Level::RESEATING => false,
             Part::Imports(_) | Part::ImportsEnd(_) if self.level < Level::ENTERED_ORDERS => false,
             Part::Imports(records) => self.imports.push_page(self.founding.secret, records),
             Part::ImportsEnd(end) => self.imports.finish(&end),
             Part::Halt(part) => self.fill_halt(part),
             Part::ClockStops(part) => self.level >= Level::OUTAGES && self.pauses.fill_clock_stops(part),
             Part::RefundsBegin(begin) => self.level >= Level::REFUND_RECORDS && self.refunds_begin.replace(begin).is_none(),
-            Part::Marks(first, records) => self.level >= Level::RESEATING && self.marks.push_page(first, records),
             Part::Remedy(part) => self.level >= Level::REMEDIES_ARE_STORED && self.remedies.fill(part),
-            Part::ErasedBuyers(first, records) => self.erased_buyers.push_page(first, records),
-            Part::Presales(first, records) => self.presales.push_page(first, records),
             Part::Short(skus) => self.level >= Level::SHORTFALLS && skus.into_iter().all(|sku| self.skus.mark_short(sku)),
             Part::Retired(skus) => skus.into_iter().all(|sku| self.skus.mark_retired(sku)),
             Part::Erased(first, orders) => self.erased.pages_mut().push_page(first, orders),
-            Part::Payments(first, records) => self.payments.push_page(first, records),
             Part::SkusWithMore(skus) | Part::SkusWithOptions(skus) => skus.into_iter().all(|sku| self.skus.push(sku)),
-            Part::ReturnKeys(records) => self.parts.push_page(records),
-            Part::ReturnKeysDue(bucket, entries) => self.part_deadlines.push_chunk(bucket, entries),
+            Part::Keys(_)
+            | Part::Buyers(_)
+            | Part::Orders(..)
+            | Part::Held(..)
+            | Part::HoldsDue(..)
+            | Part::KeysDue(..)
+            | Part::OrdersDue(..)
+            | Part::Marks(..)
+            | Part::ErasedBuyers(..)
+            | Part::Presales(..)
+            | Part::Payments(..)
+            | Part::ReturnKeys(_)
+            | Part::ReturnKeysDue(..) => self.ledger.fill(part),
         }
     }
 
     /// The jobs that hash and index the large tables once all parts are read.
     fn jobs<'a>(&'a mut self, shards: &'a Shards) -> [SnapshotJob<'a>; 3] {
-        let Self { keys, buyers, adjustments, orders, held, .. } = self;
-        let others = move || {
-            orders.add_up();
-            held.add_up();
-            adjustments.place_all(shards.adjustments)
-        };
-        [Box::new(move || keys.place_all(shards.keys)), Box::new(move || buyers.place_all(shards.buyers)), Box::new(others)]
+        let ([keys, buyers, orders], adjustments) = (self.ledger.jobs(shards), &mut self.adjustments);
+        [keys, buyers, Box::new(move || orders() && adjustments.place_all(shards.adjustments))]
     }
 
     /// Whether each SKU's count of held units equals the sum over all held orders. Otherwise an ending hold would return units that the SKU
@@ -316,7 +306,7 @@ impl Inventory {
                 *units = units.saturating_add(times.saturating_mul(line.units.into()));
             }
         };
-        self.held.values().for_each(|hold| add(&hold.order.lines, 1));
+        self.ledger.held().values().for_each(|hold| add(&hold.order.lines, 1));
         for (&sku, &units) in removed {
             add(&[OrderLine { sku, units: 1 }], units);
         }
@@ -339,21 +329,3 @@ const _: fn() = || {
     fn shared<T: Send + Sync + 'static>() {}
     shared::<Arc<Inventory>>();
 };
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::state::tables::pages::Pages;
-
-    /// The reader must refuse a snapshot in which a SKU's count of held units differs from its held orders. Otherwise the node could later
-    /// panic, because it would return more units than are held.
-    #[test]
-    fn a_snapshot_whose_held_units_no_order_holds_is_refused() {
-        let mut state = crate::fuzz::sold();
-        state.held = Pages::new(*state.secret());
-        let mut reader = SnapshotReader::new();
-        state.into_snapshot().for_each(|chunk| reader.push(&chunk).expect("its parts are in order"));
-        let refused = reader.finish().err().expect("it is refused");
-        assert_eq!(refused.to_string(), "the snapshot is damaged: a SKU's held units differ from its holds");
-    }
-}

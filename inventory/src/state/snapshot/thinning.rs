@@ -54,14 +54,14 @@ impl Thinning {
             Part::Adjustments(records) => thin_map(records, &secret, &mut self.adjustments, seen, |_| true),
             Part::ReturnKeys(records) => thin_map(records, &secret, &mut self.return_keys, seen, |_| true),
             Part::Imports(records) => thin_map(records, &secret, &mut self.imports, seen, |_| true),
-            Part::Orders(_, records) => thin_page(records, &state.orders, &mut self.orders, |_| true),
-            Part::Payments(_, records) => thin_page(records, &state.payments, &mut self.orders, |_| true),
+            Part::Orders(_, records) => thin_page(records, state.ledger.orders(), &mut self.orders, |_| true),
+            Part::Payments(_, records) => thin_page(records, state.ledger.payments(), &mut self.orders, |_| true),
             Part::Erased(_, records) => thin_page(records, state.erased.pages(), &mut self.orders, |()| true),
-            Part::ErasedBuyers(_, records) => thin_page(records, &state.erased_buyers, &mut self.orders, |_| true),
-            Part::Marks(_, records) => thin_page(records, &state.marks, &mut self.orders, |_| true),
-            Part::Presales(_, records) => thin_page(records, &state.presales, &mut self.orders, |_| true),
+            Part::ErasedBuyers(_, records) => thin_page(records, state.ledger.erased_buyers(), &mut self.orders, |_| true),
+            Part::Marks(_, records) => thin_page(records, state.ledger.marks(), &mut self.orders, |_| true),
+            Part::Presales(_, records) => thin_page(records, state.ledger.presales(), &mut self.orders, |_| true),
             Part::Held(_, records) => {
-                thin_page(records, &state.held, &mut self.held, |hold| count_if_unseated(hold, state, &mut self.held_units));
+                thin_page(records, state.ledger.held(), &mut self.held, |hold| count_if_unseated(hold, state, &mut self.held_units));
             }
             Part::HoldsDue(_, entries) | Part::OrdersDue(_, entries) => self.deadlines += thin_chunk(entries),
             Part::KeysDue(_, entries) | Part::AdjustmentsDue(_, entries) | Part::ReturnKeysDue(_, entries) => {

@@ -2,7 +2,7 @@
 
 use super::part::{MAGIC, PartsOnto, VERSION, VERSION_WITH_LEVEL};
 use super::singles::{Head, Raised, ReturnKeys, Shards, Sums};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::features::lines::stored::LinePart;
 use crate::state::features::seats::stored::PendingSeatPart;
 use crate::state::limits::SNAPSHOT_CHUNK_BYTES;
@@ -80,12 +80,9 @@ impl Inventory {
         let mut buffer = MAGIC.to_vec();
         let version = if self.level >= Level::LEVEL_IS_STORED { VERSION_WITH_LEVEL } else { VERSION };
         buffer.extend(version.to_le_bytes());
-        let shards = Shards {
-            keys: self.keys.give_up_places(),
-            buyers: self.buyers.give_up_places(),
-            adjustments: self.adjustments.give_up_places(),
-        };
-        let return_keys = ReturnKeys { sum: self.parts.sum(), shards: self.parts.give_up_places() };
+        let [keys, buyers, parts] = self.ledger.give_up_places();
+        let shards = Shards { keys, buyers, adjustments: self.adjustments.give_up_places() };
+        let return_keys = ReturnKeys { sum: self.ledger.parts().sum(), shards: parts };
         self.lines.give_up_names();
         let pending = self.pending().into_iter();
         SnapshotChunks { state: self, maps: Maps { shards, return_keys }, pending, buffer }
@@ -103,22 +100,22 @@ impl Inventory {
         pending.extend((!self.monitors.is_empty()).then_some(PendingPart::Monitors));
         pending.extend(self.refunds_begin.map(PendingPart::RefundsBegin));
         pending.extend((0..self.skus.chunks()).map(PendingPart::Skus));
-        pending.extend((0..self.keys.pages()).map(PendingPart::Keys));
-        pending.extend((0..self.buyers.pages()).map(PendingPart::Buyers));
+        pending.extend((0..self.ledger.keys().pages()).map(PendingPart::Keys));
+        pending.extend((0..self.ledger.buyers().pages()).map(PendingPart::Buyers));
         pending.extend((0..self.adjustments.pages()).map(PendingPart::Adjustments));
-        pending.extend(self.orders.page_keys().map(PendingPart::Orders));
-        pending.extend(self.held.page_keys().map(PendingPart::Held));
-        pending.extend(self.payments.page_keys().map(PendingPart::Payments));
+        pending.extend(self.ledger.orders().page_keys().map(PendingPart::Orders));
+        pending.extend(self.ledger.held().page_keys().map(PendingPart::Held));
+        pending.extend(self.ledger.payments().page_keys().map(PendingPart::Payments));
         pending.extend(self.erased.pages().page_keys().map(PendingPart::Erased));
-        pending.extend(self.erased_buyers.page_keys().map(PendingPart::ErasedBuyers));
-        pending.extend(self.presales.page_keys().map(PendingPart::Presales));
-        pending.extend(self.marks.page_keys().map(PendingPart::Marks));
-        pending.extend(chunks_of(&self.hold_deadlines).map(|(bucket, at)| PendingPart::HoldsDue(bucket, at)));
-        pending.extend(chunks_of(&self.key_deadlines).map(|(bucket, at)| PendingPart::KeysDue(bucket, at)));
-        pending.extend(chunks_of(&self.order_deadlines).map(|(bucket, at)| PendingPart::OrdersDue(bucket, at)));
+        pending.extend(self.ledger.erased_buyers().page_keys().map(PendingPart::ErasedBuyers));
+        pending.extend(self.ledger.presales().page_keys().map(PendingPart::Presales));
+        pending.extend(self.ledger.marks().page_keys().map(PendingPart::Marks));
+        pending.extend(chunks_of(self.ledger.hold_deadlines()).map(|(bucket, at)| PendingPart::HoldsDue(bucket, at)));
+        pending.extend(chunks_of(self.ledger.key_deadlines()).map(|(bucket, at)| PendingPart::KeysDue(bucket, at)));
+        pending.extend(chunks_of(self.ledger.order_deadlines()).map(|(bucket, at)| PendingPart::OrdersDue(bucket, at)));
         pending.extend(chunks_of(&self.adjustment_deadlines).map(|(bucket, at)| PendingPart::AdjustmentsDue(bucket, at)));
-        pending.extend((0..self.parts.pages()).map(PendingPart::ReturnKeys));
-        pending.extend(chunks_of(&self.part_deadlines).map(|(bucket, at)| PendingPart::ReturnKeysDue(bucket, at)));
+        pending.extend((0..self.ledger.parts().pages()).map(PendingPart::ReturnKeys));
+        pending.extend(chunks_of(self.ledger.part_deadlines()).map(|(bucket, at)| PendingPart::ReturnKeysDue(bucket, at)));
         pending.extend(self.lines.parts().map(PendingPart::Line));
         pending.extend(self.pending_seat_parts().map(PendingPart::Seats));
         pending.extend([PendingPart::Halts, PendingPart::ClockStops, PendingPart::Remedies]);
@@ -129,6 +126,7 @@ impl Inventory {
     }
 
     fn write_part(&self, next_part: PendingPart, maps: Maps, parts: &mut PartsOnto<'_>) {
+        planted!(ForgetKeysInSnapshot if matches!(next_part, PendingPart::Keys(_)) => return parts.keys(&[]));
         match next_part {
             PendingPart::Head => parts.head(&self.head()),
             PendingPart::Shards => parts.shards(maps.shards),
@@ -146,25 +144,24 @@ impl Inventory {
             PendingPart::Skus(at) if self.level >= Level::OPTION_LISTS => parts.skus_with_options(all(self.skus.chunk(at))),
             PendingPart::Skus(at) if self.level >= Level::LEVEL_IS_STORED => parts.skus_with_more(all(self.skus.chunk(at))),
             PendingPart::Skus(at) => parts.skus(all(self.skus.chunk(at))),
-            PendingPart::Keys(_) if planted::is(Planted::ForgetKeysInSnapshot) => parts.keys(&[]),
-            PendingPart::Keys(at) => parts.keys(self.keys.page(at)),
-            PendingPart::Buyers(at) => parts.buyers(self.buyers.page(at)),
+            PendingPart::Keys(at) => parts.keys(self.ledger.keys().page(at)),
+            PendingPart::Buyers(at) => parts.buyers(self.ledger.buyers().page(at)),
             PendingPart::Adjustments(at) => parts.adjustments(self.adjustments.page(at)),
-            PendingPart::Orders(first) => parts.orders(first, all(self.orders.page(first))),
-            PendingPart::Held(first) => parts.held(first, all(self.held.page(first))),
-            PendingPart::Payments(first) => parts.payments(first, all(self.payments.page(first))),
+            PendingPart::Orders(first) => parts.orders(first, all(self.ledger.orders().page(first))),
+            PendingPart::Held(first) => parts.held(first, all(self.ledger.held().page(first))),
+            PendingPart::Payments(first) => parts.payments(first, all(self.ledger.payments().page(first))),
             PendingPart::Erased(first) => parts.erased(first, all(self.erased.pages().page(first))),
-            PendingPart::ErasedBuyers(first) => parts.erased_buyers(first, all(self.erased_buyers.page(first))),
-            PendingPart::Presales(first) => parts.presales(first, all(self.presales.page(first))),
-            PendingPart::Marks(first) => parts.marks(first, all(self.marks.page(first))),
+            PendingPart::ErasedBuyers(first) => parts.erased_buyers(first, all(self.ledger.erased_buyers().page(first))),
+            PendingPart::Presales(first) => parts.presales(first, all(self.ledger.presales().page(first))),
+            PendingPart::Marks(first) => parts.marks(first, all(self.ledger.marks().page(first))),
             PendingPart::RefundsBegin(begin) => parts.refunds_begin(begin),
             PendingPart::ClockStops => self.pauses.clock_stop_parts().for_each(|part| parts.clock_stops(&part)),
-            PendingPart::HoldsDue(bucket, at) => parts.holds_due(bucket, all(self.hold_deadlines.chunk(bucket, at))),
-            PendingPart::KeysDue(bucket, at) => parts.keys_due(bucket, all(self.key_deadlines.chunk(bucket, at))),
-            PendingPart::OrdersDue(bucket, at) => parts.orders_due(bucket, all(self.order_deadlines.chunk(bucket, at))),
+            PendingPart::HoldsDue(bucket, at) => parts.holds_due(bucket, all(self.ledger.hold_deadlines().chunk(bucket, at))),
+            PendingPart::KeysDue(bucket, at) => parts.keys_due(bucket, all(self.ledger.key_deadlines().chunk(bucket, at))),
+            PendingPart::OrdersDue(bucket, at) => parts.orders_due(bucket, all(self.ledger.order_deadlines().chunk(bucket, at))),
             PendingPart::AdjustmentsDue(bucket, at) => parts.adjustments_due(bucket, all(self.adjustment_deadlines.chunk(bucket, at))),
-            PendingPart::ReturnKeys(at) => parts.return_keys(self.parts.page(at)),
-            PendingPart::ReturnKeysDue(bucket, at) => parts.return_keys_due(bucket, all(self.part_deadlines.chunk(bucket, at))),
+            PendingPart::ReturnKeys(at) => parts.return_keys(self.ledger.parts().page(at)),
+            PendingPart::ReturnKeysDue(bucket, at) => parts.return_keys_due(bucket, all(self.ledger.part_deadlines().chunk(bucket, at))),
             PendingPart::Line(part) => parts.line(&part),
             PendingPart::Seats(next_part) => self.seat_part(&next_part).iter().for_each(|part| parts.seats(part)),
             PendingPart::Halts => self.halt_parts().for_each(|part| parts.halt(&part)),
@@ -186,28 +183,37 @@ impl Inventory {
             secret: *self.secret(),
             members: self.members.to_vec(),
             sessions: self.sessions.iter().map(Session::clone).collect(),
-            keyless: self.keyless,
-            buyer_cursor: self.buyer_cursor,
+            keyless: self.ledger.keyless(),
+            buyer_cursor: self.ledger.buyer_cursor(),
         }
     }
 
     /// The checksum of the orders, plus those of the newer tables that are keyed by order. Empty tables add zero, so a state that does not
     /// use them has the same checksum as in older releases.
     pub(in crate::state) fn orders_sum(&self) -> u128 {
-        let later = [self.payments.sum(), self.erased.pages().sum(), self.erased_buyers.sum(), self.presales.sum(), self.marks.sum()];
-        later.into_iter().fold(self.orders.sum(), u128::wrapping_add)
+        let later = [
+            self.ledger.payments().sum(),
+            self.erased.pages().sum(),
+            self.ledger.erased_buyers().sum(),
+            self.ledger.presales().sum(),
+            self.ledger.marks().sum(),
+        ];
+        later.into_iter().fold(self.ledger.orders().sum(), u128::wrapping_add)
     }
 
     pub(in crate::state) fn sums(&self) -> Sums {
-        let keys = [&self.key_deadlines, &self.adjustment_deadlines, &self.part_deadlines];
-        let due = self.hold_deadlines.len() + self.order_deadlines.len() + keys.iter().map(|keys| keys.len()).sum::<u64>();
+        let keys = [self.ledger.key_deadlines(), &self.adjustment_deadlines, self.ledger.part_deadlines()];
+        let due =
+            self.ledger.hold_deadlines().len() + self.ledger.order_deadlines().len() + keys.iter().map(|keys| keys.len()).sum::<u64>();
+        let keys = self.ledger.keys().sum();
+        planted!(ForgetKeysInSnapshot => let keys = 0);
         Sums {
             skus: self.skus.numbers().into(),
-            keys: if planted::is(Planted::ForgetKeysInSnapshot) { 0 } else { self.keys.sum() },
-            buyers: self.buyers.sum().wrapping_add(self.lines_sum()),
+            keys,
+            buyers: self.ledger.buyers().sum().wrapping_add(self.lines_sum()),
             adjustments: self.adjustments.sum(),
             orders: self.orders_sum(),
-            held: self.held.sum().wrapping_add(self.seats_sum()),
+            held: self.ledger.held().sum().wrapping_add(self.seats_sum()),
             deadlines: due,
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! | file | holds |
 //! |---|---|
-//! | `sku`, `session` | a SKU and a session, each with its serialized form and its hash |
+//! | `session` | a session, with its serialized form and its hash |
 //! | `records` | keys, orders, holds, buyers and adjustments, each with its serialized form and its hash |
 //! | `sku_table` | all SKUs |
 //! | `gradual_map`, `shard`, `dense` | a hash map that grows one shard at a time |
@@ -18,7 +18,6 @@ pub(super) mod pages;
 pub(super) mod records;
 pub(super) mod session;
 pub(super) mod shard;
-pub(super) mod sku;
 pub(super) mod sku_table;
 pub(super) mod slots;
 pub(super) mod timeline;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::Shared;
 use super::gradual_map::{GradualMap, HashedKey};
-use super::sku::Sku;
+use crate::state::Sku;
 use crate::state::hashing::{Domain, Keyed, StateHash};
 use crate::state::limits::SKU_CHUNK;
 use crate::{Secret, Settings, SkuId, codec};

@@ -1,7 +1,7 @@
 //! The rules of released levels never change. Each seed crosses hours, halts, lines, seats and every kind of caller at random, and all
 //! outcomes, events and snapshots must hash to what the releases have computed.
 //!
-//! Never change the draws or the hashes. A level with new rules gets a file of draws, such as `payments.rs`, and its hash after its release.
+//! Never change the draws or the hashes. A level with new rules gets a file of draws, and its hash after its release.
 
 mod buyers;
 mod merchant;

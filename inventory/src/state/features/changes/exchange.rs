@@ -11,7 +11,7 @@
 //! Per-buyer limits and presale ceilings refuse an order only if it increases the count that they limit.
 
 use crate::order::units_of;
-use crate::state::requests::basket::{Basket, refuse_by_hours, validate_limit, validate_units};
+use crate::state::ledger::requests::basket::{Basket, refuse_by_hours, validate_limit, validate_units};
 use crate::state::selling::{Caller, Exception};
 
 use crate::state::sales::presales;

@@ -15,23 +15,20 @@
 //! that are derived from the buyer's name. The share key is forgotten together with the return's idempotency key. Buyers are refused while
 //! the table is at least half full, which reserves the rest for shops.
 
-use std::sync::Arc;
-
 use super::write_off::WriteOff;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::features::seats::steps::{Divided, divide};
+use crate::state::ledger::amend::Reduction;
+use crate::state::ledger::requests::refund::Cancelled;
+use crate::state::ledger::requests::transition::{Ended, Found, transitioned};
+use crate::state::ledger::sku::Use;
 use crate::state::limits::{MAX_PARTS, MAX_PARTS_BY_TOKENS, MAX_PARTS_OF_BUYER};
-use crate::state::requests::refund::Cancelled;
-use crate::state::requests::transition::{Ended, Found, transitioned};
-use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{HeldOrder, Hold, PartEntry, Phase};
-use crate::state::tables::sku::Taken;
-use crate::state::tables::sku::Use;
-use crate::state::{Hashes, Inventory, hashing};
+use crate::state::tables::records::{PartEntry, Phase};
+use crate::state::{Hashes, Inventory};
 use crate::{
-    Author, Content, EventKind, Fingerprint, KeyHash, Order, OrderLine, OrderLines, OrderOption, OrderOptions, Outcome, Part, Refusal,
-    Seated, Seats, Status,
+    Author, Content, EventKind, Fingerprint, KeyHash, OrderLine, OrderLines, OrderOption, OrderOptions, Outcome, Part, Refusal, Seated,
+    Status,
 };
 
 /// A validated partial return: the changes to make.
@@ -63,8 +60,7 @@ impl Inventory {
         };
         // Validation is done: change the state.
         for key in [decision.key].into_iter().chain(decision.share) {
-            self.parts.add(key, PartEntry { order: decision.found.at, fingerprint: decision.fingerprint });
-            self.part_deadlines.push(cx.clock + self.params().idempotency_ttl, key);
+            self.remember_return(cx, key, PartEntry { order: decision.found.at, fingerprint: decision.fingerprint });
         }
         let off = std::mem::take(&mut decision.off);
         let (at, key, left, back) = (decision.found.at, decision.key, decision.left.clone(), decision.seats.back.clone());
@@ -97,7 +93,7 @@ impl Inventory {
         let hashes = Hashes::new(*self.secret());
         let key = hashes.part_key(&part.caller, &content.buyer, &part.key);
         let fingerprint = hashes.part_fingerprint_with(part.step.order, phase == Phase::Confirmed, &part.lines, options);
-        if let Some(known) = self.parts.get(key) {
+        if let Some(known) = self.ledger.parts().get(key) {
             let same = known.fingerprint == fingerprint;
             return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });
         }
@@ -111,11 +107,11 @@ impl Inventory {
 
     /// Finds an unused key in the buyer's share of partial returns.
     fn free_share(&self, hashes: &Hashes, buyer: &str) -> Result<KeyHash, Refusal> {
-        if self.parts.len() >= MAX_PARTS_BY_TOKENS {
+        if self.ledger.parts().len() >= MAX_PARTS_BY_TOKENS {
             return Err(Refusal::Capacity { of_buyer: false });
         }
         let mut keys = (0..MAX_PARTS_OF_BUYER).map(|number| hashes.part_share(buyer, number));
-        keys.find(|key| self.parts.get(*key).is_none()).ok_or(Refusal::Capacity { of_buyer: true })
+        keys.find(|key| self.ledger.parts().get(*key).is_none()).ok_or(Refusal::Capacity { of_buyer: true })
     }
 
     /// Validates a partial return against its order. Returns the order and the lines that remain.
@@ -130,7 +126,7 @@ impl Inventory {
         if cx.clock >= part.step.apply_before {
             return Err(Refusal::TooLate);
         }
-        if self.parts.len() >= MAX_PARTS {
+        if self.ledger.parts().len() >= MAX_PARTS {
             return Err(Refusal::Capacity { of_buyer: false });
         }
         self.validate_shape(&part.lines)?;
@@ -146,8 +142,9 @@ impl Inventory {
         }
         // Only the order's own lines can be returned. Returning the implied line of a sale would lower the buyer's count but leave the
         // buyer with the goods.
-        let lines = if planted::is(Planted::ReturnImpliedLine) { self.with_implied(&content.lines) } else { content.lines[..].into() };
-        let left = rest(&lines, &part.lines)?;
+        let lines = &content.lines[..];
+        planted!(ReturnImpliedLine => let lines = &self.with_implied(lines)[..]);
+        let left = rest(lines, &part.lines)?;
         if phase == Phase::Confirmed {
             self.validate_confirmed(&part.lines)?;
             self.validate_payments(cx, options)?;
@@ -168,46 +165,21 @@ impl Inventory {
     /// Returns the units of a partial return that leaves some units in the order. The order's status does not change.
     fn reduce(&mut self, cx: &mut EntryContext, part: &Part<'_>, decision: ReturnDecision<'_>, had: &[Seated]) -> Status {
         let ReturnDecision { found, content, left, seats: Divided { kept, back }, .. } = decision;
-        let (status, from) = match &found.held {
-            Some(held) => (self.status_of_hold(held), Taken::Held),
-            None => (Status::Confirmed, Taken::Confirmed),
-        };
-        self.put_back(cx, found.at, &content.buyer, &part.lines, from);
-        if planted::is(Planted::ReturnOtherSeat) {
-            self.flip_seats(&first_seats(had, &back), from.into(), Use::Free);
-        } else if !planted::is(Planted::ReturnUnitsOnly) {
-            self.flip_seats(&back, from.into(), Use::Free);
-        }
-        let fingerprint = hashing::content_fingerprint(self.secret(), &Content { lines: left.clone(), ..content.clone() }, &kept);
-        self.orders.update(found.at, |record| record.content = fingerprint);
-        let order = found.held.map(|held| self.reduce_hold(found.at, &held, &left));
+        let (status, from) = found.held.as_ref().map_or((Status::Confirmed, Use::Confirmed), |held| (self.status_of_hold(held), Use::Held));
+        let freed = &back[..];
+        planted!(ReturnOtherSeat => let freed = &first_seats(had, &back)[..]);
+        planted!(ReturnUnitsOnly => let freed = &back[..0]);
+        self.flip_seats(freed, from, Use::Free);
+        // The hold ends when it would have before.
+        let until = found.held.as_ref().map(|held| self.own_deadline_with(held, &left));
+        let order = self.reduce_order(cx, &found, content, &Reduction { returned: &part.lines, left: &left, seats: &kept, until });
         cx.record(EventKind::Reduced { order: part.step.order, returned: part.lines.clone(), left, status, content: order });
         if !had.is_empty() {
-            self.keep_seats(cx, found.at, kept.into(), back);
+            let back = (!back.is_empty()).then(|| OrderOption::SeatsBack(back.into()));
+            let options = [OrderOption::Seats(kept.into())].into_iter().chain(back).collect();
+            cx.record(EventKind::Annotated { order: part.step.order, options });
         }
         status
-    }
-
-    /// Gives a hold the lines that are left, and returns its order. The hold ends when it would have before.
-    fn reduce_hold(&mut self, at: Packed, held: &HeldOrder, left: &OrderLines) -> Arc<Order> {
-        let (order, until) = (Arc::new(Order { lines: left.clone(), ..Order::clone(&held.order) }), self.own_deadline_with(held, left));
-        // A hold that has returned a paused SKU may be parked under it.
-        if until != held.until || self.deadline(held).paused_by.is_some() {
-            self.hold_deadlines.push(until, at);
-        }
-        self.held.update(at, |hold| *hold = Hold::new(HeldOrder { order: Arc::clone(&order), until, ..held.clone() }));
-        order
-    }
-
-    /// After a partial return, stores the seats that the order keeps, and records an event with the kept and the returned seats.
-    fn keep_seats(&mut self, cx: &mut EntryContext, at: Packed, kept: Seats, back: Vec<Seated>) {
-        if kept.is_empty() {
-            self.held_seats.remove(at);
-        } else {
-            self.held_seats.update(at, |seats| *seats = Arc::clone(&kept));
-        }
-        let back = (!back.is_empty()).then(|| OrderOption::SeatsBack(back.into()));
-        cx.record(EventKind::Annotated { order: at.order(), options: [OrderOption::Seats(kept)].into_iter().chain(back).collect() });
     }
 }
 

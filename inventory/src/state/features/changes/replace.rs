@@ -13,16 +13,17 @@ use std::borrow::Cow;
 
 use super::write_off::WriteOff;
 use crate::order::units_of;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::state::batch_hashes::RequestHashes;
 use crate::state::entry::EntryContext;
-use crate::state::requests::basket::Basket;
-use crate::state::requests::batch::Proposer;
-use crate::state::requests::order::OrderDecision;
-use crate::state::requests::transition::{Ended, Found};
+use crate::state::ledger::requests::action::NewOrder;
+use crate::state::ledger::requests::basket::Basket;
+use crate::state::ledger::requests::batch::Proposer;
+use crate::state::ledger::requests::order::OrderDecision;
+use crate::state::ledger::requests::transition::{Ended, Found};
+use crate::state::ledger::sku::Use;
 use crate::state::tables::records::Phase;
-use crate::state::tables::sku::Use;
 use crate::{
     Author, BY_THE_LINE, EventKind, Former, Millis, OrderLine, OrderOption, OrderOptions, OrderRef, OrderRequest, Outcome, Refusal, Seated,
     Seats, Stamp, Transition,
@@ -51,13 +52,12 @@ struct Change<'a> {
 }
 
 impl Inventory {
-    /// Validates and applies a replacement or an order for house seats. `are_options_valid` says whether the options are valid for an order.
+    /// Validates and applies a replacement or an order for house seats.
     pub(in crate::state) fn replace(
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
-        request: &OrderRequest<'_>,
-        (options, are_options_valid): (&OrderOptions, bool),
+        NewOrder { request, options, are_options_valid }: NewOrder<'_>,
         hashes: RequestHashes,
     ) -> Outcome {
         if let Some((order, former)) = options.replaces().zip(options.former()) {
@@ -132,7 +132,7 @@ impl Inventory {
         let credit = self.credit(&request.lines, old_lines, &house, is_same_buyer, options);
         let offer = old.as_ref().and_then(Old::offer);
         let credit = if offer.is_some() { credit.in_turn() } else { credit };
-        let buyer = self.buyers.get(hash);
+        let buyer = self.ledger.buyers().get(hash);
         let previous = buyer.map(|buyer| buyer.latest.order());
         let basket = Basket { session: Some(proposer.session), buyer };
         let by_lines = self
@@ -147,7 +147,8 @@ impl Inventory {
         } else {
             until.map(|until| self.validate_rest_of_hold(&request.lines, old_lines, options, cx.clock, until)).transpose()?
         };
-        let extended = running.is_some_and(|held| held.extended) && !planted::is(Planted::RenewHold);
+        let extended = running.is_some_and(|held| held.extended);
+        planted!(RenewHold => let extended = false);
         let mut write_off = WriteOff::default();
         if options.writes_off() {
             write_off = self.validate_given_up((old_lines, old_seats), (&request.lines, seats.as_deref().unwrap_or_default()))?;
@@ -201,7 +202,8 @@ impl Inventory {
             self.flip_seats(seats, used, Use::Free);
         }
         let judged = self.validate_seats(&mut cx.scanned, (&request.lines, options.seat_preferences()), by_lines);
-        for (seats, used) in freed.into_iter().filter(|_| judged.is_ok() || !planted::is(Planted::SeatsStayFree)) {
+        planted!(SeatsStayFree if judged.is_err() => return judged);
+        for (seats, used) in freed {
             self.flip_seats(seats, Use::Free, used);
         }
         judged
@@ -220,14 +222,16 @@ impl Inventory {
     ) -> Result<Millis, Refusal> {
         let left = until - now;
         if let (Some(ttl), Some(began), Some((longest, sku))) = (options.hold_ttl(), options.cart_began(), self.longest_hold(new)) {
-            let used = if planted::is(Planted::RenewHold) { 0 } else { now.0.saturating_sub(began.0) };
+            let used = now.0.saturating_sub(began.0);
+            planted!(RenewHold => let used = 0);
             let most = Millis(longest.0.saturating_sub(used)).max(left.min(longest));
             return if ttl <= most { Ok(ttl) } else { Err(Refusal::HoldTooLong { sku, most }) };
         }
-        let added: Vec<OrderLine> =
-            new.iter().copied().filter(|line| units_of(old, line.sku) == 0 || planted::is(Planted::RenewHold)).collect();
+        let added: Vec<OrderLine> = new.iter().copied().filter(|line| units_of(old, line.sku) == 0).collect();
+        planted!(RenewHold => let added = new.to_vec());
         let own = options.hold_ttl().map_or_else(|| Ok(self.shortest_hold(&added)), |ttl| self.validate_hold(new, ttl))?;
-        Ok(own.map_or(left, |own| if planted::is(Planted::RenewHold) { own } else { own.min(left) }))
+        planted!(RenewHold => return Ok(own.unwrap_or(left)));
+        Ok(own.map_or(left, |own| own.min(left)))
     }
 
     /// Releases or cancels the old order. Returns the position of the `Annotated` event that links it to its replacement, so that the
@@ -244,7 +248,7 @@ impl Inventory {
                 &former.seats,
             );
         }
-        self.orders.update(found.at, |record| record.replaced = !planted::is(Planted::RefundReplaced));
+        self.mark_replaced(found.at);
         cx.annotate(order, &OrderOption::ReplacedBy(order).into());
         let link = cx.events.len().saturating_sub(1);
         self.record_replacement(cx, options.author(), order, &former.lines);

@@ -6,10 +6,10 @@
 
 use super::exchange::line_of;
 use crate::order::units_of;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::state::requests::transition::transitioned;
+use crate::state::ledger::requests::transition::transitioned;
 use crate::{OrderLine, OrderOptions, OrderRef, Outcome, Refusal, Seated, Status, Transition, WRITTEN_OFF, seal};
 
 /// The units and the seats to keep off sale. Each unit is in exactly one of the two lists.
@@ -27,9 +27,10 @@ impl Inventory {
         step: &Transition<'_>,
         options: &OrderOptions,
     ) -> Outcome {
-        let (at, order) = match self.decide_cancel(cx, step, options) {
+        let decision = self.decide_cancel(cx, step, options);
+        planted!(WriteOffTwice if matches!(decision, Err(Outcome::Transitioned(_))) => return self.write_off_again(cx, step, options));
+        let (at, order) = match decision {
             Ok(decision) => decision,
-            Err(Outcome::Transitioned(_)) if planted::is(Planted::WriteOffTwice) => return self.write_off_again(cx, step, options),
             Err(outcome) => return outcome,
         };
         let off = match self.validate_write_off(order.lines, options.seats()) {
@@ -60,8 +61,10 @@ impl Inventory {
             match (seats.iter().find(|seated| seated.sku == line.sku), self.skus.get(line.sku)) {
                 (Some(seated), _) => match self.maps.get(seated.map) {
                     Some(map) if map.is_train => return refusal,
-                    Some(_) if planted::is(Planted::BlockOnGoods) && seated.map != line.sku => off.units.push(line),
-                    Some(_) => off.seats.push(seated.clone()),
+                    Some(_) => {
+                        planted!(BlockOnGoods if seated.map != line.sku => { off.units.push(line); continue });
+                        off.seats.push(seated.clone());
+                    }
                     None => {}
                 },
                 (None, Some(sku)) if sku.sale().is_some() && sku.stock == self.params().max_stock => return refusal,

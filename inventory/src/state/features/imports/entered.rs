@@ -6,7 +6,7 @@
 
 use crate::order::units_of;
 use crate::state::entry::EntryContext;
-use crate::state::requests::order::packed;
+use crate::state::ledger::requests::order::packed;
 use crate::state::{Hashes, Inventory, Sku};
 use crate::{IMPORTED_UNITS, OrderLine, OrderOptions, OrderRef, Passes, Who};
 

@@ -5,13 +5,13 @@
 //! A refusal is not final, because no shop refunds for it. But a payment that a confirm has refused stays refused. The state knows the
 //! first such payment of a remembered order, and the node has looked for the others in history.
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
-use crate::state::requests::batch::Proposer;
-use crate::state::requests::transition::transitioned;
-use crate::state::tables::records::{OrderRecord, Phase};
+use crate::state::ledger::requests::batch::Proposer;
+use crate::state::ledger::requests::transition::transitioned;
+use crate::state::tables::records::Phase;
 use crate::state::{Hashes, Inventory};
-use crate::{OrderOptions, Outcome, Refusal, Status, Transition};
+use crate::{OrderOptions, Outcome, Passes, Refusal, Status, Transition};
 
 impl Inventory {
     pub(in crate::state) fn honour(
@@ -20,14 +20,16 @@ impl Inventory {
         proposer: Proposer,
         step: &Transition<'_>,
         options: &OrderOptions,
+        passes: Passes,
     ) -> Result<Outcome, Refusal> {
         let found = self.find_as_read(cx, step, options)?;
-        let is_forgotten = self.orders.get(found.at).is_none();
-        let (passes, payment) = options.honour().zip(options.payment()).ok_or(Refusal::Erased)?;
-        let payment = Hashes::new(*self.secret()).payment(payment);
+        let is_forgotten = self.ledger.orders().get(found.at).is_none();
+        let payment = Hashes::new(*self.secret()).payment(options.payment().ok_or(Refusal::Erased)?);
+        let was_refused = self.kept_payment(found.at, &found.record) == Some(payment);
+        planted!(HonourRefused => let was_refused = false);
         match found.record.phase {
             Phase::Expired if self.erased.contains(step.order) => return Err(Refusal::Erased),
-            Phase::Expired if self.kept_payment(found.at, &found.record) == Some(payment) && !planted::is(Planted::HonourRefused) => {
+            Phase::Expired if was_refused => {
                 return Err(Refusal::HoldExpired { refund_required: true });
             }
             Phase::Expired if is_forgotten => self.validate_capacity(None)?,
@@ -38,10 +40,7 @@ impl Inventory {
 
         // Validation is done: change the state.
         if is_forgotten {
-            // The state remembers it again for one cancel window, like any paid order whose idempotency key is forgotten.
-            self.orders.insert(found.at, OrderRecord { keyed: false, ..found.record });
-            self.keyless += 1;
-            self.order_deadlines.push(cx.clock + self.params().cancel_window, found.at);
+            self.remember_again(cx, &found);
         }
         self.carry_out_late(cx, proposer, &found, decision);
         self.keep_payment(found.at, payment);

@@ -5,11 +5,11 @@
 //! refund stays due.
 
 use crate::order::units_of;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
-use crate::state::requests::transition::{Ended, transitioned};
+use crate::state::ledger::requests::transition::{Ended, transitioned};
+use crate::state::ledger::sku::Use;
 use crate::state::tables::records::Phase;
-use crate::state::tables::sku::Use;
 use crate::state::{Inventory, Sku};
 use crate::{
     EventKind, IMPORTED_UNITS, Journey, OrderLine, OrderOption, OrderOptions, Outcome, Refusal, SeatList, SeatRefusal, Seated, Status,
@@ -53,7 +53,8 @@ impl Inventory {
         self.unsettle_places(cx, step.order, order.lines);
         let who = options.audited().cloned().unwrap_or_else(Who::anyone);
         self.write_audit_entry(cx, &who, "order take-back", step.order, (order.lines, ""));
-        for OrderLine { sku, units } in units.into_iter().filter(|_| !planted::is(Planted::TakeBackKeepsUnits)) {
+        for OrderLine { sku, units } in units {
+            planted!(TakeBackKeepsUnits => continue);
             if self.skus.get(sku).is_some_and(|sku| sku.pool < u64::from(units)) {
                 self.pool_slices(cx, sku);
             }

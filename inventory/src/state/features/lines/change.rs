@@ -1,7 +1,7 @@
 //! `Leave`, `ChangePlace`: a buyer leaves a waiting line, a place is removed, or its quantity is lowered. Each request is idempotent.
 
 use super::places::Claim;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{
@@ -69,7 +69,8 @@ impl Inventory {
         };
         self.change_line(cx, place.sku, |line| {
             line.places.set(place.ticket, claim);
-            if let Some(turns) = line.turns.as_ref().filter(|_| claim.status == PlaceStatus::Aside && !planted::is(Planted::LowerInPlace)) {
+            planted!(LowerInPlace => return);
+            if let Some(turns) = line.turns.as_ref().filter(|_| claim.status == PlaceStatus::Aside) {
                 let rank = turns.rank(place.ticket);
                 claim.picks.numbers().for_each(|choice| line.aside.insert((choice, claim.quantity), rank));
             }

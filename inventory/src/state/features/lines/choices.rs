@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::line::WaitingLine;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::selling::Caller;
 use crate::state::{Inventory, Sku};
 use crate::{Choices, MAX_CHOICES, MAX_LINE_SKUS, MAX_PLACE_UNITS, Rank, SkuId, Stamp};
@@ -77,7 +77,8 @@ impl Rooms {
     /// The number of the place's most preferred choice in `picks` that has at least `quantity` units free.
     pub(super) fn best(&self, picks: Picks, quantity: u8) -> Option<u8> {
         let mut fitting = picks.numbers().filter(|number| self.fits(*number, quantity));
-        if planted::is(Planted::ServeLastChoice) { fitting.next_back() } else { fitting.next() }
+        planted!(ServeLastChoice => return fitting.next_back());
+        fitting.next()
     }
 }
 
@@ -149,10 +150,11 @@ impl Inventory {
     /// closing time or called off.
     pub(super) fn prospect(&self, goods: SkuId) -> u64 {
         let units = self.upwards(goods).map(|sku| match sku.held {
-            _ if planted::is(Planted::FinalDespiteHolds) => sku.pool,
             0 => self.most_at_once(sku),
             held => sku.pool + held,
         });
-        if self.selling(goods, Caller::Line, self.clock).is_over() { 0 } else { units.min().unwrap_or(0) }
+        let least = units.min();
+        planted!(FinalDespiteHolds => let least = self.upwards(goods).map(|sku| sku.pool).min());
+        if self.selling(goods, Caller::Line, self.clock).is_over() { 0 } else { least.unwrap_or(0) }
     }
 }

@@ -5,10 +5,10 @@
 //! record marks only those of an operator.
 
 use super::places::Claim;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::state::requests::basket::validate_limit;
+use crate::state::ledger::requests::basket::validate_limit;
 use crate::{Author, ChangePlace, Outcome, Party, PlaceRef, Refusal, SkuId};
 
 impl Inventory {
@@ -33,11 +33,8 @@ impl Inventory {
         let is_of_operator = matches!(by, Author::Operator(_));
         self.change_line(cx, place.sku, |line| {
             let claim = Claim { picks: line.pick(goods), ..claim };
-            if planted::is(Planted::NewChoiceNotQueued) {
-                line.places.set(place.ticket, claim);
-            } else {
-                line.let_wait(place.ticket, claim);
-            }
+            planted!(NewChoiceNotQueued => return line.places.set(place.ticket, claim));
+            line.let_wait(place.ticket, claim);
             line.record.choices_changed = line.record.choices_changed.saturating_add((!is_of_operator).into());
         });
         self.change_mark(place, |mark| mark.changed(is_of_operator.then_some(Party::Operator)));
@@ -51,12 +48,15 @@ impl Inventory {
             return Err(Refusal::NoChoice { sku: sale.id });
         }
         self.validate_choices(sale, goods)?;
-        let may_drop = |sku: &SkuId| !goods.contains(sku) && (self.prospect(*sku) == 0 || planted::is(Planted::DropLiveChoice));
+        let may_drop = |sku: &SkuId| {
+            planted!(DropLiveChoice => return !goods.contains(sku));
+            !goods.contains(sku) && self.prospect(*sku) == 0
+        };
         let kept: Vec<SkuId> = had.iter().copied().filter(|sku| !may_drop(sku)).collect();
         if let Some((_, &sku)) = kept.iter().enumerate().find(|(at, sku)| goods.get(*at) != Some(sku)) {
             return Err(Refusal::ChoiceStays { place, sku });
         }
-        let buyer = self.claim(place).and_then(|(buyer, _)| self.buyers.get(self.buyer_hash(buyer)));
+        let buyer = self.claim(place).and_then(|(buyer, _)| self.ledger.buyers().get(self.buyer_hash(buyer)));
         let mut added = goods[kept.len()..].iter().flat_map(|goods| self.upwards(*goods));
         added.try_for_each(|sku| validate_limit(sku, buyer, claim.quantity.into()))
     }

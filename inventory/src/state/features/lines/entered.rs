@@ -13,7 +13,7 @@
 use super::exchanges::Taken;
 use super::line::WaitingLine;
 use super::places::Claim;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::{Hashes, Inventory};
 use crate::{DrawChange, Level, Mark, OrderLine, OrderOption, OrderOptions, OrderRef, PlaceRef, PlaceStatus, Ticket};
@@ -27,7 +27,8 @@ impl Inventory {
         lines: &[OrderLine],
         options: &OrderOptions,
     ) {
-        if self.level < Level::ENTERED_SETTLES_PLACE || planted::is(Planted::EnteredKeepsPlace) {
+        planted!(EnteredKeepsPlace => return);
+        if self.level < Level::ENTERED_SETTLES_PLACE {
             return;
         }
         let (is_import, is_noted, any_goods) =

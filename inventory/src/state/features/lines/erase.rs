@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::places::Claim;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::{Hashes, Inventory};
 use crate::{Fate, Party, PlaceRef, PlaceStatus, Receipt, SkuId, Ticket};
@@ -50,7 +50,8 @@ impl Inventory {
     /// Erases a place's name. A place that still waits is also removed from the line, because the losers of a draw would wait for ever.
     pub(in crate::state) fn erase_place(&mut self, cx: &mut EntryContext, place: PlaceRef) {
         let Some((buyer, claim)) = self.claim(place) else { return };
-        let receipt = Hashes::new(*self.secret()).receipt(place, if planted::is(Planted::LoseReceipt) { "" } else { buyer });
+        planted!(LoseReceipt => let buyer = "");
+        let receipt = Hashes::new(*self.secret()).receipt(place, buyer);
         let waits = claim.status.is_waiting();
         self.change_line(cx, place.sku, |line| {
             line.places.rename(place.ticket, &format!(" {:0DIGITS$x}", u128::from_le_bytes(receipt.0)));

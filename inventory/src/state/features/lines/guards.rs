@@ -3,7 +3,7 @@
 
 use super::line::Head;
 use crate::order::units_of;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::selling::{Caller, Reason, Selling};
 use crate::state::{Inventory, Sku};
 use crate::{Level, LineTerms, OrderLine, Settings, SkuId, SkuRefusal, Stamp};
@@ -12,7 +12,8 @@ impl Inventory {
     /// Whether the SKU's units are reserved for an upcoming draw. That applies even if nobody has joined yet.
     pub(in crate::state::features) fn is_kept_for_draw(&self, sku: SkuId) -> bool {
         let is_pending = self.lines.running(sku).is_some_and(|line| line.turns.is_none());
-        is_pending && self.level >= Level::DRAW_KEEPS_UNITS && !planted::is(Planted::SellBeforeTheDraw)
+        planted!(SellBeforeTheDraw => return false);
+        is_pending && self.level >= Level::DRAW_KEEPS_UNITS
     }
 
     /// Whether the line of `sku` gives this reason not to sell its free units at `clock`.
@@ -45,8 +46,8 @@ impl Inventory {
             let below = self.upwards(goods).take_while(|sku| sku.id != shared).map(|sku| sku.pool);
             self.upwards(goods).any(|sku| sku.id == shared).then(|| below.fold(line.places.units_for(number), u64::min))
         };
-        let is_shared = |shared: &&Sku| !(shared.is_sale() && planted::is(Planted::LateTakesSharedCapacity));
-        taken.iter().filter_map(|line| self.skus.get(line.sku)).filter(is_shared).any(|shared| {
+        taken.iter().filter_map(|line| self.skus.get(line.sku)).any(|shared| {
+            planted!(LateTakesSharedCapacity if shared.is_sale() => return false);
             let demand: u64 = line.numbered(sku).filter(waited_for).filter_map(|choice| demand_on(shared.id, choice)).sum();
             demand > 0 && (shared.has_plan() || left(shared) < demand)
         })
@@ -54,8 +55,10 @@ impl Inventory {
 
     /// Whether all places in a sale's waiting line wait only for goods that will not sell again, such as this morning's time slot.
     fn waits_only_for_goods_that_are_over(&self, sale: SkuId, clock: Stamp) -> bool {
+        let passes_call_off = self.level >= Level::CALLED_OFF_BLOCKS_NOBODY;
+        planted!(CalledOffBlocks => let passes_call_off = false);
         let blocks_nobody = |goods| match self.selling(goods, Caller::Line, clock) {
-            Selling::Over(Reason::CalledOff) => self.level >= Level::CALLED_OFF_BLOCKS_NOBODY && !planted::is(Planted::CalledOffBlocks),
+            Selling::Over(Reason::CalledOff) => passes_call_off,
             Selling::Over(_) => true,
             Selling::Yes | Selling::Waiting(_) => false,
         };
@@ -116,10 +119,7 @@ impl Inventory {
         };
         // `frozen` is set once the draw has closed. Check it as well as the time, because a restore may set the clock back to before that.
         let has_closed = head.frozen.is_some() || head.freezes_at().is_some_and(|at| at <= self.clock);
-        if falls && head.joined > 0 && has_closed && !planted::is(Planted::ShortenOffers) {
-            Err(SkuRefusal::OfferShortened)
-        } else {
-            Ok(())
-        }
+        planted!(ShortenOffers => return Ok(()));
+        if falls && head.joined > 0 && has_closed { Err(SkuRefusal::OfferShortened) } else { Ok(()) }
     }
 }

@@ -7,7 +7,7 @@
 //! A place that is held back at its turn is set aside, and so keeps its rank.
 
 use super::line::WaitingLine;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::{Inventory, Sku};
 use crate::{Level, MAX_LINE_SKUS, SkuId, Stamp};
 
@@ -32,7 +32,8 @@ impl Inventory {
     /// Time alone never makes the result smaller, so the line needs no timer for it.
     pub(super) fn held_back(&self, sku: SkuId) -> HeldBack {
         let mut held = HeldBack::default();
-        let has_pauses = !self.pauses.is_empty() && self.level >= Level::LINES_HOLD_BACK && !planted::is(Planted::PausedIsSoldOut);
+        planted!(PausedIsSoldOut => return held);
+        let has_pauses = !self.pauses.is_empty() && self.level >= Level::LINES_HOLD_BACK;
         let is_paused = |line: &&WaitingLine| has_pauses && line.numbered(sku).any(|(_, goods)| self.paused_since(goods).is_some());
         let Some(line) = self.lines.get(sku).filter(is_paused) else { return held };
         let fits = |&(number, goods): &(u8, SkuId)| !self.is_called_off(goods) && line.places.any_fits(number, self.reach(goods).free);

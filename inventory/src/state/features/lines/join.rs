@@ -11,9 +11,9 @@
 use super::choices::Picks;
 use super::line::WaitingLine;
 use super::places::{Claim, longest_buyer};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
-use crate::state::requests::basket::validate_limit;
+use crate::state::ledger::requests::basket::validate_limit;
 use crate::state::selling::Caller;
 use crate::state::{Hashes, Inventory, Sku};
 use crate::{Join, Level, Outcome, PlaceRef, PlaceStatus, Refusal, SkuId, Stamp, Ticket};
@@ -80,7 +80,8 @@ impl Inventory {
         latest.map_or(Ok(()), |(place, claim)| self.validate_not_removed(line, place, claim))?;
         let claim = self.validate_claim(clock, line, join, if choices.is_empty() { std::slice::from_ref(&sku.id) } else { choices })?;
         let most = line.head.terms.ticket_share();
-        let has_share = self.level >= Level::TICKET_SHARES && !planted::is(Planted::TicketsWithoutShare);
+        let has_share = self.level >= Level::TICKET_SHARES;
+        planted!(TicketsWithoutShare => let has_share = false);
         match latest {
             Some((place, left @ Claim { status: PlaceStatus::Left, .. })) => {
                 Ok((place.ticket, JoinDecision::Return(claim, !is_same(left))))
@@ -119,7 +120,7 @@ impl Inventory {
         if let Some(sku) = goods.first().and_then(closed).filter(|_| goods.iter().all(|goods| closed(goods).is_some())) {
             return Err(Refusal::Closed { sku: sku.id });
         }
-        let buyer = self.buyers.get(self.buyer_hash(&join.buyer));
+        let buyer = self.ledger.buyers().get(self.buyer_hash(&join.buyer));
         goods.iter().flat_map(|goods| self.upwards(*goods)).try_for_each(|sku| validate_limit(sku, buyer, join.quantity))?;
         Ok(Claim { quantity, confirm: join.confirm, status: PlaceStatus::Waiting, is_barred_winner: false, picks: Picks::NONE })
     }

@@ -8,7 +8,7 @@ use super::exchanges::Exchanges;
 use super::held_back::HeldBack;
 use super::places::{Claim, Places};
 use super::record::Record;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::limits::PACE_CREDIT;
 use crate::{
@@ -148,6 +148,7 @@ impl WaitingLine {
         let turns = self.turns.as_ref()?;
         let front = &mut self.head.front;
         let rank = self.aside.pop(rooms).or_else(|| (front.0 < self.places.len()).then(|| std::mem::replace(front, Rank(front.0 + 1))))?;
-        Some((rank, if planted::is(Planted::ServeByTicket) { Ticket(rank.0) } else { turns.ticket(rank) }))
+        planted!(ServeByTicket => return Some((rank, Ticket(rank.0))));
+        Some((rank, turns.ticket(rank)))
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::line::{Head, WaitingLine};
 use crate::line::is_beacon_text;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, Sku};
 use crate::{DrawSecret, Drawn, EventKind, LineCommand, LineTerms, Mode, SkuDone, SkuId, SkuRefusal, Stamp, draw_seed};
@@ -105,16 +105,16 @@ impl Inventory {
         else {
             return;
         };
-        let count = if planted::is(Planted::CountLateJoiners) { joined } else { frozen };
+        planted!(CountLateJoiners => let frozen = joined);
         let seed = draw_seed(&secret, &roll, number.unwrap_or_default());
         let drawn = Drawn { secret, number: number.map(Box::from), seed, index: cx.index, stamp: cx.clock };
         self.change_line(cx, sku, |line| {
-            (line.head.frozen, line.head.drawn) = (Some(count), Some(drawn));
+            (line.head.frozen, line.head.drawn) = (Some(frozen), Some(drawn));
             line.turns = line.head.turns();
         });
         if number.is_some() {
             self.watch_delay(sku);
         }
-        cx.record(EventKind::Drawn { sku, count, seed });
+        cx.record(EventKind::Drawn { sku, count: frozen, seed });
     }
 }

@@ -137,7 +137,8 @@ impl Inventory {
     }
 
     pub(in crate::state) fn order_of_place(&self, at: PlaceRef) -> Option<OrderRef> {
-        let has_key = |order: &OrderRef| Packed::try_new(*order).and_then(|at| self.orders.get(at)).is_some_and(|record| record.keyed);
+        let has_key =
+            |order: &OrderRef| Packed::try_new(*order).and_then(|at| self.ledger.orders().get(at)).is_some_and(|record| record.keyed);
         match self.lines.get(at.sku).and_then(|line| line.exchanges.of(at.ticket)) {
             Some(exchange) => Some(exchange.order).filter(has_key),
             None => self.order_of_key(Hashes::new(*self.secret()).place_key(at)),

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::by_ticket::{ByTicket, BytePage};
 use super::watch::Watch;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
@@ -177,9 +177,7 @@ impl Inventory {
         }
         self.lines.change(place.sku, |line| {
             let mut mark = change(line.record.mark(place.ticket));
-            if planted::is(Planted::BlameTheBuyer) {
-                mark.by = mark.by.and(Some(Party::Buyer));
-            }
+            planted!(BlameTheBuyer => mark.by = mark.by.and(Some(Party::Buyer)));
             line.record.set(place.ticket, mark);
         });
     }

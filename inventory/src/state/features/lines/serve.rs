@@ -10,12 +10,12 @@
 use std::sync::Arc;
 
 use super::places::Claim;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
+use crate::state::ledger::requests::basket::validate_limit;
+use crate::state::ledger::requests::batch::Proposer;
+use crate::state::ledger::requests::order::OrderDecision;
 use crate::state::limits::LINE_PAUSE;
-use crate::state::requests::basket::validate_limit;
-use crate::state::requests::batch::Proposer;
-use crate::state::requests::order::OrderDecision;
 use crate::state::{Hashes, Inventory};
 use crate::{
     BY_THE_LINE, EventKind, Fate, Level, MAX_LOOKS, MAX_PLAN_WORDS, MAX_SCAN_WORDS, Millis, OrderLine, OrderLines, OrderOptions, OrderRef,
@@ -29,9 +29,8 @@ impl Inventory {
             return;
         }
         for touched in &cx.touched {
-            if !(planted::is(Planted::KeepReturnedUnit) && touched.available_before == Some(0)) {
-                self.schedule(touched.sku, cx.clock);
-            }
+            planted!(KeepReturnedUnit if touched.available_before == Some(0) => continue);
+            self.schedule(touched.sku, cx.clock);
         }
         let may_scan = |cx: &EntryContext| cx.scanned + MAX_PLAN_WORDS <= MAX_SCAN_WORDS;
         for looks_left in (0..MAX_LOOKS).rev() {
@@ -76,9 +75,11 @@ impl Inventory {
         let choice = rooms.best(claim.picks, claim.quantity);
         let goods = choice.and_then(|choice| self.lines.get(sku)?.choice(choice)).map_or(sku, |choice| choice.sku);
         let units = OrderLine { sku: goods, units: claim.quantity.into() };
-        let mut status = match claim.status {
-            PlaceStatus::Served if planted::is(Planted::ServeEachChoice) && goods != sku => PlaceStatus::Served,
-            PlaceStatus::Left if !planted::is(Planted::ServeLeftPlace) => PlaceStatus::Gone,
+        let before = claim.status;
+        planted!(ServeEachChoice if before == PlaceStatus::Served && goods != sku => let before = PlaceStatus::Aside);
+        planted!(ServeLeftPlace if before == PlaceStatus::Left => let before = PlaceStatus::Aside);
+        let mut status = match before {
+            PlaceStatus::Left => PlaceStatus::Gone,
             PlaceStatus::Served | PlaceStatus::Gone | PlaceStatus::OverLimit | PlaceStatus::Barred => return,
             _ if is_refused => PlaceStatus::Gone,
             _ if choice.is_none() => PlaceStatus::Aside,
@@ -90,9 +91,7 @@ impl Inventory {
             let buyer = buyer.into();
             self.pass_on_freed(sku, rank, units);
             self.serve(cx, place, buyer, units, claim.confirm);
-            if planted::is(Planted::ServeTwice) {
-                status = PlaceStatus::Aside;
-            }
+            planted!(ServeTwice => status = PlaceStatus::Aside);
         }
         if is_refused {
             self.change_mark(place, |mark| mark.with(Some(Fate::Refused), None));
@@ -123,7 +122,7 @@ impl Inventory {
     }
 
     fn is_over_limit(&self, buyer: &str, OrderLine { sku, units }: OrderLine) -> bool {
-        let buyer = self.buyers.get(self.buyer_hash(buyer));
+        let buyer = self.ledger.buyers().get(self.buyer_hash(buyer));
         self.validate_capacity(buyer).is_err() || self.upwards(sku).any(|sku| validate_limit(sku, buyer, units).is_err())
     }
 
@@ -141,11 +140,9 @@ impl Inventory {
     fn order_for_place(&mut self, cx: &mut EntryContext, place: PlaceRef, name: &str, units: OrderLine, hold: Option<Millis>) -> OrderRef {
         let (hashes, lines) = (Hashes::new(*self.secret()), OrderLines::from([units]));
         let buyer = hashes.buyer(name);
-        let previous = self.buyers.get(buyer).map(|buyer| buyer.latest.order());
+        let previous = self.ledger.buyers().get(buyer).map(|buyer| buyer.latest.order());
         let (mut key, fingerprint) = (hashes.place_key(place), hashes.fingerprint(name, &lines, hold.is_none()));
-        while planted::is(Planted::ServeEachChoice) && self.keys.get(key).is_some() {
-            key.0 = key.0.wrapping_add(1);
-        }
+        planted!(ServeEachChoice => while self.ledger.keys().get(key).is_some() { key.0 = key.0.wrapping_add(1) });
         let decision = OrderDecision {
             all: self.with_implied(&lines),
             key,

@@ -18,7 +18,7 @@ use super::line::{Head, WaitingLine};
 use super::places::{Page, PicksPage};
 use super::record::Offers;
 use super::watch::Watch;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::hashing::{Keyed, StateHash, record_hash};
 use crate::state::{Inventory, Sku};
 use crate::{Level, MAX_LINE_SKUS, Millis, Mode, Notice, SkuId, Ticket, is_notice_text};
@@ -61,7 +61,8 @@ impl LineTable {
                 None => LinePart::Places(sku, page),
                 Some(picks) => LinePart::PlacesWith(sku, page, Arc::clone(picks)),
             });
-            let aside = line.aside.chunks().filter(|_| !planted::is(Planted::ForgetAside));
+            let mut aside = line.aside.chunks();
+            planted!(ForgetAside => aside.by_ref().for_each(drop));
             let aside = aside.map(move |(queue_key, chunk)| match queue_key {
                 (0, quantity) => LinePart::Aside(sku, quantity, Arc::clone(chunk)),
                 (choice, quantity) => LinePart::AsideFor(sku, choice, quantity, Arc::clone(chunk)),

@@ -123,7 +123,7 @@ impl Inventory {
         });
     }
 
-    /// The patterns are exhaustive, so that a new field or option does not compile until it has its kind. Snapshots have these hashes: a
+    /// The patterns are exhaustive, so that a new setting or option does not compile until it has its kind. Snapshots have these hashes: a
     /// new one must add nothing while it has its default.
     fn hash_terms(&self, top: SkuId, line: &WaitingLine) -> [u64; TERMS.len()] {
         let mut hashes = TERMS.map(|_| Keyed::new(self.secret(), Domain::Record));
@@ -131,16 +131,11 @@ impl Inventory {
         limits.bytes(&codec::encode(&line.head.terms));
         removals.u64(line.record.removed.into());
         for sku in self.skus.get(top).into_iter().chain(self.under(top)) {
-            #[rustfmt::skip]
-            let Sku {
-                id, settings, stopped, halt, is_short, stock,
-                name: _, version: _, mode: _, changed_at: _, removed: _, retired: _,
-                pool: _, held: _, confirmed: _, slices: _, sliced: _, waiting: _,
-            } = sku;
+            let Sku { id, settings, stopped, halt, is_short, .. } = sku;
             let Settings { title: _, opens_at, closes_at, per_buyer_limit, hold_ttl, late_confirm, options } = &**settings;
             items.u64(id.0.into());
             hours.u64(opens_at.map_or(0, |at| at.0)).u64(closes_at.map_or(u64::MAX, |at| at.0));
-            units.u64(*stock);
+            units.u64(sku.stock);
             limits.u64(per_buyer_limit.map_or(0, u64::from)).u64(hold_ttl.0).u64(*late_confirm as u64);
             halts.bytes(&[stopped.is_some(), halt.is_some(), sku.is_called_off(), *is_short].map(u8::from));
             for option in options.iter() {

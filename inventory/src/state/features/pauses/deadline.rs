@@ -3,7 +3,7 @@
 use smallvec::SmallVec;
 
 use super::Pause;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::holds::Deadline;
 use crate::state::tables::records::HeldOrder;
 use crate::state::{Inventory, Sku};
@@ -42,7 +42,8 @@ impl Inventory {
         stops.extend(outages.iter().map(|outage| (outage.stop, Stop::Outage)));
         stops.sort_unstable_by_key(|(stop, _)| (stop.began.index, stop.began.stamp));
 
-        let mut bonus_left = if planted::is(Planted::BonusUnbounded) { Millis(u64::MAX) } else { MAX_OUTAGE_BONUS };
+        let mut bonus_left = MAX_OUTAGE_BONUS;
+        planted!(BonusUnbounded => bonus_left = Millis(u64::MAX));
         let mut bonus = |away: Millis| {
             let bonus = away.min(bonus_left);
             bonus_left = Millis(bonus_left.0 - bonus.0);

@@ -82,7 +82,7 @@ impl Inventory {
         self.touch(cx, id, |sku| sku.halt = halt);
         if let Some(began) = paused_at {
             Arc::make_mut(&mut self.pauses.by_sku).entry(id).or_default().push(Pause { began, ended: cx.clock });
-            self.hold_deadlines.unpark(id.0, cx.clock);
+            self.unpark_holds(id, cx.clock);
         } else if matches!(halt, Some(Halt::Paused(_))) {
             Arc::make_mut(&mut self.pauses.by_sku).entry(id).or_default();
         }
@@ -116,6 +116,6 @@ impl Inventory {
     }
 
     fn has_hold_from_before(&self, entry: EntryAt) -> bool {
-        self.held.values().next().is_some_and(|oldest| oldest.order.at.index < entry.index)
+        self.ledger.held().values().next().is_some_and(|oldest| oldest.order.at.index < entry.index)
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::Pause;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::limits::{IDLE_GAP, MAX_MISSED_TIMES, MAX_OUTAGES, OUTAGES_APART};
 use crate::state::{Inventory, Sku};
@@ -117,9 +117,11 @@ impl Inventory {
             return;
         }
         self.forget_outages();
-        let (holds, missed) = (self.held.len() as u64, self.times_between(stop.began.stamp, stop.ended));
+        let (holds, missed) = (self.ledger.held().len() as u64, self.times_between(stop.began.stamp, stop.ended));
         let outages = Arc::make_mut(&mut self.pauses.outages);
-        if holds > 0 && !planted::is(Planted::OutageTakesHolds) {
+        let is_needed = holds > 0;
+        planted!(OutageTakesHolds => let is_needed = false);
+        if is_needed {
             outages.keep(stop);
         }
         outages.add_to_report(stop, holds, missed);

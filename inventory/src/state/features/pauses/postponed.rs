@@ -5,17 +5,17 @@
 use std::sync::Arc;
 
 use super::Pause;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::state::tables::pages::Packed;
 use crate::{BY_THE_LINE, EntryAt, Level, MAX_PAUSES, SaleRefusal, SkuId, Stamp};
 
 impl Inventory {
     /// Stops the clocks of the SKU's offers until `opens_at`. Changes nothing if it fails.
     pub(in crate::state) fn keep_offers(&mut self, cx: &EntryContext, sku: SkuId, opens_at: Stamp) -> Result<(), SaleRefusal> {
         let new = Pause { began: EntryAt { index: cx.index, stamp: cx.clock }, ended: opens_at };
-        if self.level < Level::POSTPONING_KEEPS_OFFERS || !self.is_needed(sku, &new) || planted::is(Planted::PostponingTakesOffers) {
+        planted!(PostponingTakesOffers => return Ok(()));
+        if self.level < Level::POSTPONING_KEEPS_OFFERS || !self.is_needed(sku, &new) {
             return Ok(());
         }
         let mut all = self.needed_postponements(sku);
@@ -40,11 +40,7 @@ impl Inventory {
         }
         if opening < before {
             // The sweep may have filed offers under their later deadlines.
-            for (at, held) in self.held.records_from(Packed(0)) {
-                if held.order.node == BY_THE_LINE {
-                    self.hold_deadlines.push(held.until, *at);
-                }
-            }
+            self.refile_holds(|order| order.node == BY_THE_LINE);
         }
     }
 

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 pub(in crate::state) use stored::RemedyPart;
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::{Fingerprint, Halt, Level, LogIndex, MAX_CALL_OFFS, MAX_PATH, OrderLine, OrderOptions, SkuId};
 
@@ -53,7 +53,8 @@ impl Remedies {
     }
 
     pub(in crate::state) fn is_unsold(&self, sku: SkuId) -> bool {
-        self.unsold.contains(&sku) && !planted::is(Planted::ForgetImportedCounts)
+        planted!(ForgetImportedCounts => return false);
+        self.unsold.contains(&sku)
     }
 
     pub(in crate::state) fn note_removed(&mut self, sku: SkuId) {
@@ -105,20 +106,17 @@ impl Inventory {
     pub(super) fn note_end_of_halt(&mut self, sku: SkuId, index: LogIndex) {
         self.remedies.set_closed_later(sku, false);
         Arc::make_mut(&mut self.remedies.openings).remove(&sku);
-        if let Some(began) =
-            self.called_off_at(sku).filter(|_| self.level >= Level::CALL_OFFS_ARE_REMEMBERED && !planted::is(Planted::ForgetCallOff))
-        {
+        planted!(ForgetCallOff => return);
+        if let Some(began) = self.called_off_at(sku).filter(|_| self.level >= Level::CALL_OFFS_ARE_REMEMBERED) {
             push_bounded(&mut self.remedies.call_offs, sku, (began, index));
         }
     }
 
     /// Call it before the goods move.
     pub(in crate::state) fn note_move(&mut self, goods: SkuId, (from, to): (Option<SkuId>, Option<SkuId>), index: LogIndex) {
+        planted!(ForgetMove => return);
         let has_call_off = |sku| self.upwards(sku).any(|sku| self.call_offs_of(sku.id).next().is_some());
-        if self.level >= Level::CALL_OFFS_ARE_REMEMBERED
-            && (has_call_off(goods) || to.is_some_and(has_call_off))
-            && !planted::is(Planted::ForgetMove)
-        {
+        if self.level >= Level::CALL_OFFS_ARE_REMEMBERED && (has_call_off(goods) || to.is_some_and(has_call_off)) {
             push_bounded(&mut self.remedies.moves, goods, (index, from));
         }
     }

@@ -6,7 +6,7 @@
 //! From level 14 on, a sale that has opened is put off from now, and nothing that is over sells again. A running presale stops, and later
 //! gets the time that it had left.
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::limits::LAST_STAMP;
 use crate::state::{Inventory, Sku};
@@ -44,7 +44,8 @@ impl Inventory {
         if opens_at <= opening.max(now) {
             return Err(SaleRefusal::NotLater { than: opening.max(now) }.into());
         }
-        let past = (self.level >= Level::POSTPONING_SPARES_PAST && !planted::is(Planted::PostponePast)).then_some(now);
+        let past = (self.level >= Level::POSTPONING_SPARES_PAST).then_some(now);
+        planted!(PostponePast => let past = None);
         let by = opens_at - opening.max(past.unwrap_or_default());
         let under = self.under(id).map(|sku| (sku, moved(&sku.settings, by, past))).filter(|(sku, after)| *after != *sku.settings);
         let own = Settings { opens_at: Some(opens_at), ..moved(&sku.settings, by, past) };

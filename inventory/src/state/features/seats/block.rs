@@ -8,7 +8,7 @@ use crate::state::Inventory;
 use crate::state::commands::adjust_stock::{Change, texts_in_bounds};
 use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
-use crate::state::tables::sku::Use;
+use crate::state::ledger::sku::Use;
 use crate::{Block, EventKind, Fingerprint, MAX_BLOCK_SEATS, MapRefusal, Seat, SkuDone, SkuRefusal, codec};
 
 impl Inventory {

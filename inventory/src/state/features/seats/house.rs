@@ -3,7 +3,7 @@
 use super::SeatParty;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::state::tables::sku::Use;
+use crate::state::ledger::sku::Use;
 use crate::{EventKind, HOUSE_SEATS_SOLD, IMPORTED_UNITS, OrderLine, OrderOptions, Refusal, SeatList, SeatRefusal, Seated};
 
 impl Inventory {

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use smallvec::SmallVec;
 
 use super::search::longest_run;
-use crate::planted::{self, Planted};
-use crate::state::tables::sku::Use;
+use crate::planted::planted;
+use crate::state::ledger::sku::Use;
 use crate::{Journey, MAX_PARTY, Plan, Seat};
 
 #[derive(Clone)]
@@ -145,7 +145,8 @@ impl Map {
     #[inline]
     pub(super) fn cells(&self, word: usize, journey: Journey) -> Range<usize> {
         let (first, legs) = (word * usize::from(self.route.to), journey.legs());
-        first + legs.start..first + legs.end - usize::from(planted::is(Planted::SkipLastLeg) && legs.len() > 1 && journey != self.route)
+        planted!(SkipLastLeg if legs.len() > 1 && journey != self.route => let legs = legs.start..legs.end - 1);
+        first + legs.start..first + legs.end
     }
 
     fn bits(&self, of: Use, word: usize, cell: usize) -> u64 {

@@ -11,11 +11,11 @@ use smallvec::SmallVec;
 
 use super::map::Map;
 use super::search::Room;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::seat::repeated;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::state::tables::sku::Use;
+use crate::state::ledger::sku::Use;
 use crate::{
     APART_SEATS, Journey, Level, MAX_PARTY, MAX_SCAN_WORDS, OrderLine, Refusal, SeatList, SeatPreference, SeatRefusal, Seated, Seats, SkuId,
 };
@@ -147,7 +147,8 @@ impl Inventory {
         let SeatParty { map: sku, journey, units, apart, ref chosen } = *party;
         let seats = self.maps.get(sku).and_then(|map| {
             if chosen.is_empty() {
-                let among = if self.sits_close(party) && !planted::is(Planted::ApartFirstFree) { APART_SEATS } else { units as usize };
+                let among = if self.sits_close(party) { APART_SEATS } else { units as usize };
+                planted!(ApartFirstFree => let among = units as usize);
                 map.best(journey, units, self.level).or_else(|| apart.then(|| map.closest(journey, units, among)).flatten())
             } else {
                 map.other_than(Use::Free, chosen, journey).is_none().then(|| chosen.clone())
@@ -206,7 +207,8 @@ impl SeatParty {
             return Err(SeatRefusal::PartyTooLarge);
         }
         self.chosen.sort_unstable();
-        repeated(&self.chosen).filter(|_| !planted::is(Planted::SameSeatTwice)).map_or(Ok(()), |seat| Err(SeatRefusal::SameSeat(seat)))
+        planted!(SameSeatTwice => return Ok(()));
+        repeated(&self.chosen).map_or(Ok(()), |seat| Err(SeatRefusal::SameSeat(seat)))
     }
 }
 

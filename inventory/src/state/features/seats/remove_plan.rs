@@ -4,7 +4,7 @@
 //! Orders store their seats as numbers, so counts, journeys and cancels by quantity work without the plan. Only seat names need it. Adding
 //! the same plan again restores the names, because a plan's id is the hash of its content.
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::Inventory;
 use crate::{PlanId, UpkeepDone, UpkeepRefusal};
 
@@ -23,7 +23,8 @@ impl Inventory {
 
         // Validation is done: change the state.
         self.maps.remove_plan(id);
-        if was_used && !planted::is(Planted::ForgetPlanId) {
+        planted!(ForgetPlanId => let was_used = false);
+        if was_used {
             self.maps.note_removed(id);
         }
         Ok(UpkeepDone { changed: true, ..UpkeepDone::default() })

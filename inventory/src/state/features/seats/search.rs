@@ -14,7 +14,7 @@
 //! These rules decide outcomes, and all replicas must decide alike. So changing a rule requires a new cluster level.
 
 use super::map::Map;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::{Journey, Level, MAX_PARTY, Seat, SeatList};
 
 /// The counts of free and held seats for one journey in a map.
@@ -162,9 +162,7 @@ fn starts(open: u64, joined: u64, length: u32) -> u64 {
 /// The mask of the starting seats from which taking `length` adjacent seats would leave a single isolated free seat on either side.
 #[inline]
 fn stranding(open: u64, joined: u64, length: u32) -> u64 {
-    if planted::is(Planted::StrandSingle) {
-        return 0;
-    }
+    planted!(StrandSingle => return 0);
     let pairs = pairs(open, joined);
     ((pairs << 1) & !(pairs << 2)) | ((pairs & !(pairs >> 1)) >> (length - 1))
 }

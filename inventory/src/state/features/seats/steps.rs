@@ -8,7 +8,7 @@
 use super::party::validate_named;
 use crate::seat::repeated;
 use crate::state::Inventory;
-use crate::state::tables::sku::Use;
+use crate::state::ledger::sku::Use;
 use crate::{OrderLine, Refusal, SeatList, SeatPreference, SeatRefusal, Seated};
 
 /// The seats of an order after a partial return: those that it keeps, and those that it gives back.

@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use super::map::Map;
 use super::search::ones;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::hashing::Keyed;
+use crate::state::ledger::sku::Use;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::sku::Use;
 use crate::state::{Inventory, Sku};
 use crate::{Label, Level, MAX_MAP_WORDS, Plan, PlanId, Row, Seat, Seats, SkuId};
 
@@ -36,7 +36,7 @@ impl Inventory {
             self.maps.plans.keys().chain(self.maps.removed.keys()).copied().map(PendingSeatPart::Plan),
             self.maps.by_sku.keys().copied().map(PendingSeatPart::Map),
         );
-        plans.chain(maps).chain(self.held_seats.page_keys().map(PendingSeatPart::Holds))
+        plans.chain(maps).chain(self.ledger.held_seats().page_keys().map(PendingSeatPart::Holds))
     }
 
     pub(in crate::state) fn seat_part(&self, next_part: &PendingSeatPart) -> Option<SeatPart> {
@@ -51,7 +51,7 @@ impl Inventory {
             }
             PendingSeatPart::Holds(first) => SeatPart::Holds {
                 first: first.0,
-                seats: self.held_seats.page(first)?.iter().map(|(at, seats)| (at.0, seats.clone())).collect(),
+                seats: self.ledger.held_seats().page(first)?.iter().map(|(at, seats)| (at.0, seats.clone())).collect(),
             },
         })
     }
@@ -59,13 +59,13 @@ impl Inventory {
     /// A checksum of all plans, maps and held seats. Zero while there is no plan.
     pub(in crate::state) fn seats_sum(&self) -> u128 {
         let maps = self.maps.by_sku.iter().map(|(sku, map)| u128::from(map.sum()) * (u128::from(sku.0) + 1));
-        maps.fold(self.maps.plans_sum.wrapping_add(self.held_seats.sum()), u128::wrapping_add)
+        maps.fold(self.maps.plans_sum.wrapping_add(self.ledger.held_seats().sum()), u128::wrapping_add)
     }
 
     /// Adds the plans and the held seats to the hash. A state without plans leaves the hash unchanged.
     pub(in crate::state) fn hash_seats(&self, hash: &mut Keyed) {
         if !self.maps.is_empty() {
-            hash.u128(self.maps.plans_sum).u128(self.held_seats.sum());
+            hash.u128(self.maps.plans_sum).u128(self.ledger.held_seats().sum());
         }
     }
 
@@ -103,7 +103,7 @@ impl Inventory {
                 map.map(|map| self.maps.insert(sku, map)).is_some()
             }
             SeatPart::Holds { first, seats } => {
-                self.held_seats.push_page(Packed(first), seats.into_iter().map(|(at, seats)| (Packed(at), seats)).collect())
+                self.ledger.fill_held_seats(Packed(first), seats.into_iter().map(|(at, seats)| (Packed(at), seats)).collect())
             }
         }
     }
@@ -114,7 +114,7 @@ impl Inventory {
         if !self.skus.records().filter(|sku| sku.has_plan()).all(|sku| self.is_sound_with_plan(sku)) {
             return false;
         }
-        let (held, holds) = (self.held.clone(), self.held_seats.clone());
+        let (held, holds) = (self.ledger.held().clone(), self.ledger.held_seats().clone());
         let mut seated = 0;
         for (at, hold) in held.page_keys().filter_map(|first| held.page(first)).flat_map(|page| page.iter()) {
             let seats = holds.get(*at).map_or(&[][..], |seats| seats);
@@ -124,11 +124,8 @@ impl Inventory {
             self.flip_seats(seats, Use::Confirmed, Use::Held);
             seated += usize::from(!seats.is_empty());
         }
-        if planted::is(Planted::SnapshotForgetsBlocks) {
-            for map in Arc::make_mut(&mut self.maps.by_sku).values_mut() {
-                Arc::make_mut(map).forget_blocks();
-            }
-        }
+        planted!(SnapshotForgetsBlocks
+            => Arc::make_mut(&mut self.maps.by_sku).values_mut().map(Arc::make_mut).for_each(Map::forget_blocks));
         seated == holds.len()
     }
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use crate::fast_codec::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
-use crate::state::prefetch::prefetch_one;
+use crate::state::prefetch::{prefetch_ahead, prefetch_one};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::state::tables::Shared;
 use crate::{Order, OrderOption, OrderOptions, OrderRef, Stamp};
@@ -37,7 +37,7 @@ pub struct HoldNotes {
 
 impl HoldNotes {
     #[inline]
-    pub(in crate::state) fn of(options: &OrderOptions) -> Self {
+    fn of(options: &OrderOptions) -> Self {
         let reference = options.iter().find_map(|option| if let OrderOption::Reference(text) = option { Some(text) } else { None });
         Self { reference: reference.cloned(), replaces: options.replaces() }
     }
@@ -69,6 +69,15 @@ impl MissingNotes {
 }
 
 impl HeldOrder {
+    /// The hold of a new order that has these `options`.
+    #[inline]
+    pub(in crate::state) fn new(order: &Order, until: Stamp, extended: bool, options: &OrderOptions) -> Self {
+        let order = Arc::new(order.clone());
+        // The allocator usually places the next orders right after this one, so prefetch that memory.
+        prefetch_ahead(&order.created, size_of::<Order>());
+        Self { order, until, extended, notes: HoldNotes::of(options).into() }
+    }
+
     /// Loads the memory that ending these holds will touch into the processor's cache. Each pass follows one pointer of every hold, so
     /// that the cache misses overlap.
     #[inline]

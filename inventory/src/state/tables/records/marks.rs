@@ -1,37 +1,18 @@
 //! What the state knows about a few remembered orders beyond their records, from level 15 on.
 
 use crate::fast_codec::{Onto, Rest};
-use crate::state::Inventory;
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::snapshot::bytes::SnapshotBytes;
-use crate::state::tables::pages::Packed;
 
 /// A set of marks. The bits are frozen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::state) struct Marks(u8);
+pub(in crate::state) struct Marks(pub(in crate::state) u8);
 
 impl Marks {
     /// The held or expired order has named its seats, so it gets no others.
     pub(in crate::state) const NAMED_SEATS: Self = Self(1);
     /// History got a refund record of the order while it had no payment. So a node must read history before it gives the order one.
     pub(in crate::state) const HAS_REFUND: Self = Self(2);
-}
-
-impl Inventory {
-    #[inline]
-    pub(in crate::state) fn has_mark(&self, at: Packed, mark: Marks) -> bool {
-        self.marks.get(at).is_some_and(|marks| marks.0 & mark.0 != 0)
-    }
-
-    #[inline]
-    pub(in crate::state) fn set_mark(&mut self, at: Packed, mark: Marks, is_set: bool) {
-        if self.has_mark(at, mark) != is_set {
-            let marks = self.marks.remove(at).map_or(0, |marks| marks.0) ^ mark.0;
-            if marks != 0 {
-                self.marks.insert(at, Marks(marks));
-            }
-        }
-    }
 }
 
 impl StateHash for Marks {

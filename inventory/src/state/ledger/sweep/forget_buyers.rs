@@ -21,31 +21,31 @@ impl Inventory {
         let changed = self.changed_buyers(cx);
         for (hash, buyer) in changed {
             if buyer.is_forgettable() {
-                self.buyers.remove(hash);
+                self.ledger.buyers.remove(hash);
                 cx.record(EventKind::BuyerForgotten { buyer: hash, latest: buyer.latest.order() });
             } else {
-                self.buyers.insert(hash, buyer);
+                self.ledger.buyers.insert(hash, buyer);
             }
         }
-        self.buyer_cursor = (self.buyer_cursor + 1) % self.buyers.shards();
+        self.ledger.buyer_cursor = (self.ledger.buyer_cursor + 1) % self.ledger.buyers.shards();
         self.forget_erased_buyers();
     }
 
     /// Whether any units count towards the buyer's limits.
     pub(in crate::state) fn has_counts(&self, buyer: BuyerHash) -> bool {
-        self.buyers.get(buyer).is_some_and(|buyer| buyer.bought().next().is_some())
+        self.ledger.buyers.get(buyer).is_some_and(|buyer| buyer.bought().next().is_some())
     }
 
     /// An erased order keeps the hash of its buyer's name only so that a cancel can lower the units counted towards the buyer's limits.
     /// This removes the hash once no units are counted. Each call handles one page of `erased_buyers`. The digest serves as a random number
     /// to select the page, so that no cursor needs to be stored.
     fn forget_erased_buyers(&mut self) {
-        let table = &self.erased_buyers;
+        let table = &self.ledger.erased_buyers;
         let pick = self.digest.checked_rem(table.page_keys().count() as u128).and_then(|pick| usize::try_from(pick).ok());
         let page = pick.and_then(|pick| table.page(table.page_keys().nth(pick)?)).unwrap_or_default();
         let needless: Vec<_> = page.iter().filter(|(_, buyer)| !self.has_counts(*buyer)).map(|(at, _)| *at).collect();
         for at in needless {
-            self.erased_buyers.remove(at);
+            self.ledger.erased_buyers.remove(at);
         }
     }
 
@@ -70,7 +70,7 @@ impl Inventory {
             let is_quiet = buyer.keys == 0 && buyer.latest.order().index <= quiet_since;
             hooks::keeps_counts(self, bought.sku) || !(self.is_long_closed(bought.sku) || is_quiet && self.is_unlimited(bought.sku))
         };
-        let shard = self.buyers.sorted_shard(self.buyer_cursor);
+        let shard = self.ledger.buyers.sorted_shard(self.ledger.buyer_cursor);
         let loses = |buyer: &Buyer| buyer.is_forgettable() || !buyer.bought().all(|bought| is_kept(buyer, bought));
         let losing = shard.into_iter().filter(|(_, buyer)| loses(buyer));
         losing

@@ -10,11 +10,11 @@ use std::borrow::Cow;
 
 use super::basket::{Basket, Hours, Late};
 use super::transition::{Ended, Found, shared};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
-use crate::state::requests::batch::Proposer;
+use crate::state::ledger::requests::batch::Proposer;
+use crate::state::ledger::sku::{Taken, Use};
 use crate::state::tables::records::{Marks, Phase};
-use crate::state::tables::sku::{Taken, Use};
 use crate::state::{Inventory, Sku, hashing, hooks};
 use crate::{Content, LateConfirm, OrderLine, OrderOption, OrderOptions, Refusal, SeatPreference, Seated, Seats, Transition};
 
@@ -63,13 +63,14 @@ impl Inventory {
         if options.honour().is_none() && !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {
             return Err(EXPIRED);
         }
-        let reseated = match hooks::validate_seats(self, order.lines, seats, Use::Free) {
-            Err(Refusal::Seats { .. }) if planted::is(Planted::LateConfirmTakesSold) => None,
+        let checked = hooks::validate_seats(self, order.lines, seats, Use::Free);
+        planted!(LateConfirmTakesSold if matches!(checked, Err(Refusal::Seats { .. })) => let checked = Ok(()));
+        let reseated = match checked {
             Err(Refusal::Seats { .. }) if content.is_some() && self.may_reseat(found, options) => content,
             checked => checked.map(|()| None)?,
         };
-        let (buyer, all) = (self.buyers.get(self.buyer_hash(order.buyer)), self.with_implied(order.lines));
-        let late = Late { presale: self.presales.get(found.at).copied(), all: &all, passes: options.honour().unwrap_or_default() };
+        let (buyer, all) = (self.ledger.buyers.get(self.buyer_hash(order.buyer)), self.with_implied(order.lines));
+        let late = Late { presale: self.ledger.presales.get(found.at).copied(), all: &all, passes: options.honour().unwrap_or_default() };
         let all = self.validate_basket(Basket { session: Some(proposer.session), buyer }, Hours::Late(&late), order.lines)?;
         let (all, seats) = match reseated {
             Some(_) => hooks::pick_seats(self, cx, order.lines, &self.like(order.lines, seats), Ok(all))?,
@@ -86,16 +87,16 @@ impl Inventory {
         decision: LateDecision<'_>,
     ) {
         let LateDecision { order, all, seats, reseated } = decision;
-        self.take_units(cx, proposer, if planted::is(Planted::LateConfirmSkipsSale) { order.lines } else { &all }, Taken::Confirmed, None);
-        if !planted::is(Planted::LateConfirmWithoutSeats) {
-            hooks::move_seats(self, seats.as_deref().unwrap_or_default(), Use::Free, Use::Confirmed);
-        }
-        if !planted::is(Planted::LateConfirmUncounted) {
-            self.count(order.buyer, found.at, &all);
-        }
+        let (taken, moved, counted) = (&*all, seats.as_deref().unwrap_or_default(), &*all);
+        planted!(LateConfirmSkipsSale => let taken = order.lines);
+        planted!(LateConfirmWithoutSeats => let moved = &moved[..0]);
+        planted!(LateConfirmUncounted => let counted = &counted[..0]);
+        self.take_units(cx, proposer, taken, Taken::Confirmed, None);
+        hooks::move_seats(self, moved, Use::Free, Use::Confirmed);
+        self.count(order.buyer, found.at, counted);
         if let Some(content) = reseated {
             let fingerprint = hashing::content_fingerprint(self.secret(), content, seats.as_deref().unwrap_or_default());
-            self.orders.update(found.at, |record| record.content = fingerprint);
+            self.ledger.orders.update(found.at, |record| record.content = fingerprint);
         }
         self.set_phase(cx, found.at, Phase::Confirmed, order.lines, order.created);
         self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()), seats);
@@ -107,7 +108,8 @@ impl Inventory {
     /// The state does not know whether an order from before level 15 has named its seats. Staff may move any buyer.
     fn may_reseat(&self, found: &Found, options: &OrderOptions) -> bool {
         let is_known = self.refunds_begin.is_some_and(|begin| begin < found.at.order().index);
-        let named_none = is_known && (!self.has_mark(found.at, Marks::NAMED_SEATS) || planted::is(Planted::ReseatNamed));
+        let named_none = is_known && !self.has_mark(found.at, Marks::NAMED_SEATS);
+        planted!(ReseatNamed => let named_none = is_known);
         options.has(&OrderOption::Reseat) && (named_none || options.honour().is_some())
     }
 

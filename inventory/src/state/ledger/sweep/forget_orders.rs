@@ -7,23 +7,23 @@ use crate::state::tables::pages::Packed;
 impl Inventory {
     pub(in crate::state) fn forget_orders(&mut self, cx: &EntryContext, most: u32) {
         for _ in 0..most {
-            let Some(at) = self.order_deadlines.pop_due(cx.clock) else { return };
+            let Some(at) = self.ledger.order_deadlines.pop_due(cx.clock) else { return };
             self.forget_keyless(at);
         }
     }
 
     /// Forgets an order if its idempotency key is already forgotten. Otherwise does nothing.
     pub(in crate::state) fn forget_keyless(&mut self, at: Packed) {
-        if self.orders.get(at).is_some_and(|record| !record.keyed) {
+        if self.ledger.orders.get(at).is_some_and(|record| !record.keyed) {
             self.forget_order(at);
-            self.keyless -= 1;
+            self.ledger.keyless -= 1;
         }
     }
 
-    pub(in crate::state) fn forget_order(&mut self, at: Packed) {
-        self.orders.remove(at);
-        self.payments.remove(at);
-        self.presales.remove(at);
-        self.marks.remove(at);
+    pub(super) fn forget_order(&mut self, at: Packed) {
+        self.ledger.orders.remove(at);
+        self.ledger.payments.remove(at);
+        self.ledger.presales.remove(at);
+        self.ledger.marks.remove(at);
     }
 }

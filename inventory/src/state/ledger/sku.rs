@@ -1,14 +1,15 @@
-//! One SKU: its unit counts, and the only functions that move units between those counts.
+//! One SKU: its unit counts, and the only functions that move units between those counts. Only the ledger can call them.
 //!
 //! A [`Sku`] is written to snapshots as `SkuV1`.
 
+use std::ops::Deref;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use smallvec::SmallVec;
 
 use crate::codec::{self, written_as};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::hashing::{Keyed, StateHash};
 use crate::{EntryAt, Halt, LogIndex, Mode, SessionId, Settings, SkuId, SkuName, SkuView, Stamp, Version};
 
@@ -21,9 +22,30 @@ pub struct Slice {
     pub units: u64,
 }
 
-/// A SKU with its settings and unit counts, as of one applied log index.
+/// Where the units of a SKU are. The serialized layout is frozen: never add a field.
 ///
 /// Always: `stock = pool + Σ slice + held + confirmed`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnitCounts {
+    /// All units, whether free, held or confirmed.
+    pub stock: u64,
+    /// Free units that are in no node's slice.
+    pub pool: u64,
+    /// Units of held orders.
+    pub held: u64,
+    /// Units of confirmed orders.
+    pub confirmed: u64,
+    /// The slices of nodes, ascending by session.
+    pub slices: SmallVec<Slice, 4>,
+}
+
+/// A SKU with its settings and unit counts, as of one applied log index.
+///
+/// It dereferences to its [`UnitCounts`], but never mutably. So `sku.pool` can be read anywhere, and written only in this file:
+///
+/// ```compile_fail,E0594
+/// let oversell = |sku: &mut holdfast_inventory::Sku| sku.pool += 1;
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sku {
     /// The SKU's id. Ids are assigned in order of creation and never reused.
@@ -42,16 +64,7 @@ pub struct Sku {
     pub halt: Option<Halt>,
     /// Whether the SKU was stopped because its orders have more units than a warehouse has reported. Its free units may then not exist.
     pub is_short: bool,
-    /// All units, whether free, held or confirmed.
-    pub stock: u64,
-    /// Free units that are in no node's slice.
-    pub pool: u64,
-    /// Units of held orders.
-    pub held: u64,
-    /// Units of confirmed orders.
-    pub confirmed: u64,
-    /// The slices of nodes, ascending by session.
-    pub slices: SmallVec<Slice, 4>,
+    counts: UnitCounts,
     /// Last entry that changed the SKU.
     pub changed_at: LogIndex,
     /// Whether the SKU was removed or retired. Its record is then kept so that history can resolve its id to a name.
@@ -62,7 +75,16 @@ pub struct Sku {
     /// How many places wait in the SKU's line. None if it never had a line. Cached here, so that an order need not look up the line.
     pub waiting: Option<u32>,
     /// The sum of all slices, cached so that orders need not add them up.
-    pub(in crate::state) sliced: u64,
+    sliced: u64,
+}
+
+impl Deref for Sku {
+    type Target = UnitCounts;
+
+    #[inline]
+    fn deref(&self) -> &UnitCounts {
+        &self.counts
+    }
 }
 
 /// The serialized form of [`Sku`]. From [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) on, snapshots store the flag `removed` after it.
@@ -80,11 +102,7 @@ struct SkuV1 {
     halt: Option<Halt>,
     #[serde(skip)]
     is_short: bool,
-    stock: u64,
-    pool: u64,
-    held: u64,
-    confirmed: u64,
-    slices: SmallVec<Slice, 4>,
+    counts: UnitCounts,
     changed_at: LogIndex,
     #[serde(skip)]
     removed: bool,
@@ -99,6 +117,8 @@ written_as!(Sku, SkuV1);
 
 impl StateHash for Sku {
     /// Hashes the unit counts, flags and version. The digest adds the settings separately.
+    ///
+    /// A new field that can change what a draw offers also belongs in `hash_terms` (`lines/watch.rs`).
     fn hash_into(&self, hash: &mut Keyed) {
         let Self {
             id,
@@ -109,11 +129,7 @@ impl StateHash for Sku {
             stopped,
             halt,
             is_short,
-            stock,
-            pool,
-            held,
-            confirmed,
-            slices,
+            counts: UnitCounts { stock, pool, held, confirmed, slices },
             changed_at: _,
             removed,
             retired,
@@ -165,6 +181,26 @@ impl From<Taken> for Use {
 }
 
 impl Sku {
+    /// A new SKU with all its stock in the pool, created by the entry at `index`.
+    pub(in crate::state) fn new(id: SkuId, name: SkuName, settings: Settings, mode: Mode, stock: u64, index: LogIndex) -> Self {
+        Self {
+            id,
+            name: Arc::new(name),
+            settings: Arc::new(settings),
+            version: Version(1),
+            mode,
+            stopped: None,
+            halt: None,
+            is_short: false,
+            counts: UnitCounts { stock, pool: stock, held: 0, confirmed: 0, slices: SmallVec::new() },
+            changed_at: index,
+            removed: false,
+            retired: false,
+            waiting: None,
+            sliced: 0,
+        }
+    }
+
     /// Units for sale: pool and all slices.
     pub fn available(&self) -> u64 {
         self.pool + self.sliced
@@ -271,81 +307,81 @@ impl Sku {
     ///
     /// # Panics
     /// If slice and pool together have too few units. The request was then validated wrongly, and continuing would oversell.
-    pub(in crate::state) fn take(&mut self, session: SessionId, units: u64, to: Taken) {
-        let units = if planted::is(Planted::SellWhatIsNotThere) { units.min(self.slice(session) + self.pool) } else { units };
+    pub(super) fn take(&mut self, session: SessionId, units: u64, to: Taken) {
+        planted!(SellWhatIsNotThere => let units = units.min(self.slice(session) + self.counts.pool));
         let from_slice = self.slice(session).min(units);
         if from_slice > 0 {
             self.shrink_slice(session, from_slice);
         }
-        self.pool = less(self.pool, units - from_slice);
+        self.counts.pool = less(self.counts.pool, units - from_slice);
         match to {
-            Taken::Held => self.held = more(self.held, units),
-            Taken::Confirmed => self.confirmed = more(self.confirmed, units),
+            Taken::Held => self.counts.held = more(self.counts.held, units),
+            Taken::Confirmed => self.counts.confirmed = more(self.counts.confirmed, units),
         }
     }
 
     /// Turns held units into confirmed ones.
-    pub(in crate::state) fn confirm(&mut self, units: u64) {
-        self.held = less(self.held, units);
-        self.confirmed = more(self.confirmed, units);
+    pub(super) fn confirm(&mut self, units: u64) {
+        self.counts.held = less(self.counts.held, units);
+        self.counts.confirmed = more(self.counts.confirmed, units);
     }
 
     /// Returns the units of an ended order to the pool.
-    pub(in crate::state) fn put_back(&mut self, units: u64, from: Taken) {
+    pub(super) fn put_back(&mut self, units: u64, from: Taken) {
         match from {
-            Taken::Held => self.held = less(self.held, units),
-            Taken::Confirmed => self.confirmed = less(self.confirmed, units),
+            Taken::Held => self.counts.held = less(self.counts.held, units),
+            Taken::Confirmed => self.counts.confirmed = less(self.counts.confirmed, units),
         }
-        self.pool = more(self.pool, units);
-        if planted::is(Planted::ReturnStockTwice) {
-            self.pool = more(self.pool, units);
-            self.stock = more(self.stock, units);
-        }
-        if planted::is(Planted::ReturnUnitTooMany) {
-            self.pool = more(self.pool, 1);
-        }
+        self.counts.pool = more(self.counts.pool, units);
+        planted!(ReturnStockTwice => self.adjust(units.cast_signed()));
+        planted!(ReturnUnitTooMany => self.counts.pool = more(self.counts.pool, 1));
+    }
+
+    /// Adds units to the stock and the pool, or removes them from both.
+    pub(super) fn adjust(&mut self, delta: i64) {
+        self.counts.pool = self.counts.pool.saturating_add_signed(delta);
+        self.counts.stock = self.counts.stock.saturating_add_signed(delta);
     }
 
     /// Moves units from the pool into a slice.
-    pub(in crate::state) fn grant(&mut self, session: SessionId, units: u64) {
-        self.pool = less(self.pool, units);
+    pub(super) fn grant(&mut self, session: SessionId, units: u64) {
+        self.counts.pool = less(self.counts.pool, units);
         self.sliced = more(self.sliced, units);
-        match self.slices.binary_search_by_key(&session, |slice| slice.session) {
-            Ok(at) => self.slices[at].units = more(self.slices[at].units, units),
-            Err(at) => self.slices.insert(at, Slice { session, units }),
+        match self.counts.slices.binary_search_by_key(&session, |slice| slice.session) {
+            Ok(at) => self.counts.slices[at].units = more(self.counts.slices[at].units, units),
+            Err(at) => self.counts.slices.insert(at, Slice { session, units }),
         }
     }
 
     /// Moves up to `units` from a slice back to the pool, and returns their number.
-    pub(in crate::state) fn give_back(&mut self, session: SessionId, units: u64) -> u64 {
+    pub(super) fn give_back(&mut self, session: SessionId, units: u64) -> u64 {
         let given = self.slice(session).min(units);
         if given > 0 {
             self.shrink_slice(session, given);
-            self.pool = more(self.pool, given);
+            self.counts.pool = more(self.counts.pool, given);
         }
         given
     }
 
     /// Moves all slices back to the pool.
-    pub(in crate::state) fn pool_all(&mut self) {
-        self.pool = more(self.pool, self.sliced);
+    pub(super) fn pool_all(&mut self) {
+        self.counts.pool = more(self.counts.pool, self.sliced);
         self.sliced = 0;
-        self.slices.clear();
+        self.counts.slices.clear();
     }
 
-    /// Removes all available units from the stock. Call it only if no order has units of the SKU.
-    pub(in crate::state) fn clear(&mut self) {
-        self.pool_all();
-        self.stock = less(self.stock, self.pool);
-        self.pool = 0;
+    /// Removes the units of the pool from the stock.
+    pub(super) fn clear(&mut self) {
+        self.counts.stock = less(self.counts.stock, self.counts.pool);
+        self.counts.pool = 0;
     }
 
     fn shrink_slice(&mut self, session: SessionId, units: u64) {
         self.sliced = less(self.sliced, units);
-        if let Ok(at) = self.slices.binary_search_by_key(&session, |slice| slice.session) {
-            self.slices[at].units = less(self.slices[at].units, units);
-            if self.slices[at].units == 0 {
-                self.slices.remove(at);
+        if let Ok(at) = self.counts.slices.binary_search_by_key(&session, |slice| slice.session) {
+            self.counts.slices[at].units = less(self.counts.slices[at].units, units);
+            if self.counts.slices[at].units == 0 {
+                self.counts.slices.remove(at);
             }
         }
     }

@@ -8,7 +8,7 @@
 //! count. It uses the plain extension up only if it needs that time.
 
 use super::transition::{Found, transitioned};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::holds::Deadline;
 use crate::state::tables::records::{HeldOrder, Hold, Phase};
@@ -16,7 +16,7 @@ use crate::state::{Inventory, hooks};
 use crate::{OrderOptions, Outcome, Refusal, Transition};
 
 impl Inventory {
-    pub(in crate::state) fn extend(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
+    pub(super) fn extend(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
         let found = match self.find_for_step(cx, step, options.seats()) {
             Ok(found) => found,
             Err(refusal) => return Outcome::Refused(refusal),
@@ -43,7 +43,9 @@ impl Inventory {
         let until = held.until + (wanted - end);
         // An offer may last longer than the longest hold, and still has its plain extension.
         let unextended = if held.extended { began + longest } else { held.until.max(began + longest) };
-        if until > unextended + more && !planted::is(Planted::UntilUnbounded) {
+        let is_too_long = until > unextended + more;
+        planted!(UntilUnbounded => let is_too_long = false);
+        if is_too_long {
             // In a postponement the hold lasts longer anyway, unless the opening is brought forward.
             let most = shown.max(end + ((unextended + more) - held.until)) - self.clock;
             return if wanted <= shown { Ok(None) } else { Err(Refusal::HoldTooLong { sku, most }) };
@@ -56,8 +58,8 @@ impl Inventory {
         let status = self.status_of_hold(&extended);
         // Change the state. The old deadline stays in `hold_deadlines`. When it is due, `expire_holds` skips it, because the order now has
         // a later one.
-        self.hold_deadlines.push(extended.until, found.at);
-        self.held.update(found.at, |held| *held = Hold::new(extended));
+        self.ledger.hold_deadlines.push(extended.until, found.at);
+        self.ledger.held.update(found.at, |held| *held = Hold::new(extended));
         self.record_change(cx, found.at, Some(order), found.seats.clone());
         transitioned(step.order, status, true)
     }

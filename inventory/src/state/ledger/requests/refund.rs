@@ -10,7 +10,7 @@
 use std::sync::Arc;
 
 use super::transition::{Found, shared, transitioned};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Marks, Phase};
@@ -49,7 +49,8 @@ impl Inventory {
         }
         let payments = options.payments().ok_or(Refusal::OrderChanged)?;
         self.validate_not_erased(cx, &payments.paid)?;
-        let is_outdated = payments.unpaid.iter().any(|order| self.has_payment(*order)) && !planted::is(Planted::RefundMissesPayment);
+        let is_outdated = payments.unpaid.iter().any(|order| self.has_payment(*order));
+        planted!(RefundMissesPayment => let is_outdated = false);
         if is_outdated { Err(Refusal::OrderChanged) } else { Ok(()) }
     }
 
@@ -62,11 +63,12 @@ impl Inventory {
         options: &OrderOptions,
     ) {
         let Cancelled { lines, seats, left, key } = cancelled;
-        let Some(payments) = options.payments().filter(|_| left.is_empty() || !planted::is(Planted::ReturnWithoutRefund)) else { return };
+        planted!(ReturnWithoutRefund if !left.is_empty() => return);
+        let Some(payments) = options.payments() else { return };
         let (order, hashes) = (at.order(), Hashes::new(*self.secret()));
         // A cancel has the id that its first payment would have if it were refused. After a restore, either may happen in place of the other.
         let first = payments.paid.last().map(|paid| (paid.order, hashes.payment(&paid.payment)));
-        let first = first.or_else(|| Some((order, self.kept_payment(at, self.orders.get(at)?)?)));
+        let first = first.or_else(|| Some((order, self.kept_payment(at, self.ledger.orders.get(at)?)?)));
         let id = match first {
             _ if !left.is_empty() => hashes.refund_of_part(order, lines, left),
             Some((paid_for, payment)) => hashes.refund_of_payment(paid_for, Some(payment)),
@@ -127,7 +129,7 @@ impl Inventory {
     }
 
     fn write_refund(&mut self, cx: &mut EntryContext, at: Packed, refund: RefundDue) {
-        let takes_payment = self.orders.get(at).is_some_and(|record| {
+        let takes_payment = self.ledger.orders.get(at).is_some_and(|record| {
             self.kept_payment(at, record).is_none() && (record.replaced || !matches!(record.phase, Phase::Released | Phase::Cancelled))
         });
         if takes_payment {

@@ -4,13 +4,12 @@
 
 use std::sync::Arc;
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::hashing;
+use crate::state::ledger::sku::{Taken, Use};
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, Hold, Marks, OrderRecord, Phase, key_kept_until};
-use crate::state::tables::sku::Taken;
-use crate::state::tables::sku::Use;
 use crate::state::{Inventory, hooks};
 use crate::{
     Content, EventKind, Level, Order, OrderLine, OrderRef, Outcome, Refusal, Seated, Seats, Stamp, Status, Transition, Transitioned,
@@ -60,18 +59,17 @@ impl Inventory {
             return Err(Refusal::TooLate);
         }
         let at = Packed::try_new(step.order).ok_or(Refusal::UnknownOrder)?;
-        let held = self.held.get(at).cloned();
-        let held_seats = self.held_seats.get(at).cloned();
-        if let Some(held) = &held
-            && held.until <= cx.clock
-            && hooks::deadline(self, held).until <= cx.clock
-            && !planted::is(Planted::ConfirmPastDeadline)
-        {
+        let held = self.ledger.held.get(at).cloned();
+        let held_seats = self.ledger.held_seats.get(at).cloned();
+        let is_overdue = held.as_ref().is_some_and(|held| held.until <= cx.clock && hooks::deadline(self, held).until <= cx.clock);
+        planted!(ConfirmPastDeadline => let is_overdue = false);
+        if is_overdue {
             self.expire(cx, at);
         }
-        let record = *self.orders.get(at).ok_or(Refusal::UnknownOrder)?;
+        let record = *self.ledger.orders.get(at).ok_or(Refusal::UnknownOrder)?;
         let found = Found { at, record, held, seats: held_seats };
-        let is_old = |content| !self.is_up_to_date(&found, content, seats) && !planted::is(Planted::TrustOldLines);
+        planted!(TrustOldLines => return Ok(found));
+        let is_old = |content| !self.is_up_to_date(&found, content, seats);
         if self.level >= Level::PARTIAL_RETURNS && step.content.as_ref().is_some_and(is_old) {
             return Err(Refusal::OrderChanged);
         }
@@ -100,8 +98,8 @@ impl Inventory {
 
     /// Ends a hold. Its units and seats either become confirmed, or return to the pool and no longer count towards the buyer's limits.
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
-        let Some(held) = self.held.remove(at) else { return };
-        let (order, seats) = (Arc::clone(&held.order), self.held_seats.remove(at));
+        let Some(held) = self.ledger.held.remove(at) else { return };
+        let (order, seats) = (Arc::clone(&held.order), self.ledger.held_seats.remove(at));
         hooks::move_seats(
             self,
             seats.as_deref().unwrap_or_default(),
@@ -116,7 +114,7 @@ impl Inventory {
             self.put_back(cx, at, &order.buyer, &order.lines, Taken::Held);
         }
         let Some(record) = self.set_phase(cx, at, phase, &order.lines, order.created) else { return };
-        self.key_deadlines.push(record.key_until(), order.key);
+        self.ledger.key_deadlines.push(record.key_until(), order.key);
         if let Some(status) = record.status() {
             cx.record(EventKind::Changed { order: at.order(), status, content: Some(order) });
             cx.annotate_seats(at.order(), seats);
@@ -127,7 +125,7 @@ impl Inventory {
     ///
     /// # Panics
     /// If the change of phase is illegal, because it could return units twice.
-    pub(in crate::state) fn set_phase(
+    pub(super) fn set_phase(
         &mut self,
         cx: &EntryContext,
         at: Packed,
@@ -136,7 +134,7 @@ impl Inventory {
         created: Stamp,
     ) -> Option<OrderRecord> {
         let (key_until, mut changed) = (key_kept_until(self.params(), phase, created, cx.clock), None);
-        self.orders.update(at, |record| {
+        self.ledger.orders.update(at, |record| {
             let arrow = (record.phase, phase);
             let legal = matches!(
                 arrow,
@@ -144,14 +142,15 @@ impl Inventory {
                     | (Phase::Confirmed, Phase::Cancelled)
                     | (Phase::Expired, Phase::Confirmed)
             );
-            assert!(legal || planted::is(Planted::CancelTwice), "no order changes its status like {arrow:?}");
+            planted!(CancelTwice => let legal = true);
+            assert!(legal, "no order changes its status like {arrow:?}");
             record.phase = phase;
             record.since = cx.clock;
             record.keep_key_until(key_until);
             changed = Some(*record);
         });
         if phase != Phase::Expired {
-            self.presales.remove(at);
+            self.ledger.presales.remove(at);
             self.set_mark(at, Marks::NAMED_SEATS, false);
         }
         hooks::phase_changed(self, at.order(), lines, phase);
@@ -160,23 +159,30 @@ impl Inventory {
 
     /// Returns the units of an order's lines to the pools of their SKUs and of the sales above them. They then no longer count towards the
     /// buyer's limits. Every unit that an order gives back goes through this function.
-    pub(in crate::state) fn put_back(&mut self, cx: &mut EntryContext, at: Packed, buyer: &str, written: &[OrderLine], from: Taken) {
+    pub(in crate::state::ledger) fn put_back(
+        &mut self,
+        cx: &mut EntryContext,
+        at: Packed,
+        buyer: &str,
+        written: &[OrderLine],
+        from: Taken,
+    ) {
         if from == Taken::Confirmed {
             self.note_cancel(cx, at);
         }
-        let lines = if planted::is(Planted::ReturnSkipsSale) { written.into() } else { self.with_implied(written) };
+        let lines = self.with_implied(written);
+        planted!(ReturnSkipsSale => let lines = written.into());
         for line in lines.iter() {
-            let Some(sku) = self.skus.kept_mut(line.sku).filter(|sku| !(sku.retired && planted::is(Planted::ReturnSkipsRetired))) else {
-                continue;
-            };
+            let Some(sku) = self.skus.kept_mut(line.sku) else { continue };
+            planted!(ReturnSkipsRetired if sku.retired => continue);
             cx.touch(sku).put_back(line.units.into(), from);
             if let Some(sale) = sku.retired.then(|| sku.sale()).flatten() {
                 self.note_return_of_retired(sale, line.units.into());
             }
         }
         // An erased order has no buyer's name, so use the stored hash. Remove it too: an erased order can only be returned whole.
-        let hash = self.erased_buyers.remove(at).unwrap_or_else(|| self.buyer_hash(buyer));
-        self.buyers.update(hash, |buyer| {
+        let hash = self.ledger.erased_buyers.remove(at).unwrap_or_else(|| self.buyer_hash(buyer));
+        self.ledger.buyers.update(hash, |buyer| {
             for line in lines.iter() {
                 buyer.subtract(line.sku, line.units);
             }
@@ -184,24 +190,24 @@ impl Inventory {
     }
 
     /// Counts an order's units towards its buyer's limits. `lines` must include the implied lines.
-    pub(in crate::state) fn count(&mut self, buyer: &str, order: Packed, lines: &[OrderLine]) {
+    pub(super) fn count(&mut self, buyer: &str, order: Packed, lines: &[OrderLine]) {
         let hash = self.buyer_hash(buyer);
-        let mut buyer = self.buyers.get(hash).cloned().unwrap_or_else(|| Buyer::new(order));
+        let mut buyer = self.ledger.buyers.get(hash).cloned().unwrap_or_else(|| Buyer::new(order));
         for line in lines {
             buyer.add(line.sku, line.units);
         }
-        self.buyers.insert(hash, buyer);
+        self.ledger.buyers.insert(hash, buyer);
     }
 
     /// Records an event with the order's new status, and its seats.
-    pub(in crate::state) fn record_change(&self, cx: &mut EntryContext, at: Packed, content: Option<Arc<Order>>, seats: Option<Seats>) {
+    pub(super) fn record_change(&self, cx: &mut EntryContext, at: Packed, content: Option<Arc<Order>>, seats: Option<Seats>) {
         let Some(status) = self.status_of(at) else { return };
         cx.record(EventKind::Changed { order: at.order(), status, content });
         cx.annotate_seats(at.order(), seats);
     }
 
     fn status_of(&self, at: Packed) -> Option<Status> {
-        self.orders.get(at)?.status().or_else(|| self.held.get(at).map(|held| self.status_of_hold(held)))
+        self.ledger.orders.get(at)?.status().or_else(|| self.ledger.held.get(at).map(|held| self.status_of_hold(held)))
     }
 
     /// The refusal of a step that the order's status does not allow.

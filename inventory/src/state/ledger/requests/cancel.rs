@@ -9,17 +9,16 @@
 
 use super::refund::Cancelled;
 use super::transition::{Ended, shared, transitioned};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
+use crate::state::ledger::sku::{Taken, Use};
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
-use crate::state::tables::sku::Taken;
-use crate::state::tables::sku::Use;
 use crate::state::{Inventory, hooks};
 use crate::{EventKind, OrderLine, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
 
 impl Inventory {
-    pub(in crate::state) fn cancel(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
+    pub(super) fn cancel(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
         match self.decide_cancel(cx, step, options) {
             Ok((at, order)) => self.carry_out_cancel(cx, at, order, options),
             Err(outcome) => outcome,
@@ -34,10 +33,11 @@ impl Inventory {
         options: &OrderOptions,
     ) -> Result<(Packed, Ended<'a>), Outcome> {
         let found = self.find_for_return(cx, step, options).map_err(Outcome::Refused)?;
-        match found.record.phase {
+        let phase = found.record.phase;
+        planted!(CancelTwice if phase == Phase::Cancelled && !found.record.replaced => let phase = Phase::Confirmed);
+        match phase {
             Phase::Confirmed => {}
             Phase::Cancelled if found.record.replaced => return Err(Outcome::Refused(Refusal::Replaced)),
-            Phase::Cancelled if planted::is(Planted::CancelTwice) => {}
             Phase::Cancelled => return Err(transitioned(step.order, Status::Cancelled, false)),
             Phase::Held | Phase::Released | Phase::Expired => return Err(Outcome::Refused(self.wrong_state(&found))),
         }
@@ -71,10 +71,9 @@ impl Inventory {
         hooks::move_seats(self, seats, Use::Confirmed, Use::Free);
         self.put_back(cx, at, order.buyer, order.lines, Taken::Confirmed);
         self.set_phase(cx, at, Phase::Cancelled, order.lines, order.created);
+        planted!(CancelWithoutEvent if self.ledger.orders.get(at).is_none() => return);
         // Record the event even if the state has forgotten the order: only this event tells readers of the order log about the cancel.
-        if !(planted::is(Planted::CancelWithoutEvent) && self.orders.get(at).is_none()) {
-            cx.record(EventKind::Changed { order: at.order(), status: Status::Cancelled, content: None });
-            cx.annotate_seats(at.order(), shared(seats));
-        }
+        cx.record(EventKind::Changed { order: at.order(), status: Status::Cancelled, content: None });
+        cx.annotate_seats(at.order(), shared(seats));
     }
 }

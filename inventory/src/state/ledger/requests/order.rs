@@ -8,17 +8,16 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use super::action::NewOrder;
 use super::basket::{Basket, Hours};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::batch_hashes::RequestHashes;
 use crate::state::entry::EntryContext;
-use crate::state::prefetch::prefetch_ahead;
-use crate::state::requests::batch::Proposer;
+use crate::state::ledger::requests::batch::Proposer;
+use crate::state::ledger::sku::{Taken, Use};
 use crate::state::sales::presales::running;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Buyer, HeldOrder, Hold, HoldNotes, KeyEntry, Marks, OrderRecord, Phase, key_kept_until};
-use crate::state::tables::sku::Taken;
-use crate::state::tables::sku::Use;
+use crate::state::tables::records::{Buyer, HeldOrder, Hold, KeyEntry, Marks, OrderRecord, Phase, key_kept_until};
 use crate::state::{Hashes, Inventory, hashing, hooks};
 use crate::{
     BuyerHash, EventKind, Fingerprint, KeyHash, Level, Millis, Order, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef,
@@ -45,22 +44,30 @@ pub(in crate::state) struct OrderDecision<'a> {
 const NO_SKU: SkuId = SkuId(u32::MAX);
 
 impl Inventory {
-    /// Validates a new order and accepts it. `are_options_valid` says whether the options are valid for an order.
-    pub(in crate::state) fn place_order(
-        &mut self,
-        cx: &mut EntryContext,
-        proposer: Proposer,
-        request: &OrderRequest<'_>,
-        (options, are_options_valid): (&OrderOptions, bool),
-        hashes: RequestHashes,
-    ) -> Outcome {
-        match self.validate_order(cx, proposer, request, (options, are_options_valid), hashes) {
+    /// Validates a new order and accepts it.
+    pub(super) fn place_order(&mut self, cx: &mut EntryContext, proposer: Proposer, new: NewOrder<'_>, hashes: RequestHashes) -> Outcome {
+        match self.validate_order(cx, proposer, new, hashes) {
             Ok(decision) => {
-                let (order, status) = self.accept(cx, proposer, request, &decision);
+                let (order, status) = self.accept(cx, proposer, new.request, &decision);
                 Outcome::Accepted { order, status }
             }
             Err(outcome) => outcome,
         }
+    }
+
+    /// Like [`place_order`](Self::place_order), and writes the audit entry of an accepted order.
+    pub(super) fn sell_at_box_office(
+        &mut self,
+        cx: &mut EntryContext,
+        proposer: Proposer,
+        new: NewOrder<'_>,
+        hashes: RequestHashes,
+    ) -> Outcome {
+        let outcome = self.place_order(cx, proposer, new, hashes);
+        if let Outcome::Accepted { order, .. } = outcome {
+            self.audit(cx, new.options, "order box-office sale", order, new.request.lines.iter().copied());
+        }
+        outcome
     }
 
     /// Writes a validated order to the state, and records its options in history.
@@ -81,7 +88,7 @@ impl Inventory {
             let is_noted = |option: &&OrderOption| option.is_noted() || is_presold && matches!(option, OrderOption::Presale(_));
             cx.annotate_with(order, options.iter().filter(is_noted));
             if let Some(name) = options.presale().filter(|_| decision.hold.is_some() && self.level >= Level::HOLDS_KEEP_PRESALE) {
-                self.presales.push(packed(order), Hashes::new(*self.secret()).presale(name));
+                self.ledger.presales.push(packed(order), Hashes::new(*self.secret()).presale(name));
             }
             let names_seats = options.seat_preferences().iter().any(|preference| !preference.seats.is_empty());
             if names_seats && decision.hold.is_some() && self.level >= Level::RESEATING {
@@ -95,8 +102,7 @@ impl Inventory {
         &self,
         cx: &mut EntryContext,
         proposer: Proposer,
-        request: &'a OrderRequest<'_>,
-        (options, are_options_valid): (&'a OrderOptions, bool),
+        NewOrder { request, options, are_options_valid }: NewOrder<'a>,
         hashes: RequestHashes,
     ) -> Result<OrderDecision<'a>, Outcome> {
         let (clock, RequestHashes { key, buyer: hash, fingerprint }) = (cx.clock, hashes);
@@ -132,14 +138,16 @@ impl Inventory {
         (are_options_valid, passes): (bool, Passes),
         hashes: RequestHashes,
     ) -> Result<Option<&Buyer>, Outcome> {
-        if let Some(known) = self.keys.get(hashes.key) {
+        if let Some(known) = self.ledger.keys.get(hashes.key) {
             let same = known.fingerprint == hashes.fingerprint;
             return Err(if same { Outcome::Replayed { order: known.order.order() } } else { Outcome::Refused(Refusal::KeyReused) });
         }
-        if clock >= request.apply_before && !planted::is(Planted::ApplyTooLate) {
+        let is_late = clock >= request.apply_before;
+        planted!(ApplyTooLate => let is_late = false);
+        if is_late {
             return Err(Outcome::Refused(Refusal::TooLate));
         }
-        let buyer = self.buyers.get(hashes.buyer);
+        let buyer = self.ledger.buyers.get(hashes.buyer);
         self.validate_capacity(buyer.filter(|_| !passes.has(Passes::LIMIT))).map_err(Outcome::Refused)?;
         self.validate_shape(&request.lines).map_err(Outcome::Refused)?;
         if are_options_valid { Ok(buyer) } else { Err(Outcome::Refused(Refusal::UnknownSku { sku: NO_SKU })) }
@@ -199,7 +207,8 @@ impl Inventory {
         lines: &OrderLines,
         decision: &OrderDecision<'_>,
     ) -> (OrderRef, Status) {
-        let index = if planted::is(Planted::IdOfTheEntryBefore) { self.last_index } else { cx.index };
+        let index = cx.index;
+        planted!(IdOfTheEntryBefore => let index = self.last_index);
         let order = Order {
             at: OrderRef { index, position: cx.next_position() },
             buyer: buyer.into(),
@@ -224,7 +233,7 @@ impl Inventory {
 
     /// Takes the units of validated lines from the session's slices and the pools. `lines` must include the implied lines. A `new`
     /// order has its buyer and options. Every unit that an order gets goes through this function.
-    pub(in crate::state) fn take_units(
+    pub(super) fn take_units(
         &mut self,
         cx: &mut EntryContext,
         Proposer { session, node }: Proposer,
@@ -253,28 +262,25 @@ impl Inventory {
         let mut record =
             OrderRecord { since: cx.clock, content, key_until_minute: u32::MAX, phase, keyed: true, replaced: false, payment: None };
         let status = if let Some(ttl) = decision.hold {
-            let notes = HoldNotes::of(decision.options).into();
-            let held = HeldOrder { order: Arc::new(order.clone()), until: cx.clock + ttl, extended: decision.extended, notes };
-            // The allocator usually places the next orders right after this one, so prefetch that memory.
-            prefetch_ahead(&held.order.created, size_of::<Order>());
+            let held = HeldOrder::new(order, cx.clock + ttl, decision.extended, decision.options);
             let status = Status::Held { until: held.until, extended: held.extended };
-            self.hold_deadlines.push(held.until, at);
-            self.held.push(at, Hold::new(held));
+            self.ledger.hold_deadlines.push(held.until, at);
+            self.ledger.held.push(at, Hold::new(held));
             if let Some(seats) = &decision.seats {
-                self.held_seats.push(at, Arc::clone(seats));
+                self.ledger.held_seats.push(at, Arc::clone(seats));
             }
             status
         } else {
             record.keep_key_until(key_kept_until(self.params(), phase, cx.clock, cx.clock));
-            self.key_deadlines.push(record.key_until(), decision.key);
+            self.ledger.key_deadlines.push(record.key_until(), decision.key);
             Status::Confirmed
         };
-        self.orders.push(at, record);
-        self.keys.add(decision.key, KeyEntry { order: at, fingerprint: decision.fingerprint, buyer: decision.buyer });
+        self.ledger.orders.push(at, record);
+        self.ledger.keys.add(decision.key, KeyEntry { order: at, fingerprint: decision.fingerprint, buyer: decision.buyer });
         if decision.previous.is_none() {
-            self.buyers.add(decision.buyer, Buyer::bought_first(at, &decision.all));
+            self.ledger.buyers.add(decision.buyer, Buyer::bought_first(at, &decision.all));
         } else {
-            self.buyers.update(decision.buyer, |buyer| buyer.note(at, &decision.all));
+            self.ledger.buyers.update(decision.buyer, |buyer| buyer.note(at, &decision.all));
         }
         status
     }

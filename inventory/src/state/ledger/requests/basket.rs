@@ -9,7 +9,7 @@
 
 use std::borrow::Cow;
 
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::sales::presales;
 use crate::state::selling::{Caller, Exception, Reason};
 use crate::state::tables::records::Buyer;
@@ -65,9 +65,8 @@ impl Inventory {
         validate: impl Fn(&Sku, u32) -> Result<(), Refusal> + Copy,
     ) -> Result<Cow<'a, [OrderLine]>, Refusal> {
         let all = self.with_implied(written);
-        if planted::is(Planted::JudgeLinesApart) && all.len() > written.len() && written.len() > 1 {
-            return written.chunks(1).try_for_each(|line| self.validate_each_line(line, validate).map(drop)).map(|()| all);
-        }
+        planted!(JudgeLinesApart if all.len() > written.len() && written.len() > 1
+            => return written.chunks(1).try_for_each(|line| self.validate_each_line(line, validate).map(drop)).map(|()| all));
         let judged = |(at, line): (usize, &OrderLine)| match self.skus.get(line.sku) {
             None => Some(Refusal::UnknownSku { sku: line.sku }),
             Some(sku) if at < written.len() && sku.is_sale() => Some(Refusal::NotGoods { sku: sku.id }),
@@ -87,7 +86,7 @@ impl Inventory {
         buyer: Option<BuyerHash>,
         (earliest, latest): (Stamp, Stamp),
     ) -> Option<Refusal> {
-        let buyer = buyer.and_then(|buyer| self.buyers.get(buyer));
+        let buyer = buyer.and_then(|buyer| self.ledger.buyers.get(buyer));
         let judged = |hours| self.validate_basket(Basket { session: None, buyer }, hours, lines).err();
         let first = judged(Hours::At(earliest, presale))?;
         let mut presales = lines.iter().filter_map(|line| presales::named(self.skus.get(self.top(line.sku))?, presale));
@@ -172,8 +171,9 @@ fn in_line(sku: &Sku) -> Refusal {
 pub(in crate::state) fn validate_limit(sku: &Sku, buyer: Option<&Buyer>, units: u32) -> Result<(), Refusal> {
     if let Some(limit) = sku.settings.per_buyer_limit {
         let bought = buyer.map_or(0, |buyer| buyer.units(sku.id));
-        let most = (limit + u32::from(planted::is(Planted::LimitOffByOne))) - u32::from(planted::is(Planted::LimitTooStrict));
-        if bought.saturating_add(units) > most {
+        planted!(LimitOffByOne if bought.saturating_add(units) == limit + 1 => return Ok(()));
+        planted!(LimitTooStrict => let units = units.saturating_add(1));
+        if bought.saturating_add(units) > limit {
             return Err(Refusal::BuyerLimit { sku: sku.id, limit, bought });
         }
     }
@@ -184,7 +184,8 @@ pub(in crate::state) fn validate_limit(sku: &Sku, buyer: Option<&Buyer>, units: 
 #[inline]
 pub(in crate::state) fn validate_units(sku: &Sku, session: Option<SessionId>, units: u64) -> Result<(), Refusal> {
     let sliced = session.map_or(sku.sliced(), |session| sku.slice(session));
-    if sku.pool.saturating_add(sliced) >= units || planted::is(Planted::SellWhatIsNotThere) {
+    planted!(SellWhatIsNotThere => return Ok(()));
+    if sku.pool.saturating_add(sliced) >= units {
         return Ok(());
     }
     match sku.available() {

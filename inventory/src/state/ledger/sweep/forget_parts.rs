@@ -6,8 +6,8 @@ use crate::state::entry::EntryContext;
 impl Inventory {
     pub(in crate::state) fn forget_parts(&mut self, cx: &EntryContext, most: u32) {
         for _ in 0..most {
-            let Some(key) = self.part_deadlines.pop_due(cx.clock) else { return };
-            self.parts.remove(key);
+            let Some(key) = self.ledger.part_deadlines.pop_due(cx.clock) else { return };
+            self.ledger.parts.remove(key);
         }
     }
 }

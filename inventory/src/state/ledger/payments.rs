@@ -3,23 +3,23 @@
 //! From level 13 on it is in the order's record, which a confirm writes anyway. Earlier payments stay in a table of their own until their
 //! orders are forgotten, so the raise of the level moves nothing.
 
-use super::Inventory;
-use super::tables::pages::Packed;
-use super::tables::records::OrderRecord;
+use crate::state::Inventory;
+use crate::state::tables::pages::Packed;
+use crate::state::tables::records::OrderRecord;
 use crate::{Fingerprint, Level};
 
 impl Inventory {
     /// The payment of the order that has this `record`.
-    pub(super) fn kept_payment(&self, at: Packed, record: &OrderRecord) -> Option<Fingerprint> {
-        record.payment.map(|bytes| Fingerprint(u64::from_le_bytes(bytes))).or_else(|| self.payments.get(at).copied())
+    pub(in crate::state) fn kept_payment(&self, at: Packed, record: &OrderRecord) -> Option<Fingerprint> {
+        record.payment.map(|bytes| Fingerprint(u64::from_le_bytes(bytes))).or_else(|| self.ledger.payments.get(at).copied())
     }
 
     /// Records the first payment of a remembered order.
-    pub(super) fn keep_payment(&mut self, at: Packed, payment: Fingerprint) {
+    pub(in crate::state) fn keep_payment(&mut self, at: Packed, payment: Fingerprint) {
         if self.level >= Level::PAYMENT_IN_RECORD {
-            self.orders.update(at, |record| record.payment = Some(payment.0.to_le_bytes()));
+            self.ledger.orders.update(at, |record| record.payment = Some(payment.0.to_le_bytes()));
         } else {
-            self.payments.insert(at, payment);
+            self.ledger.payments.insert(at, payment);
         }
     }
 }

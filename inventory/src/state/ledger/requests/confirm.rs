@@ -13,9 +13,9 @@
 
 use super::late_confirm::EXPIRED;
 use super::transition::{Found, transitioned};
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
-use crate::state::requests::batch::Proposer;
+use crate::state::ledger::requests::batch::Proposer;
 use crate::state::selling::{Caller, Selling};
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::Phase;
@@ -23,13 +23,7 @@ use crate::state::{Hashes, Inventory};
 use crate::{EventKind, Fingerprint, Level, OrderOption, OrderOptions, Outcome, Refusal, Status, Transition};
 
 impl Inventory {
-    pub(in crate::state) fn confirm(
-        &mut self,
-        cx: &mut EntryContext,
-        proposer: Proposer,
-        step: &Transition<'_>,
-        options: &OrderOptions,
-    ) -> Outcome {
+    pub(super) fn confirm(&mut self, cx: &mut EntryContext, proposer: Proposer, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
         match self.try_confirm(cx, proposer, step, options) {
             Ok(changed) => transitioned(step.order, Status::Confirmed, changed),
             Err(refusal) => Outcome::Refused(refusal),
@@ -68,7 +62,8 @@ impl Inventory {
             Phase::Released | Phase::Cancelled => return Err(self.wrong_state(&found)),
             Phase::Confirmed => {
                 match (payment, self.kept_payment(found.at, &found.record)) {
-                    (Some(new), Some(kept)) if new != kept && !planted::is(Planted::KeepBothPayments) => {
+                    (Some(new), Some(kept)) if new != kept => {
+                        planted!(KeepBothPayments => return Ok(false));
                         return Err(Refusal::OtherPayment);
                     }
                     (Some(first), None) => self.amend(cx, found.at, first, Status::Confirmed, options),
@@ -108,7 +103,7 @@ impl Inventory {
     /// payment after that cancel.
     fn pay_replaced(&mut self, cx: &mut EntryContext, found: &Found, payment: Option<Fingerprint>, options: &OrderOptions) -> Refusal {
         let first = payment.filter(|_| self.kept_payment(found.at, &found.record).is_none());
-        let newest = options.newest_order().and_then(|newest| self.orders.get(Packed::try_new(newest)?));
+        let newest = options.newest_order().and_then(|newest| self.ledger.orders.get(Packed::try_new(newest)?));
         match first.zip(newest) {
             Some((_, newest)) if newest.replaced => return Refusal::OrderChanged,
             Some((first, newest)) if newest.phase == Phase::Confirmed => self.amend(cx, found.at, first, Status::Cancelled, options),

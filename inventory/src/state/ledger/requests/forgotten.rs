@@ -7,7 +7,7 @@
 //! applied. From level 15 on, a refund record and an honoured order update the slot as well.
 
 use super::transition::Found;
-use crate::planted::{self, Planted};
+use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{OrderRecord, Phase};
@@ -76,9 +76,8 @@ impl Inventory {
 
     /// Stores this entry's index in the cancel slot of a confirmed order that returns units.
     pub(in crate::state) fn note_cancel(&mut self, cx: &EntryContext, at: Packed) {
-        if !(planted::is(Planted::SlotOnlyIfForgotten) && self.orders.get(at).is_some()) {
-            self.slots.note(&self.founding.secret, at.order(), cx.index);
-        }
+        planted!(SlotOnlyIfForgotten if self.ledger.orders.get(at).is_some() => return);
+        self.slots.note(&self.founding.secret, at.order(), cx.index);
     }
 
     fn recall(
@@ -94,12 +93,16 @@ impl Inventory {
         let content =
             step.content.as_ref().filter(|content| self.validate_shape(&content.lines).is_ok() && content.lines.iter().all(is_goods));
         let (at, content) = at.zip(content).ok_or(Refusal::UnknownOrder)?;
-        if self.last_cancel_in_slot(step.order) > read_at && !planted::is(Planted::IgnoreSlot) {
+        let is_outdated = self.last_cancel_in_slot(step.order) > read_at;
+        planted!(IgnoreSlot => let is_outdated = false);
+        if is_outdated {
             return Err(Refusal::OrderChanged);
         }
         // The order is in the dropped part of history. The node may have read it while the history that contains its cancel was being
         // dropped, so the status may be stale. On retry the node finds that the order is dropped.
-        if step.order.index < self.erased.dropped_before() && !planted::is(Planted::RecallDropped) {
+        let is_dropped = step.order.index < self.erased.dropped_before();
+        planted!(RecallDropped => let is_dropped = false);
+        if is_dropped {
             return Err(Refusal::OrderChanged);
         }
         let phase = match status {

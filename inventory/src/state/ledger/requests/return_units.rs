@@ -2,11 +2,11 @@
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::state::requests::batch::Proposer;
+use crate::state::ledger::requests::batch::Proposer;
 use crate::{Outcome, SkuId};
 
 impl Inventory {
-    pub(in crate::state) fn return_units(&mut self, cx: &mut EntryContext, proposer: Proposer, id: SkuId, units: u64) -> Outcome {
+    pub(super) fn return_units(&mut self, cx: &mut EntryContext, proposer: Proposer, id: SkuId, units: u64) -> Outcome {
         let slice = self.skus.get(id).map_or(0, |sku| sku.slice(proposer.session));
         let units = units.min(slice);
         if units > 0 {
