@@ -88,7 +88,7 @@ pub(crate) struct MemoryDisk {
     breaks_at_vote: Option<Broken>,
     /// If set, the node is killed or loses power at a sync of a file or a directory, after this many other syncs.
     breaks_after: Option<(u32, Broken)>,
-    /// Whether the node is killed as [`Broken::BeforePurge`] says.
+    /// Whether the node is killed once as [`Broken::BeforePurge`] says. It outlasts other kills.
     kills_before_purge: bool,
     /// The planned kill or power cut that has happened at a sync, until `take_broke` reports it.
     broke: Option<Broken>,
@@ -184,7 +184,7 @@ impl MemoryDisk {
 
     /// Tells the disk that the next write purges beyond the end of the Raft log.
     pub(crate) fn expect_purge(&mut self) {
-        if self.is_used && self.kills_before_purge {
+        if self.is_used && std::mem::take(&mut self.kills_before_purge) {
             self.broke = Some(Broken::BeforePurge);
             self.kill();
         }

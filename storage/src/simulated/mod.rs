@@ -104,7 +104,7 @@ impl SimulatedDisk {
         files::at(&self.root, |disk| disk.break_at_next_vote(how));
     }
 
-    /// Sets whether a process is killed between listing a received snapshot and purging its shorter Raft log.
+    /// Sets whether a process is killed, once, between listing a received snapshot and purging its shorter Raft log.
     pub fn kill_before_purge(&self, kills: bool) {
         files::at(&self.root, |disk| disk.kill_before_purge(kills));
     }

@@ -194,8 +194,6 @@ pub(crate) struct RunPlan {
     /// The node that joins as a drained member without a vote, at another site. Then the acts do nothing else.
     pub(crate) standby: Option<u64>,
     pub(crate) hold: Option<Hold>,
-    /// Whether a node that has received a snapshot is killed before it purges its shorter log.
-    pub(crate) kills_before_purge: bool,
 }
 
 /// Whether members change. Never with seeds that leave 2 or 3 when divided by four: see [`RunPlan::notes`].
@@ -207,7 +205,6 @@ impl RunPlan {
     pub(crate) fn of(seed: u64) -> Self {
         let mut plan = Self::draw(seed);
         plan.hold = Hold::of(seed, &plan);
-        plan.kills_before_purge = plan.allows_restarts() && seed % 3 == 1;
         plan
     }
 
@@ -247,7 +244,6 @@ impl RunPlan {
             secrets: if seed % 17 == 8 { Secrets::None } else { Secrets::Fixed },
             standby: None,
             hold: None,
-            kills_before_purge: false,
         };
         if is_among(seed, YEARS_FROM) {
             (plan.slowness, plan.wrong_clocks) = (None, None);
@@ -348,6 +344,11 @@ impl RunPlan {
     pub(crate) fn has_burst(&self, seed: u64) -> bool {
         let is_drawn = is_among(seed, BURSTS_FROM) || is_among(seed, 0) && seed >= SEARCHED_SEEDS && matches!(seed % 37, 6..=11);
         is_drawn && !self.is_timed() && !self.skips_time()
+    }
+
+    /// Whether each node is killed once when it has received a snapshot, before it purges its shorter log.
+    pub(crate) fn kills_before_purge(&self, seed: u64) -> bool {
+        self.allows_restarts() && seed % 3 == 1
     }
 
     /// Whether the run bounds the time of single orders.

@@ -103,6 +103,8 @@ struct World {
     rotated_at: Duration,
     /// Whether `hold_upgrade` is removed from the configuration.
     is_hold_over: bool,
+    /// Whether the kills before a purge are still to be planned, which happens when the sale opens.
+    plans_kills_before_purge: bool,
 }
 
 impl World {
@@ -145,6 +147,7 @@ impl World {
             Ok(())
         });
         let planned = plan.faults.clone();
+        let plans_kills_before_purge = plan.kills_before_purge(seed);
         let out: BTreeSet<u64> = cluster.spares().collect();
         for node in out.iter().chain(cluster.twins.keys()) {
             sim.crash(host(*node));
@@ -170,6 +173,7 @@ impl World {
             refused: BTreeSet::new(),
             rotated_at: Duration::ZERO,
             is_hold_over: false,
+            plans_kills_before_purge,
             cluster,
         }
     }
@@ -246,6 +250,9 @@ impl World {
             self.follow_climate(now.saturating_sub(opened), counts);
             self.rotate(counts);
         }
+        if std::mem::take(&mut self.plans_kills_before_purge) {
+            self.kill_before_purge(true);
+        }
         self.release_upgrade(now.saturating_sub(opened), counts);
         for planned in self.planned.extract_if(.., |planned| opened + planned.at <= now).collect::<Vec<_>>() {
             self.make(planned, counts);
@@ -320,7 +327,7 @@ impl World {
             self.undo(undo);
         }
         network::heal(|_| true);
-        self.cluster.members.values().for_each(|machine| machine.disk.kill_before_purge(false));
+        self.kill_before_purge(false);
         if self.ending.is_empty() && !self.awaits_release() && self.down.keys().all(|node| self.out.contains(node)) {
             trace::log(format_args!("all faults are healed"));
             self.progress.healed.set(Some(self.sim.elapsed()));
@@ -356,7 +363,6 @@ impl World {
         let Some(how) = self.down.remove(&node) else { return };
         self.cluster.members[&node].disk.use_again();
         self.cluster.members[&node].is_up.set(true);
-        self.cluster.members[&node].disk.kill_before_purge(self.plan.kills_before_purge && self.progress.healed.get().is_none());
         self.cluster.holder.update(|holder| holder.filter(|holder| *holder != node || !self.is_hold_over));
         if how == End::PowerCut {
             for other in self.cluster.members.keys().filter(|other| **other != node) {

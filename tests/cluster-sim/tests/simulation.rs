@@ -150,7 +150,7 @@ fn assert_drawn(cases: &[&str], first: u64) {
     while let Some(seed) = seeds.next().filter(|_| !missing.is_empty()) {
         let outcome = run(seed, false);
         assert_eq!(outcome.violations, Vec::<String>::new(), "seed {seed}");
-        missing.retain(|case| !outcome.counts.acts.contains_key(*case) && !outcome.counts.faults.contains_key(case));
+        missing.retain(|case| !outcome.counts.acts.contains_key(*case) && !outcome.counts.faults.contains_key(*case));
     }
     assert_eq!(missing, Vec::<&str>::new(), "not drawn within {SEEDS} seeds");
 }

@@ -20,12 +20,12 @@ pub async fn is_finished(actor: &Actor, members: &[u64], newest: u16) -> Result<
         let has_risen = async || {
             let level = level_at(actor, node).await?;
             ensure!(level == newest, "I52: nobody holds the upgrade, and node {node} stays at level {level}");
+            let acts = keys::all_acts(actor, node).await?;
+            let raises: Vec<_> = acts.iter().filter(|act| act.act.starts_with("level raise")).map(|act| (&*act.who, &*act.act)).collect();
+            ensure!(raises == [(AUTHOR, &*format!("level raise {newest}"))], "I52: the audit log of node {node} has the raises {raises:?}");
             Ok(())
         };
         actor.eventually(has_risen).await?;
-        let acts = keys::all_acts(actor, node).await?;
-        let raises: Vec<_> = acts.iter().filter(|act| act.act.starts_with("level raise")).map(|act| (&*act.who, &*act.act)).collect();
-        ensure!(raises == [(AUTHOR, &*format!("level raise {newest}"))], "I52: the audit log of node {node} has the raises {raises:?}");
     }
     Ok(())
 }

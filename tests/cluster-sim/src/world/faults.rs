@@ -109,6 +109,13 @@ impl World {
         }
     }
 
+    /// Plans one kill of each node between a received snapshot and the purge of its log, or cancels those that have not happened.
+    pub(super) fn kill_before_purge(&self, kills: bool) {
+        for machine in self.cluster.members.values() {
+            machine.disk.kill_before_purge(kills);
+        }
+    }
+
     pub(super) fn undo(&mut self, undo: Undo) {
         trace::log(format_args!("undo {undo:?}"));
         match undo {
