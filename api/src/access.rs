@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{AccessRole, Credential, KeyRole, Time, role, whole};
+use crate::{AccessRole, Credential, Time, role, whole};
 
 /// Whether callers need a key. Later modes ask for more.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
@@ -67,15 +67,9 @@ pub struct KeyInfo {
     pub name: String,
     /// Tells apart the keys that the holder had. Never used again.
     pub number: u64,
-    /// What it allows at most: `operator` for `merchant`, `door` and `backup`, because the clients of release 0.2.0 know no other word.
-    pub role: KeyRole,
-    /// What it allows. Absent from older nodes.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
-    pub exact_role: Option<AccessRole>,
-    /// Its role, if `exact_role` is absent because older clients do not know it: `door`. Later releases may add words.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
-    #[schema(value_type = Option<String>)]
-    pub newer_role: Option<AccessRole>,
+    /// What it allows. Later releases may add roles.
+    #[serde(deserialize_with = "role::or_unknown")]
+    pub role: AccessRole,
     /// When it was made.
     pub created_at: Time,
     /// When its secret was last given out.
@@ -91,6 +85,7 @@ pub struct KeyInfo {
 /// Body of `PATCH /v1/access`. Each field is a change of its own, and a repeated change has no further effect.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct PatchAccess {
     /// Whether callers need a key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -122,6 +117,7 @@ pub struct NewKey {
 /// Body of `POST /v1/access/keys/{name}/rotate`. May be absent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct RotateKey {
     /// Number of the key to replace. If it was replaced already, the answer has the key that replaced it, so that a repeated request makes
     /// no further one.
@@ -145,15 +141,9 @@ pub struct GivenKeyInfo {
     pub name: String,
     /// Its number.
     pub number: u64,
-    /// What it allows at most: `operator` for `merchant`, `door` and `backup`, because the clients of release 0.2.0 know no other word.
-    pub role: KeyRole,
-    /// What it allows. Absent from older nodes.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
-    pub exact_role: Option<AccessRole>,
-    /// Its role, if `exact_role` is absent because older clients do not know it: `door`. Later releases may add words.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "role::if_known")]
-    #[schema(value_type = Option<String>)]
-    pub newer_role: Option<AccessRole>,
+    /// What it allows. Later releases may add roles.
+    #[serde(deserialize_with = "role::or_unknown")]
+    pub role: AccessRole,
     /// When the holder's earlier key ends, if it is still valid.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub earlier_ends_at: Option<Time>,
@@ -162,13 +152,7 @@ pub struct GivenKeyInfo {
 impl KeyInfo {
     /// A valid key that was made and given out at `created_at`.
     pub fn new(name: String, number: u64, role: AccessRole, created_at: Time) -> Self {
-        let (exact_role, newer_role) = role.exact_and_newer();
-        Self { name, number, role: role.at_most(), exact_role, newer_role, created_at, given_at: created_at, ends_at: None, revoked: false }
-    }
-
-    /// Its role, as exactly as both the node and this build know it.
-    pub fn known_role(&self) -> AccessRole {
-        self.exact_role.or(self.newer_role).unwrap_or(self.role.into())
+        Self { name, number, role, created_at, given_at: created_at, ends_at: None, revoked: false }
     }
 }
 
@@ -182,8 +166,7 @@ impl NewKey {
 impl GivenKeyInfo {
     /// A key that replaces none.
     pub fn new(key: Credential, name: String, number: u64, role: AccessRole) -> Self {
-        let (exact_role, newer_role) = role.exact_and_newer();
-        Self { key, name, number, role: role.at_most(), exact_role, newer_role, earlier_ends_at: None }
+        Self { key, name, number, role, earlier_ends_at: None }
     }
 }
 
@@ -205,14 +188,14 @@ impl fmt::Display for AccessMode {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{AccessKey, CreateKey, GivenKey};
 
     #[test]
     fn words_are_the_json_words() {
         for mode in [AccessMode::Open, AccessMode::Observe, AccessMode::Keys] {
             assert_eq!(serde_json::to_value(mode).unwrap(), mode.to_string());
         }
-        for role in [KeyRole::Shop, KeyRole::Viewer, KeyRole::Operator] {
+        for role in [AccessRole::Shop, AccessRole::Viewer, AccessRole::Merchant, AccessRole::Operator, AccessRole::Backup, AccessRole::Door]
+        {
             assert_eq!(serde_json::to_value(role).unwrap(), role.to_string());
         }
         assert!(AccessMode::Open < AccessMode::Observe && AccessMode::Observe < AccessMode::Keys);
@@ -224,23 +207,23 @@ mod tests {
         assert_eq!(serde_json::to_string(&patch).unwrap(), r#"{"refuse_buyers":["ann"]}"#);
         assert_eq!(serde_json::from_str::<PatchAccess>("{}").unwrap(), PatchAccess::default());
         assert!(serde_json::from_str::<PatchAccess>(r#"{"refused_buyers":["ann"]}"#).is_err());
-        assert!(serde_json::from_str::<CreateKey>(r#"{"name":"a","role":"admin"}"#).is_err());
+        assert!(serde_json::from_str::<NewKey>(r#"{"name":"a","role":"admin"}"#).is_err());
     }
 
     #[test]
     fn a_given_key_is_secret_in_debug_output_only() {
         let key = Credential::new("ops.2.secret");
-        let given = GivenKey { key, name: "ops".into(), number: 2, role: KeyRole::Operator, earlier_ends_at: None };
+        let given = GivenKeyInfo::new(key, "ops".into(), 2, AccessRole::Operator);
         assert!(!format!("{given:?}").contains("secret"));
         assert_eq!(serde_json::to_string(&given).unwrap(), r#"{"key":"ops.2.secret","name":"ops","number":2,"role":"operator"}"#);
     }
 
     #[test]
-    fn every_client_reads_a_key_of_a_newer_role_as_an_operators() {
+    fn a_role_of_a_later_release_is_read_as_unknown_and_never_requested() {
         let written = serde_json::to_string(&KeyInfo::new("anna".into(), 1, AccessRole::Merchant, Time(0))).unwrap();
-        assert_eq!(serde_json::from_str::<AccessKey>(&written).unwrap().role, KeyRole::Operator);
-        let role = |text: &str| serde_json::from_str::<KeyInfo>(text).unwrap().known_role();
-        assert_eq!((role(&written), role(&written.replace("merchant", "auditor"))), (AccessRole::Merchant, AccessRole::Operator));
+        let role = |text: &str| serde_json::from_str::<KeyInfo>(text).unwrap().role;
+        assert_eq!((role(&written), role(&written.replace("merchant", "auditor"))), (AccessRole::Merchant, AccessRole::Unknown));
         assert!(serde_json::from_str::<NewKey>(r#"{"name":"a","role":"auditor"}"#).is_err());
+        assert!(serde_json::from_str::<NewKey>(r#"{"name":"a","role":"unknown"}"#).is_err());
     }
 }

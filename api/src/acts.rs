@@ -9,6 +9,7 @@ use crate::{HistoryBegin, HistoryGap, Time, whole};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct ActQuery {
     /// Only acts before this log index: `next` of the previous page.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::parameter")]
@@ -39,6 +40,7 @@ pub struct ActPage {
 
 /// A change that an operator asked for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Act {
     /// Log index.
     pub index: u64,

@@ -47,6 +47,11 @@ pub struct NewAdjustment {
 }
 
 impl NewAdjustment {
+    /// Adds `delta` units, or removes them if it is negative.
+    pub fn by(delta: i64, reason: impl Into<String>) -> Self {
+        Self { delta: Some(delta), reason: reason.into(), ..Self::default() }
+    }
+
     /// Sets the stock to this number. Add `if_stock` unless nobody else changes it.
     pub fn set(stock: u64, reason: impl Into<String>) -> Self {
         Self { stock: Some(stock), reason: reason.into(), ..Self::default() }
@@ -68,7 +73,7 @@ fn seats<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<String>, D::E
 }
 
 /// One range, although 0 is refused: generators make a class of a union of two, and 32 bits of a number without a format.
-pub(crate) fn delta() -> Schema {
+fn delta() -> Schema {
     let most = i64::try_from(MAX_STOCK).unwrap_or(i64::MAX);
     let number = ObjectBuilder::new().schema_type(Type::Integer).format(Some(SchemaFormat::KnownFormat(KnownFormat::Int64)));
     number.minimum(Some(-most)).maximum(Some(most)).description(Some("Units to add; negative to remove units. Never 0.")).build().into()

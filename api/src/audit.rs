@@ -9,7 +9,7 @@ use crate::{Seating, SkuKind};
 /// Answer to `GET /v1/skus/{sku}/audit`. It is linearizable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = Audit)]
-#[non_exhaustive]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct AuditInfo {
     /// The SKU's name.
     pub sku: String,
@@ -87,6 +87,7 @@ pub struct SkuUnits {
 
 /// Units that one node may sell by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct SliceUnits {
     /// The node.
     pub node: u64,
@@ -122,21 +123,15 @@ fn is_sum(sum: u64, parts: impl IntoIterator<Item = u64>) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Audit;
+
+    fn goods(stock: u64, pool: u64, held: u64, confirmed: u64) -> AuditInfo {
+        let audit = serde_json::json!({ "sku": "tour", "stock": stock, "pool": pool, "slices": [], "held": held, "confirmed": confirmed,
+            "conserved": true, "index": 9, "digest": "0".repeat(32) });
+        serde_json::from_value(audit).unwrap()
+    }
 
     #[test]
     fn a_sale_adds_up_only_with_the_sums_of_what_is_under_it() {
-        let sale = Audit {
-            sku: "tour".into(),
-            stock: 9,
-            pool: 6,
-            slices: vec![],
-            held: 1,
-            confirmed: 2,
-            conserved: true,
-            index: 9,
-            digest: "0".repeat(32),
-        };
         let under = |sku: &str, kind, sale: &str| SkuUnits {
             sku: sku.into(),
             kind,
@@ -147,7 +142,7 @@ mod tests {
             ..SkuUnits::default()
         };
         let skus = vec![under("floor", SkuKind::Sale, "tour"), under("adult", SkuKind::Goods, "floor")];
-        let mut audit = AuditInfo { kind: SkuKind::Sale, skus, ..sale.into() };
+        let mut audit = AuditInfo { kind: SkuKind::Sale, skus, ..goods(9, 6, 1, 2) };
         assert!(audit.adds_up());
         (audit.skus[1].held, audit.skus[1].available) = (0, 1);
         assert!(!audit.adds_up(), "the inner sale holds a unit of nothing");
@@ -158,8 +153,7 @@ mod tests {
     #[test]
     fn one_unit_astray_does_not_add_up() {
         let slices = vec![SliceUnits { node: 1, session: 5, units: 2 }, SliceUnits { node: 2, session: 6, units: 3 }];
-        let mut audit =
-            Audit { sku: "s".into(), stock: 11, pool: 1, slices, held: 4, confirmed: 1, conserved: true, index: 9, digest: "0".repeat(32) };
+        let mut audit = AuditInfo { slices, ..goods(11, 1, 4, 1) };
         assert!(audit.adds_up());
         audit.slices[1].units = 4;
         assert!(!audit.adds_up());

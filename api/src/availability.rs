@@ -38,8 +38,8 @@ pub enum Consistency {
 /// the sales above it. A sale has at most the sum of the units under it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = Availability)]
-#[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "each is a field of the JSON")]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct AvailabilityInfo {
     /// The SKU's name.
     pub sku: String,
@@ -67,7 +67,7 @@ pub struct AvailabilityInfo {
     /// Most units that one buyer may have, if there is a limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub per_buyer_limit: Option<u32>,
-    /// How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale, and from older builds.
+    /// How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold_ttl_ms: Option<u64>,
     /// Places that wait in the line; absent if the SKU has none. While any wait, units go to them and orders are refused.

@@ -8,6 +8,7 @@ use crate::{HistoryGap, whole};
 /// Query of `POST /v1/backup` and `POST /v1/backup/base`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct BackupQuery {
     /// Accept a backup from a node that lacks a part of the history of orders. Without it such a node answers `stale`.
     #[serde(default)]
@@ -37,7 +38,7 @@ pub struct BackupReader {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
     #[schema(value_type = u64)]
     pub after: Option<u64>,
-    /// How long the node shall keep the entries after that one. It keeps each for ten minutes at most, and none below level 12.
+    /// How long the node shall keep the entries after that one. It keeps each for ten minutes at most.
     #[serde(deserialize_with = "whole::number")]
     pub keep_for_ms: u64,
     /// The room that its further bases will take. Send it only to a node that has named the backup's own file system.
@@ -58,13 +59,13 @@ pub struct BackupSource {
     pub applied: u64,
     /// Whether it still has the entries after the reader's last one.
     pub has_entries: bool,
-    /// The digest of the state after the reader's last entry, as 32 hexadecimal digits. From level 13 on, if the node still knows it.
+    /// The digest of the state after the reader's last entry, as 32 hexadecimal digits. Absent unless the node still knows it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub digest: Option<String>,
     /// Whether only time has passed since that entry, so that the reader needs no new log file yet. A majority has confirmed that lately.
     #[serde(default)]
     pub is_idle: bool,
-    /// The node's disk. From release 0.7.0 on, on Linux.
+    /// The node's disk. Only on Linux.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disk: Option<BackupDisk>,
 }
@@ -101,7 +102,7 @@ pub struct BackupReceipt {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct BackupRecorded {
-    /// False below level 9, and if the backup has a gap that no operator has accepted.
+    /// False if the backup has a gap that no operator has accepted.
     pub recorded: bool,
 }
 

@@ -15,7 +15,7 @@ use crate::{NewKeyedOrder, OrderInfo, Problem};
 #[non_exhaustive]
 pub struct NewOrders<'a> {
     /// For clients that join single calls. Each result then says what the single answer would: a replayed `order` has `"replayed":true`
-    /// beside it, and a problem has the single call's pointer and puzzle. A node before 0.5.0 refuses the whole batch.
+    /// beside it, and a problem has the single call's pointer and puzzle.
     // Private, because `OrderResult` cannot read `replayed`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub(crate) joined: bool,
@@ -102,14 +102,14 @@ pub enum OrderResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{BatchAnswer, BatchResult, NewLine, NewOrder, ProblemType, limits};
+    use crate::{NewLine, NewOrder, ProblemType, limits};
 
     #[test]
     fn each_result_says_which_it_is() {
-        let answer = BatchAnswer { results: vec![BatchResult::Problem(Box::new(Problem::new(ProblemType::SoldOut, "gone")))] };
+        let answer = BatchResults { results: vec![OrderResult::Problem(Box::new(Problem::new(ProblemType::SoldOut, "gone")))] };
         let text = serde_json::to_string(&answer).unwrap();
         assert!(text.starts_with(r#"{"results":[{"problem":{"type":"urn:holdfast:problem:sold-out""#), "{text}");
-        assert_eq!(serde_json::from_str::<BatchAnswer>(&text).unwrap(), answer);
+        assert_eq!(serde_json::from_str::<BatchResults>(&text).unwrap(), answer);
     }
 
     #[test]

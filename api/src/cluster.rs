@@ -7,6 +7,7 @@ use crate::Standing;
 
 /// Answer to `GET /v1/cluster`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct ClusterStatus {
     /// Identifies the cluster: 32 hexadecimal digits, a hash of its first members and their disks.
     pub cluster_id: String,
@@ -24,7 +25,7 @@ pub struct ClusterStatus {
     pub members: Vec<Member>,
     /// Digest of the replicated state.
     pub digest: Digest,
-    /// The level of the cluster, which decides the formats and rules that the nodes use. `POST /v1/cluster/level` raises it.
+    /// The level of the cluster, which decides the formats and rules that the nodes use.
     #[serde(default)]
     pub level: u16,
     /// The file system of the data directory.
@@ -43,6 +44,7 @@ pub struct ClusterLevel {
 
 /// One member as the answering node sees it. Fields that only the leader knows are `null` if the leader does not answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Member {
     /// The member's id.
     pub id: u64,
@@ -97,6 +99,7 @@ pub enum Role {
 
 /// Digest of the replicated state: nodes with the same index have the same value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Digest {
     /// Log index of the state.
     pub index: u64,
@@ -106,6 +109,7 @@ pub struct Digest {
 
 /// Disk usage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Disk {
     /// Bytes that the data directory uses.
     pub used_bytes: u64,
@@ -115,6 +119,7 @@ pub struct Disk {
 
 /// Whether the disks of the members have room for more orders.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Space {
     /// Members whose disks are nearly full.
     pub short: Vec<u64>,

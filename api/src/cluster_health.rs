@@ -21,19 +21,19 @@ pub struct ClusterHealth {
     /// What an operator should look at in the sales, as sentences: draws that are overdue or can serve nobody, and capacities that refuse buyers.
     #[serde(default)]
     pub alarms: Vec<String>,
-    /// What may lose orders or stop sales, as sentences: an overdue backup, an unsafe level, lasting overload. Absent if there is none.
+    /// What may lose orders or stop sales, as sentences: an overdue backup, lasting overload. Absent if there is none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
     /// The latest erasure of a buyer, if there was one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_erasure: Option<LastErasure>,
-    /// How full each capacity is. Empty from an older build.
+    /// How full each capacity is.
     #[serde(default)]
     pub capacities: Vec<CapacityUse>,
-    /// What backups and webhook senders have reported, by kind and name. Empty below level 13.
+    /// What backups and webhook senders have reported, by kind and name.
     #[serde(default)]
     pub monitors: Vec<Monitor>,
-    /// Cluster time at the answer. Absent from an older build.
+    /// Cluster time at the answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub now: Option<Time>,
     /// The latest outage, if it ended within the last day.
@@ -49,7 +49,7 @@ pub struct MemberHealth {
     pub id: u64,
     /// Whether it answered in time.
     pub answered: bool,
-    /// As its `/readyz` says; `null` if it did not answer, or runs an older build.
+    /// As its `/readyz` says; `null` if it did not answer.
     pub ready: Option<bool>,
     /// Why it is not ready.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -60,7 +60,7 @@ pub struct MemberHealth {
     /// What else an operator should look at on this member, as sentences.
     #[serde(default)]
     pub alarms: Vec<String>,
-    /// Its set-up and its machine. Absent if it did not answer, or runs an older build.
+    /// Its set-up and its machine. Absent if it did not answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub facts: Option<NodeFacts>,
 }

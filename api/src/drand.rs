@@ -1,7 +1,7 @@
 //! Rounds of drand's network quicknet as the beacon of a draw: which round decides, and when it is published.
 //!
 //! A round has exactly one valid BLS signature, which nobody knows before its time. That signature is the draw's number. To the state and
-//! to older verifiers it is an ordinary number in the format `hex:96`, so it needs no level. A beacon with another format is not checked.
+//! to older verifiers it is an ordinary number in the format `hex:96`. A beacon with another format is not checked.
 
 use std::fmt;
 

@@ -123,7 +123,7 @@ pub enum FeedChange {
     BackInStock {
         /// The SKU's name.
         sku: String,
-        /// Whether the SKU was on sale at that moment. Only if it was `open` could the units be bought. Absent below level 6.
+        /// Whether the SKU was on sale at that moment. Only if it was `open` could the units be bought. Absent from events that were stored below level 6.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         state: Option<SaleState>,
     },

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::order::{is_false, metadata};
-use crate::{ChangeEvent, Event, EventId, FeedChange, LineInfo, Metadata, OrderInfo, OrderStatus, Time};
+use crate::{ChangeEvent, EventId, FeedChange, LineInfo, Metadata, OrderInfo, OrderStatus, Time};
 
 /// Log entries whose events are missing: orders, changes of their status, and acts of operators.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -217,27 +217,16 @@ impl FeedEvent {
     }
 }
 
-/// A gap becomes [`Change::Unknown`](crate::Change::Unknown), as it does for a client that does not know gaps.
-impl From<FeedEvent> for Event {
-    fn from(event: FeedEvent) -> Self {
-        match event {
-            FeedEvent::Change(event) => event.into(),
-            FeedEvent::Gap(GapEvent { index, position, at, .. }) => Self { index, position, at, change: crate::Change::Unknown },
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_gap_is_an_unknown_event_for_older_clients_and_no_other_event_is_a_gap() {
+    fn a_gap_is_read_back_and_no_other_event_is_a_gap() {
         let gap = FeedEvent::Gap(GapEvent::new(EventId { index: 9, position: u16::MAX }, Time(0), HistoryGap::new(4, 9, Some(Time(0)))));
         let text = serde_json::to_string(&gap).unwrap();
         assert!(text.contains(r#""type":"history-gap","gap":{"from":4,"through":9,"#), "{text}");
         assert_eq!(FeedEvent::from_json(text.as_bytes()).unwrap(), gap);
-        assert_eq!(serde_json::from_str::<Event>(&text).unwrap(), Event::from(gap));
         let newer = FeedEvent::from_json(text.replace("history-gap", "history-found").as_bytes()).unwrap();
         assert!(matches!(newer, FeedEvent::Change(event) if event.change == FeedChange::Unknown));
     }

@@ -4,6 +4,7 @@
 //!
 //! * Every body that crosses the `api` or `admin` listener has a struct here. Server and client share it, so they cannot drift apart.
 //! * Requests refuse unknown fields. Answers tolerate them, so an older client can read a newer server.
+//! * A struct that may gain a field is `#[non_exhaustive]`. Make one with its constructor or `default`, and then set its fields.
 //! * Every problem type defines its status, whether a retry may help, and whether the request certainly had no effect.
 //!
 //! *Architecture invariant:* no transport, no state, no clock. This crate does not depend on axum, hyper or the inventory core.
@@ -31,7 +32,6 @@
 //! | `entered` | orders that staff enter or import |
 //! | `erasure` | erasing a buyer |
 //! | `gap`, `retention` | gaps in the history of orders; dropping its oldest part |
-//! | `compat` | released types that have a successor |
 //! | `backup`, `monitor` | the calls of backups; what backups and webhook senders report |
 //! | `access`, `acts`, `credential` | who may ask; what operators did; keys and tokens |
 //! | `role`, `caller` | the roles of keys; who asks, and what a buyer has |
@@ -54,7 +54,6 @@ mod caller;
 mod capacity;
 mod cluster;
 mod cluster_health;
-mod compat;
 mod credential;
 pub mod drand;
 mod entered;
@@ -124,7 +123,6 @@ pub use caller::*;
 pub use capacity::*;
 pub use cluster::*;
 pub use cluster_health::*;
-pub use compat::*;
 pub use credential::*;
 pub use entered::*;
 pub use erasure::*;

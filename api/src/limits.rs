@@ -2,7 +2,7 @@
 
 /// Longest buyer name, in bytes; the shortest is 1.
 pub const MAX_NAME_BYTES: usize = 64;
-/// Longest buyer id, in bytes; the shortest is 1. One above [`MAX_NAME_BYTES`] needs level 6.
+/// Longest buyer id, in bytes; the shortest is 1.
 pub const MAX_BUYER_BYTES: usize = 255;
 /// Longest SKU name, in bytes; the shortest is 1.
 pub const MAX_SKU_BYTES: usize = 128;

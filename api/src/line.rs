@@ -67,6 +67,7 @@ pub struct LineSettings {
 /// Body of `POST /v1/skus/{sku}/line/draw`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct DrawLine {
     /// The public number that the line's `beacon` names, spelled as that says.
     #[schema(min_length = 1, max_length = 500, pattern = "^[!-~]+( [!-~]+)*$")]
@@ -75,6 +76,7 @@ pub struct DrawLine {
 
 /// A line as everybody sees it, at log index `index`. Hashes and the secret are lower-case hex.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Board {
     /// The SKU's name.
     pub sku: String,
@@ -144,7 +146,7 @@ pub struct LineBoard {
     pub choices_changed: Option<u64>,
     /// What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
     /// `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0, and
-    /// may gain others. Absent before the draw closes, and below level 14.
+    /// may gain others. Absent before the draw closes, and if it closed below level 14.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub changes: Option<BTreeMap<String, u64>>,
     /// Set while the sale is paused or called off.
@@ -195,6 +197,7 @@ pub struct ChoiceBoard {
 
 /// What is public of a draw. A field that is not `null` never changes once somebody has joined.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Draw {
     /// Buyers who join before this time are in the draw.
     pub draw_at: Time,
@@ -220,6 +223,7 @@ pub struct Draw {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct RollQuery {
     /// The first ticket of the page. Default: 0.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::parameter")]
@@ -228,6 +232,7 @@ pub struct RollQuery {
 
 /// Up to 1,000 tickets of a line. It names no buyer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Roll {
     /// The first ticket of the page.
     pub from: u32,
@@ -242,10 +247,28 @@ pub struct Roll {
     pub next: Option<u32>,
 }
 
+impl DrawLine {
+    /// Draws with the number that the beacon has published.
+    pub fn new(beacon: impl Into<String>) -> Self {
+        Self { beacon: beacon.into() }
+    }
+}
+
 impl LineBoard {
     /// The settings of the line, to change some and send them back.
     pub fn settings(&self) -> LineSettings {
-        LineSettings { beacon_format: self.beacon_format, ..self.board.settings().into() }
+        let board = &self.board;
+        LineSettings {
+            order: board.order,
+            draw_at: board.draw.as_ref().map(|draw| draw.draw_at),
+            beacon: board.draw.as_ref().and_then(|draw| draw.beacon.clone()),
+            beacon_format: self.beacon_format,
+            offer_ttl_ms: board.offer_ttl_ms,
+            per_second: board.per_second,
+            max_quantity: Some(board.max_quantity),
+            max_places: Some(board.max_places),
+            any_name: false,
+        }
     }
 }
 

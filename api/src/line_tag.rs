@@ -13,7 +13,7 @@ pub struct TagGroups {
     pub groups: Vec<TagGroup>,
     /// Places that have any tag.
     pub tagged: u32,
-    /// False below level 14, where a join succeeds but loses its tag.
+    /// Always true.
     pub keeps_tags: bool,
 }
 

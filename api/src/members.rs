@@ -9,6 +9,7 @@ use crate::whole;
 
 /// Answer to `GET /v1/cluster/members`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct MemberList {
     /// The leader that gave the list; `null` if none answers. Then the list is what the asked node has applied, and `changes` is empty.
     #[serde(default)]
@@ -22,6 +23,7 @@ pub struct MemberList {
 /// What is wanted of a member, and how it is doing.
 #[allow(clippy::struct_excessive_bools, reason = "each is a field of the answer")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct MemberSeat {
     /// The member's id. It is never given to another disk.
     pub id: u64,
@@ -70,6 +72,7 @@ pub enum Standing {
 
 /// A change of a member that is not complete.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct MemberChange {
     /// The member that changes.
     pub member: u64,
@@ -100,6 +103,7 @@ pub enum ChangeKind {
 /// Body of `PATCH /v1/cluster/members/{node}`: exactly one of `drained`, `vote` and `weight`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct PatchMember {
     /// `true`: sell nothing more and return all units. `false`: sell again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -120,6 +124,7 @@ pub struct PatchMember {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct RemovalQuery {
     /// Allow that fewer than three voters are left. The cluster then stops when one of them is down.
     #[serde(default)]
@@ -129,6 +134,7 @@ pub struct RemovalQuery {
 
 /// Answer to a change of a member. The cluster goes on with the change by itself: `GET /v1/cluster/members` shows how far it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct MemberChanged {
     /// The member.
     pub id: u64,
@@ -141,6 +147,7 @@ pub struct MemberChanged {
 /// Body of `POST /v1/cluster/leader`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct TransferLeader {
     /// The next leader, which must vote. Absent: the voter that has the most of the log.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
@@ -150,6 +157,7 @@ pub struct TransferLeader {
 
 /// Answer to `POST /v1/cluster/leader`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Leader {
     /// The node that leads now.
     pub leader: u64,

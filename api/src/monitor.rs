@@ -116,7 +116,7 @@ pub struct MonitorQuery {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct MonitorsChanged {
-    /// Whether a monitor has changed. Always false below level 13, where the cluster keeps none.
+    /// Whether a monitor has changed.
     pub changed: bool,
 }
 

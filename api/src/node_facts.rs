@@ -17,7 +17,7 @@ pub struct NodeFacts {
     pub access: AccessMode,
     /// When the certificate of its HTTP listeners ends, or an authority above it; `null` without TLS.
     pub certificate_ends_at: Option<Time>,
-    /// From when that end is an alarm: 14 days before, or later for a short-lived certificate. `null` before release 0.7.0.
+    /// From when that end is an alarm: 14 days before, or later for a short-lived certificate.
     pub certificate_alarm_at: Option<Time>,
     /// Whether its HTTP listeners refuse plain requests.
     pub tls_only: bool,
@@ -39,11 +39,11 @@ pub struct NodeFacts {
     pub election_timeout_ms: u64,
     /// Memory that it may still take, if known.
     pub memory_free_bytes: Option<u64>,
-    /// About how many more confirmed orders fit into its memory, if known. `null` before release 0.7.0.
+    /// About how many more confirmed orders fit into its memory, if known.
     pub memory_room_orders: Option<u64>,
     /// The kinds of requests that it has kept refusing for half a minute or more, as sentences.
     pub lasting_refusals: Vec<String>,
-    /// What else may stop its callers soon, as sentences, such as a replaced key that is still in use. Empty before release 0.8.0.
+    /// What else may stop its callers soon, as sentences, such as a replaced key that is still in use.
     pub warnings: Vec<String>,
     /// Free bytes on the file system of its data directory.
     pub disk_free_bytes: u64,
@@ -57,15 +57,15 @@ pub struct NodeFacts {
     pub max_orders: u64,
     /// The newest level that its build knows.
     pub newest_level: u16,
-    /// Cluster time at which the cluster last recorded a whole backup. Recorded from level 9 on.
+    /// Cluster time at which the cluster last recorded a whole backup.
     pub last_backup_at: Option<Time>,
     /// Whether its Raft log or its snapshots may still have texts of an erased buyer. The running node cleans them.
     pub log_unscrubbed: bool,
-    /// Whether its order log may still have such texts. Below level 12 only `holdfast scrub` cleans it.
+    /// Whether its order log may still have such texts.
     pub orders_unscrubbed: bool,
     /// Whether those texts are only of dropped history, and the node is cleaning them on schedule.
     pub is_scrubbing_drop: bool,
-    /// Whether all its history is safe from a power cut. That needs level 13, and the older history sealed.
+    /// Whether all its history is safe from a power cut. After an upgrade from below level 13, the older history must be sealed first.
     pub is_journaled: bool,
     /// The replicated settings that its configuration file sets to another value than the cluster has. The cluster's value counts.
     pub differing_settings: Vec<String>,

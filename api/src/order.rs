@@ -40,7 +40,7 @@ pub struct ConfirmOrder {
 #[non_exhaustive]
 pub struct ExtendOrder {
     /// For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
-    /// chain, plus one extension. Default: one extension, once. A node before 0.8.0 refuses it.
+    /// chain, plus one extension. Default: one extension, once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Time>,
 }

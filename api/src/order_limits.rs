@@ -12,6 +12,7 @@ use crate::whole;
 /// A token bucket: `orders` at once, and as many again in each period of `seconds`, one by one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct OrderRate {
     /// Orders in one period.
     #[serde(deserialize_with = "whole::number")]
@@ -25,6 +26,7 @@ pub struct OrderRate {
 
 /// Answer to `GET /v1/limits`, and to changes of it. A limit that is `null` is off.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Limits {
     /// New orders of each buyer.
     pub buyer: Option<OrderRate>,
@@ -43,6 +45,7 @@ pub struct Limits {
 /// Body of `PATCH /v1/limits`. An absent field stays as it is, and `null` switches a limit off.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct PatchLimits {
     /// New orders of each buyer.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
@@ -72,6 +75,7 @@ pub struct PatchLimits {
 /// Work that takes one order past a rate limit. Find a number for which the SHA-256 of `challenge`, followed by the number's decimal digits,
 /// begins with `bits` zero bits. Repeat the order within a minute, with the number in the header `Holdfast-Solution`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Puzzle {
     /// Belongs to one buyer and one idempotency key.
     pub challenge: String,

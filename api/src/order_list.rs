@@ -171,6 +171,7 @@ impl PartialReturn {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct PageQuery {
     /// Start of the page: `next` of the previous page. Opaque.
     #[serde(default, skip_serializing_if = "Option::is_none")]

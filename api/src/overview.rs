@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{ClusterStatus, Event, MemberChange, SaleState, SliceUnits, Time, whole};
+use crate::{ChangeEvent, ClusterStatus, MemberChange, SaleState, SliceUnits, Time, whole};
 
 /// Query of `GET /v1/overview`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct OverviewQuery {
     /// Only SKUs whose name or title contains this text, in upper or lower case: at most 200 characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -24,6 +25,7 @@ pub struct OverviewQuery {
 
 /// Answer to `GET /v1/overview`. It is the node's own view, and may be old while `cluster.leader` is `null`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Overview {
     /// Cluster time in milliseconds since 1970-01-01 UTC.
     pub now_ms: u64,
@@ -33,7 +35,7 @@ pub struct Overview {
     pub alarms: Vec<String>,
     /// The changes of members that are not complete.
     pub changes: Vec<MemberChange>,
-    /// The counters of the members that answered in time. Older builds have none.
+    /// The counters of the members that answered in time.
     pub nodes: Vec<NodeCounters>,
     /// The matching SKUs, newest first and closed ones last. Of too many, those that changed last.
     pub skus: Vec<SkuOverview>,
@@ -42,12 +44,12 @@ pub struct Overview {
     /// Units in held orders, of all goods.
     pub held: u64,
     /// A few events of the last log entries, newest first. Empty while the node reaches no majority.
-    #[schema(value_type = Vec<crate::ChangeEvent>)]
-    pub events: Vec<Event>,
+    pub events: Vec<ChangeEvent>,
 }
 
 /// What a node has counted since it started. Rates and quantiles are differences between two answers with the same `started`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct NodeCounters {
     /// The member's id.
     pub id: u64,
@@ -63,6 +65,7 @@ pub struct NodeCounters {
 
 /// One bucket of a cumulative histogram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct CommitBucket {
     /// Upper bound in microseconds; `null` for the last bucket, which counts all.
     pub within_us: Option<u64>,
@@ -72,6 +75,7 @@ pub struct CommitBucket {
 
 /// A sale, and where its units are: `stock = pool + Σ slice + held + confirmed`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct SkuOverview {
     /// The SKU's name.
     pub sku: String,

@@ -1,15 +1,12 @@
 //! A buyer's place in a line.
 
-mod written;
-
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use self::written::WrittenPlace;
 use crate::order::is_false;
-use crate::{Order, OrderInfo, Party, TicketFate, Time, whole};
+use crate::{OrderInfo, Party, TicketFate, Time, whole};
 
 /// Body of `POST /v1/skus/{sku}/line`. It needs no `Idempotency-Key`: a buyer who has a place gets that place again.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -42,6 +39,7 @@ pub struct NewPlace {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct PlaceQuery {
     /// Delays the answer while the place is `waiting`, for up to this many milliseconds: at most 30,000. The wait also ends when the
     /// place becomes `final`. Default: 0.
@@ -52,6 +50,7 @@ pub struct PlaceQuery {
 
 /// A place, as it was at log index `index`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Place {
     /// The place's id: an opaque token.
     pub id: String,
@@ -74,15 +73,13 @@ pub struct Place {
     pub rank: Option<u32>,
     /// The order of a served place, for as long as the cluster remembers idempotency keys. Later the buyer's list of orders has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<OrderInfo>)]
-    pub order: Option<Order>,
+    pub order: Option<OrderInfo>,
     /// Log index at which the answer was true.
     pub index: u64,
 }
 
 /// A place: the fields of a [`Place`], and what the public record says of it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(from = "WrittenPlace", into = "WrittenPlace")]
 #[non_exhaustive]
 pub struct LinePlace {
     /// The place.
@@ -115,12 +112,6 @@ pub struct LinePlace {
     /// In a list: when it got its ticket, in whole seconds. Absent if that was below level 14.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub joined_at: Option<Time>,
-    /// The seats of its order. JSON has them in the order's lines, where a [`Place`] has no field for them.
-    #[serde(skip)]
-    pub seats: Vec<String>,
-    /// The order as [`set_order`](Self::set_order) got it, if that has more than `place.order`.
-    #[serde(skip)]
-    whole: Option<Box<OrderInfo>>,
 }
 
 /// Body of `PATCH /v1/places/{place}`.
@@ -174,30 +165,6 @@ impl NewPlace {
     }
 }
 
-impl LinePlace {
-    /// Gives it its order, with the seats.
-    pub fn set_order(&mut self, order: OrderInfo) {
-        self.seats = order.lines.iter().flat_map(|line| line.seats.clone()).collect();
-        let plain = Order::from(order.clone());
-        self.whole = (OrderInfo::from(plain.clone()) != order).then(|| Box::new(order));
-        self.place.order = Some(plain);
-    }
-
-    /// Its order with the seats, stops and links that `place.order` has no fields for.
-    pub fn order(&self) -> Option<OrderInfo> {
-        let plain = self.place.order.as_ref()?;
-        // A program may have changed the public field.
-        let whole = self.whole.as_deref().filter(|whole| Order::from(OrderInfo::clone(whole)) == *plain);
-        Some(whole.cloned().unwrap_or_else(|| {
-            let mut order = OrderInfo::from(plain.clone());
-            if let Some(line) = order.lines.first_mut() {
-                line.seats.clone_from(&self.seats);
-            }
-            order
-        }))
-    }
-}
-
 impl LowerPlace {
     /// To so many units.
     pub fn new(quantity: u32) -> Self {
@@ -218,13 +185,11 @@ impl From<Place> for LinePlace {
             erased: false,
             tag: None,
             joined_at: None,
-            seats: Vec::new(),
-            whole: None,
         }
     }
 }
 
-pub(crate) fn one() -> u32 {
+fn one() -> u32 {
     1
 }
 

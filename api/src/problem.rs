@@ -12,6 +12,7 @@ use crate::{OrderStatus, ProblemKind, ProblemType, Puzzle, Time};
 ///
 /// Each problem type has its own extension fields; the others are absent. Clients must tolerate unknown types and fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Problem {
     /// The problem type as a URN.
     #[serde(rename = "type", default)]

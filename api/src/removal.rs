@@ -30,7 +30,7 @@ pub struct Removals {
     pub applied: bool,
     /// One result for each buyer of the request, in the same order.
     pub results: Vec<RemovalResult>,
-    /// Whether a buyer with the result `served` cannot join again either. That needs level 14.
+    /// Whether a buyer with the result `served` cannot join again either. Always true.
     #[serde(default, skip_serializing_if = "is_false")]
     pub keeps_served_out: bool,
 }

@@ -23,16 +23,16 @@ pub struct ClusterSettings {
     pub default_hold_ttl_ms: u64,
     /// Longest hold time that a SKU may have.
     pub max_hold_ttl_ms: u64,
-    /// Most bytes of all seating plans together. Absent from an older build.
+    /// Most bytes of all seating plans together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_plans_bytes: Option<u64>,
-    /// Most bytes of all maps of seats together. Absent from an older build.
+    /// Most bytes of all maps of seats together.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_maps_bytes: Option<u64>,
-    /// The level of the cluster, which `POST /v1/cluster/level` raises. Absent from an older build.
+    /// The level of the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<u16>,
-    /// Most orders whose buyer is erased. Absent from an older build.
+    /// Most orders whose buyer is erased.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_erased_orders: Option<u64>,
     /// The replicated values that never change, by their keys in the configuration file.
@@ -41,7 +41,7 @@ pub struct ClusterSettings {
     pub remembered_orders: u64,
     /// SKUs that count towards `max_skus` now.
     pub skus: u64,
-    /// How full each capacity is. Empty from an older build.
+    /// How full each capacity is.
     #[serde(default)]
     pub capacities: Vec<CapacityUse>,
     /// Log index at which the answer was true.
@@ -77,15 +77,15 @@ pub struct PatchSettings {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
     #[schema(value_type = u64, minimum = 1)]
     pub max_hold_ttl_ms: Option<u64>,
-    /// Most bytes of all seating plans together. Needs level 11.
+    /// Most bytes of all seating plans together.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
     #[schema(value_type = u64, minimum = 1)]
     pub max_plans_bytes: Option<u64>,
-    /// Most bytes of all maps of seats together. Needs level 11.
+    /// Most bytes of all maps of seats together.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
     #[schema(value_type = u64, minimum = 1)]
     pub max_maps_bytes: Option<u64>,
-    /// Most orders whose buyer is erased. Needs level 11.
+    /// Most orders whose buyer is erased.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::value")]
     #[schema(value_type = u64, minimum = 1)]
     pub max_erased_orders: Option<u64>,

@@ -160,7 +160,7 @@ pub(crate) fn value<'de, T: Deserialize<'de>, D: Deserializer<'de>>(deserializer
 /// A SKU, as it was at log index `index`. Numbers, limit and hours are its own, whatever a sale above it allows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = Sku)]
-#[non_exhaustive]
+#[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct SkuInfo {
     /// The SKU's name.
     pub sku: String,
@@ -333,43 +333,34 @@ impl fmt::Display for SaleState {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{CreateSku, PatchSku};
 
     #[test]
     fn a_patch_distinguishes_absent_from_null() {
-        let patch: PatchSku = serde_json::from_str(r#"{"opens_at":null,"title":"T"}"#).unwrap();
-        assert_eq!(patch, PatchSku { opens_at: Some(None), title: Some(Some("T".into())), ..PatchSku::default() });
+        let patch: SkuPatch = serde_json::from_str(r#"{"opens_at":null,"title":"T"}"#).unwrap();
+        assert_eq!(patch, SkuPatch { opens_at: Some(None), title: Some(Some("T".into())), ..SkuPatch::default() });
         assert_eq!(serde_json::to_string(&patch).unwrap(), r#"{"opens_at":null,"title":"T"}"#);
-        assert!(serde_json::from_str::<PatchSku>(r#"{"stock":1}"#).is_err());
+        assert!(serde_json::from_str::<SkuPatch>(r#"{"stock":1}"#).is_err());
         for not_removable in [r#"{"hold_ttl_ms":null}"#, r#"{"late_confirm":null}"#] {
-            assert!(serde_json::from_str::<PatchSku>(not_removable).is_err(), "{not_removable}");
+            assert!(serde_json::from_str::<SkuPatch>(not_removable).is_err(), "{not_removable}");
         }
     }
 
     #[test]
     fn numbers_with_a_zero_fraction_are_whole() {
         let text = r#"{"sku":"a","stock":40.0,"per_buyer_limit":4e0,"hold_ttl_ms":60000.0}"#;
-        let sku: CreateSku = serde_json::from_str(text).unwrap();
-        assert_eq!((sku.stock, sku.per_buyer_limit, sku.hold_ttl_ms), (40, Some(4), Some(60_000)));
-        let patch: PatchSku = serde_json::from_str(r#"{"per_buyer_limit":2.0,"hold_ttl_ms":0.0}"#).unwrap();
+        let sku: NewSku = serde_json::from_str(text).unwrap();
+        assert_eq!((sku.stock, sku.per_buyer_limit, sku.hold_ttl_ms), (Some(40), Some(4), Some(60_000)));
+        let patch: SkuPatch = serde_json::from_str(r#"{"per_buyer_limit":2.0,"hold_ttl_ms":0.0}"#).unwrap();
         assert_eq!((patch.per_buyer_limit, patch.hold_ttl_ms), (Some(Some(2)), Some(0)));
-        assert_eq!(serde_json::from_str::<PatchSku>(r#"{"per_buyer_limit":null}"#).unwrap().per_buyer_limit, Some(None));
+        assert_eq!(serde_json::from_str::<SkuPatch>(r#"{"per_buyer_limit":null}"#).unwrap().per_buyer_limit, Some(None));
     }
 
     #[test]
-    fn a_new_sku_needs_a_name_and_a_stock() {
-        assert!(serde_json::from_str::<CreateSku>(r#"{"sku":"a","stock":0}"#).is_ok());
-        for bad in [r#"{"sku":"a"}"#, r#"{"stock":1}"#, r#"{"sku":"a","stock":-1}"#, r#"{"sku":"a","stock":1,"late_confirm":"maybe"}"#] {
-            assert!(serde_json::from_str::<CreateSku>(bad).is_err(), "{bad}");
+    fn a_new_sku_needs_a_name_and_valid_values() {
+        assert!(serde_json::from_str::<NewSku>(r#"{"sku":"a","stock":0}"#).is_ok());
+        for bad in [r#"{"stock":1}"#, r#"{"sku":"a","stock":-1}"#, r#"{"sku":"a","stock":1,"late_confirm":"maybe"}"#] {
+            assert!(serde_json::from_str::<NewSku>(bad).is_err(), "{bad}");
         }
-    }
-
-    #[test]
-    fn a_released_request_has_the_same_json_as_its_successor() {
-        let create = CreateSku { sku: "a".into(), title: Some("T".into()), ..CreateSku::default() };
-        assert_eq!(serde_json::to_string(&NewSku::from(create.clone())).unwrap(), serde_json::to_string(&create).unwrap());
-        let patch = PatchSku { opens_at: Some(None), hold_ttl_ms: Some(1), ..PatchSku::default() };
-        assert_eq!(serde_json::to_string(&SkuPatch::from(patch.clone())).unwrap(), serde_json::to_string(&patch).unwrap());
     }
 
     #[test]

@@ -49,7 +49,7 @@ pub(crate) fn value<'de, T: Whole, D: Deserializer<'de>>(deserializer: D) -> Res
     number(deserializer).map(Some)
 }
 
-/// Reads a field that is present, even if it is `null`: see `PatchSku`.
+/// Reads a field that is present, even if it is `null`: see `SkuPatch`.
 #[expect(clippy::option_option, reason = "absent, null and a value are three things in a patch")]
 pub(crate) fn present<'de, T: Whole, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Option<T>>, D::Error> {
     optional(deserializer).map(Some)

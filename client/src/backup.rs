@@ -30,8 +30,7 @@ impl Client {
         self.download(with_query(paths::BACKUP, query)).await
     }
 
-    /// Like `backup`, but the cluster records the backup only when you send [its receipt](Self::record_backup). Nodes before 0.5.0 answer
-    /// `not-found`.
+    /// Like `backup`, but the cluster records the backup only when you send [its receipt](Self::record_backup).
     pub async fn backup_base(&self, query: BackupQuery) -> Result<BackupStream, ClientError> {
         self.download(with_query(paths::BACKUP_BASE, query)).await
     }

@@ -385,11 +385,13 @@ pub(crate) fn read_json<T: DeserializeOwned>(status: StatusCode, body: &[u8]) ->
 
 /// Parses the problem in an unsuccessful response. A body that is not a problem, such as a proxy's page, gets the type `about:blank`.
 pub(crate) fn read_problem(reply: &Reply) -> Problem {
-    let status = reply.status.as_u16();
-    match serde_json::from_slice::<Problem>(&reply.body) {
-        Ok(problem) => Problem { status, ..problem },
-        Err(_) => Problem { urn: "about:blank".into(), title: reply.status.to_string().into(), status, ..Problem::default() },
-    }
+    let mut problem: Problem = serde_json::from_slice(&reply.body).unwrap_or_else(|_| {
+        let mut blank = Problem::default();
+        (blank.urn, blank.title) = ("about:blank".into(), reply.status.to_string().into());
+        blank
+    });
+    problem.status = reply.status.as_u16();
+    problem
 }
 
 fn listener_name(listener: Listener) -> &'static str {

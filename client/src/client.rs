@@ -16,7 +16,7 @@ use crate::{ClientConfig, ClientError, Trust};
 
 /// Calls the nodes of one cluster. Clones share everything. Needs a tokio runtime with time and IO.
 ///
-/// A shop uses [`Holdfast`](crate::Holdfast) instead. Methods marked "older form" are kept for compatibility, and name their successors.
+/// A shop uses [`Holdfast`](crate::Holdfast) instead.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(crate) shared: Arc<Shared>,

@@ -1,8 +1,8 @@
 //! Calls about the cluster itself.
 
 use holdfast_api::{
-    ClusterHealth, ClusterLevel, ClusterStatus, FillHistory, GapList, HistoryFilled, Leader, MemberChanged, MemberList, PatchMember,
-    RemovalQuery, ServerTime, TransferLeader, paths,
+    ClusterHealth, ClusterStatus, FillHistory, GapList, HistoryFilled, Leader, MemberChanged, MemberList, PatchMember, RemovalQuery,
+    ServerTime, TransferLeader, paths,
 };
 use http::Method;
 
@@ -31,11 +31,6 @@ impl Client {
     /// Gives one node a block of history from a backup. It keeps what it lacks, so a repeated call has no further effect.
     pub async fn fill_history(&self, request: &FillHistory) -> Result<HistoryFilled, ClientError> {
         self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::HISTORY_FILL.to_owned()).with_body(request)?).await
-    }
-
-    /// Raises the cluster to the newest level that the asked node's build knows. Older builds are refused from then on.
-    pub async fn raise_level(&self) -> Result<ClusterLevel, ClientError> {
-        self.answer(&Call::write(Listener::Admin, Effect::Unbounded, paths::LEVEL.to_owned())).await
     }
 
     /// The members, with the changes that are not complete.

@@ -56,8 +56,7 @@ impl Recheck {
     }
 }
 
-/// Whether the response came straight from a node, or from a proxy that says it made no copy. Nodes before 0.4.0 send no
-/// `Holdfast-Delivery` header.
+/// Whether the response came straight from a node, or from a proxy that says it made no copy.
 pub(crate) fn was_delivered_once(reply: &Reply) -> bool {
     let has = |name| reply.headers.contains_key(name);
     match reply.header(headers::HOLDFAST_DELIVERY) {

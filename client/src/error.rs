@@ -50,7 +50,7 @@ pub enum ClientError {
 pub struct ConfirmError {
     /// The error that a plain confirm returns.
     pub error: ClientError,
-    /// The refund that is due, if the payment was refused. Below level 15 there is none: see [`ClientError::refund_required`].
+    /// The refund that is due, if the payment was refused.
     pub refund: Option<Box<RefundRecord>>,
 }
 

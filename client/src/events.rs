@@ -10,8 +10,8 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use holdfast_api::{EventId, EventQuery, FeedEvent, FeedQuery, headers, paths};
 
-use crate::call::{Call, give_up, read_body, read_problem};
-use crate::endpoints::{Authority, Listener};
+use crate::call::{Call, give_up, read_problem};
+use crate::endpoints::Listener;
 use crate::fate::Fate;
 use crate::flow::Traffic;
 use crate::limits::FEED_SILENCE;
@@ -35,7 +35,6 @@ pub struct EventStream {
     start: Option<EventId>,
     /// The cluster of the newest connection.
     cluster_id: Option<String>,
-    needs_cluster_id: bool,
     connection: Option<Connection>,
     ready: VecDeque<FeedEvent>,
     /// The last connection delivered no event: pause before the next one.
@@ -47,12 +46,6 @@ struct Connection {
     node_index: usize,
     body: Incoming,
     reader: FeedReader,
-}
-
-/// The only field of a cluster's status that the feed reads.
-#[derive(serde::Deserialize)]
-struct Named {
-    cluster_id: String,
 }
 
 impl Client {
@@ -67,7 +60,6 @@ impl Client {
             last: None,
             start: None,
             cluster_id: None,
-            needs_cluster_id: false,
             connection: None,
             ready: VecDeque::new(),
             was_silent: false,
@@ -98,7 +90,7 @@ impl EventStream {
         self
     }
 
-    /// Adds the events `refund-due`, and raises the cluster to level 15. Without an admin address it follows the api listener, which needs
+    /// Adds the events `refund-due`. Without an admin address it follows the api listener, which needs
     /// a key and sends nothing but these events and gaps. A node refuses that for the feed of a buyer.
     #[must_use]
     pub fn with_refunds(mut self) -> Self {
@@ -108,13 +100,6 @@ impl EventStream {
             self.listener = self.client.shared.admin_or_api();
         }
         self
-    }
-
-    /// Makes sure that every event has a [`cluster_id`](Self::cluster_id). Nodes of release 0.2.0 do not name their cluster in the feed, so
-    /// they are asked for it, which needs the admin listener.
-    #[must_use]
-    pub fn with_cluster_id(self) -> Self {
-        Self { needs_cluster_id: true, ..self }
     }
 
     /// The id of the cluster that sent the last returned event. Read it before you ask for the next event. The id changes if a restored
@@ -146,7 +131,6 @@ impl EventStream {
         follows: bool,
         accept: &mut impl FnMut(&str) -> Result<(), E>,
     ) -> Result<Option<FeedEvent>, E> {
-        // Older nodes refuse the parameter, so the default is not sent.
         let follow = (!follows).then_some(false);
         if std::mem::replace(&mut self.query.follow, follow) != follow {
             self.restart();
@@ -275,10 +259,10 @@ impl EventStream {
                 endpoints.fail_over(node_index);
                 return Err(ClientError::Protocol { detail: format!("{node} answered with another content type than the feed has") });
             }
-            Ok(Ok(answer)) if answer.status().is_success() => match self.cluster_of(node, answer.headers(), deadline).await {
-                Ok(id) => return Ok(Ok((Connection { node_index, body: answer.into_body(), reader: FeedReader::default() }, id))),
-                Err(error) => error,
-            },
+            Ok(Ok(answer)) if answer.status().is_success() => {
+                let id = answer.headers().get(headers::HOLDFAST_CLUSTER).and_then(|id| id.to_str().ok()).map(str::to_owned);
+                return Ok(Ok((Connection { node_index, body: answer.into_body(), reader: FeedReader::default() }, id)));
+            }
             Ok(Ok(answer)) => read_refusal(answer, deadline).await,
             Ok(Err(Fault::NotSent(detail) | Fault::NoAnswer(detail))) => OpenError::Fault(detail),
             Err(_) => OpenError::Fault(format!("{node} did not answer in time")),
@@ -287,24 +271,6 @@ impl EventStream {
             endpoints.fail_over(node_index);
         }
         Ok(Err(error))
-    }
-
-    /// Reads the cluster id from the feed's response headers. If they lack it and `needs_cluster_id` is set, asks `node`. Asking before the
-    /// feed is open would be unsafe: after a restore in between, the new cluster's events would get the old cluster's id.
-    async fn cluster_of(&self, node: &Authority, head: &HeaderMap, deadline: Instant) -> Result<Option<String>, OpenError> {
-        let named = head.get(headers::HOLDFAST_CLUSTER).and_then(|id| id.to_str().ok());
-        if named.is_some() || !self.needs_cluster_id {
-            return Ok(named.map(str::to_owned));
-        }
-        let mut request = Call::read(Listener::Admin, paths::CLUSTER.to_owned()).request;
-        request.authorization.clone_from(&self.client.authorization);
-        match self.client.shared.transport.send(node, &request, deadline).await {
-            Ok(reply) if reply.status.is_success() => {
-                read_body(&reply).map(|cluster: Named| Some(cluster.cluster_id)).map_err(|error| OpenError::Fault(error.to_string()))
-            }
-            Ok(reply) => Err(OpenError::Reply(reply)),
-            Err(Fault::NotSent(detail) | Fault::NoAnswer(detail)) => Err(OpenError::Fault(detail)),
-        }
     }
 }
 

@@ -41,7 +41,7 @@ fn depth(body: &[u8]) -> usize {
 #[cfg(test)]
 mod tests {
     use holdfast_api::limits::MAX_METADATA_BYTES;
-    use holdfast_api::{BatchAnswer, Event};
+    use holdfast_api::{BatchResults, ChangeEvent};
 
     use super::*;
 
@@ -54,8 +54,8 @@ mod tests {
         let order = r#""id":"o","status":"held","buyer":"\"[","lines":[],"created_at":"1970-01-01T00:00:00.000Z","node":1,"index":2"#;
         let metadata = format!(r#"{{"":{}}}"#, nested((MAX_METADATA_BYTES - r#"{"":}"#.len()) / 2));
         let body = format!(r#"{{"results":[{{"order":{{{order},"metadata":{metadata}}}}}]}}"#);
-        assert_eq!(serde_json::to_string(&parse::<BatchAnswer>(body.as_bytes()).unwrap()).unwrap(), body);
-        assert!(parse::<BatchAnswer>(format!("{body}]").as_bytes()).is_err());
+        assert_eq!(serde_json::to_string(&parse::<BatchResults>(body.as_bytes()).unwrap()).unwrap(), body);
+        assert!(parse::<BatchResults>(format!("{body}]").as_bytes()).is_err());
     }
 
     /// Uses an `Event` because serde buffers its unknown fields recursively, which could overflow the stack.
@@ -63,7 +63,7 @@ mod tests {
     fn a_deeper_answer_is_an_error_and_not_a_crash() {
         let event = |levels| {
             let body = format!(r#"{{"index":7,"position":0,"at":"1970-01-01T00:00:00.000Z","type":"]]\"]]","x":{}}}"#, nested(levels));
-            parse::<Event>(body.as_bytes())
+            parse::<ChangeEvent>(body.as_bytes())
         };
         assert!(event(MAX_ANSWER_DEPTH - 1).is_ok());
         assert!(event(MAX_ANSWER_DEPTH).is_err() && event(1_000_000).is_err());

@@ -28,7 +28,7 @@
 //! If the payment fails, call [`Orders::release`] or let the hold expire. If the hold expires before the payment is done, the confirm is
 //! refused with `hold-expired`. For a SKU with `late_confirm: reacquire` it buys the units again if there are any left.
 //!
-//! From level 15 on, every refund has a record, whatever its cause. A shop can refund each record once, by its id, in place of the rule
+//! Every refund has a record, whatever its cause. A shop can refund each record once, by its id, in place of the rule
 //! above. [`Orders::settle`], [`Holdfast::refunds`] and [`Feed::with_refunds`] return the records.
 //!
 //! # When the answer is unknown
@@ -111,7 +111,6 @@
 //! | `config`, `limits` | settings; fixed bounds |
 //! | `holdfast` | the calls as the SDKs name them |
 //! | `client`, `orders`, `place`, `place_many`, `sales`, `mishaps`, `seats`, `cluster`, `settings`, `endings`, `access`, `events` | the calls |
-//! | `compat` | released methods that have a successor |
 //! | `call`, `verdict`, `copies`, `subject`, `fate`, `open_steps`, `successes`, `pace`, `puzzle` | one call over many attempts: judge an answer, track open attempts, pause |
 //! | `flow` | retry budgets, and what new orders do while the cluster sheds load |
 //! | `join` | concurrent calls in one request |
@@ -165,12 +164,8 @@ mod transport;
 mod trust;
 mod verdict;
 
-// Declared last, so that the documentation lists the older methods after the current ones.
-mod compat;
-
 pub use backup::BackupStream;
 pub use client::Client;
-pub use compat::Placed;
 pub use config::ClientConfig;
 pub use draft::{BadKey, IdempotencyKey, OrderDraft};
 pub use error::{ClientError, ConfirmError};

@@ -46,7 +46,7 @@ impl Client {
     /// Runs the draw of a line with the `number` that its beacon has published. Repeating the call with the same number changes nothing.
     pub async fn enter_number(&self, sku: &str, number: &str) -> Result<LineBoard, ClientError> {
         let call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::DRAW, sku));
-        self.answer(&call.with_body(&DrawLine { beacon: number.to_owned() })?).await
+        self.answer(&call.with_body(&DrawLine::new(number))?).await
     }
 
     /// Ends a line for ever, and forgets its places and its roll. Its orders stay, and the SKU takes direct orders again.
@@ -54,7 +54,7 @@ impl Client {
         self.answer(&ending(sku)).await
     }
 
-    /// Posts a notice on the board of a line, in place of any earlier one. Needs level 14.
+    /// Posts a notice on the board of a line, in place of any earlier one.
     pub async fn set_notice(&self, sku: &str, notice: &SetNotice) -> Result<LineBoard, ClientError> {
         let mut call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::NOTICE, sku)).with_body(notice)?;
         call.request.method = Method::PUT;
@@ -110,7 +110,7 @@ impl Client {
         self.answer(&call).await
     }
 
-    /// Changes the goods that a waiting place waits for. It keeps its turn. Repeating it changes nothing. Needs level 15.
+    /// Changes the goods that a waiting place waits for. It keeps its turn. Repeating it changes nothing.
     pub(crate) async fn change_choices(&self, id: &str, change: &ChangeChoices) -> Result<LinePlace, ClientError> {
         self.answer(&Call::write(Listener::Api, Effect::Bounded, paths::fill(paths::PLACE_CHOICES, id)).with_body(change)?).await
     }

@@ -1,4 +1,4 @@
-//! The calls for a sale that goes wrong. Each may be repeated after [`ClientError::Unknown`], and needs level 13.
+//! The calls for a sale that goes wrong. Each may be repeated after [`ClientError::Unknown`].
 
 use holdfast_api::{Postpone, Removals, RemoveBuyers, SkuInfo, paths};
 

@@ -1,4 +1,4 @@
-//! Reports the work of backups and webhook senders. [`Client::health`] lists the monitors. Nodes before 0.6.0 answer `not-found`.
+//! Reports the work of backups and webhook senders. [`Client::health`] lists the monitors.
 
 use holdfast_api::{BackupReport, MonitorsChanged, WebhookReport, paths};
 use http::Method;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use holdfast_api::{
-    CancelOrder, ConfirmOrder, ExtendOrder, HonourOrder, OrderInfo, OrderPage, OrderSearch, OrderStatus, Problem, ProblemKind, ProblemType,
-    RefundRecords, RefundSearch, ReleaseOrder, ReturnLine, TakeBack, TakenBack, Time, headers, paths,
+    CancelOrder, ConfirmOrder, ExtendOrder, HonourOrder, OrderInfo, OrderPage, OrderSearch, RefundRecords, RefundSearch, ReleaseOrder,
+    ReturnLine, TakeBack, TakenBack, Time, headers, paths,
 };
 
 use crate::call::{Call, RefundSlot};
@@ -36,53 +36,21 @@ impl Client {
     }
 
     pub(crate) async fn confirm_order(&self, id: &str, body: &ConfirmOrder) -> Result<OrderInfo, ClientError> {
-        self.confirm_anywhere(id, body, None).await
+        self.confirm_call(id, body, None).await
     }
 
     pub(crate) async fn settle(&self, id: &str, body: &ConfirmOrder) -> Result<OrderInfo, ConfirmError> {
         let refund = Arc::default();
-        let confirmed = self.confirm_anywhere(id, body, Some(&refund)).await;
+        let confirmed = self.confirm_call(id, body, Some(&refund)).await;
         confirmed.map_err(|error| ConfirmError { error, refund: refund.get().cloned().map(Box::new) })
     }
 
-    async fn confirm_anywhere(&self, id: &str, body: &ConfirmOrder, refund: Option<&RefundSlot>) -> Result<OrderInfo, ClientError> {
-        match self.confirm_as_asked(id, body, refund).await {
-            Err(error) if is_too_new(&error, &["/if_units", "/reseat"]) => Box::pin(self.confirm_at_older(id, body, refund, error)).await,
-            outcome => outcome,
-        }
-    }
-
-    /// A node before 0.8.0 refuses `if_units` and `reseat`, but a payment must not fail during an upgrade. So the client compares the units.
-    async fn confirm_at_older(
-        &self,
-        id: &str,
-        body: &ConfirmOrder,
-        refund: Option<&RefundSlot>,
-        refusal: ClientError,
-    ) -> Result<OrderInfo, ClientError> {
-        if let Some(paid) = body.if_units.map(u64::from) {
-            let order = self.order_info(id).await?;
-            let units: u64 = order.lines.iter().map(|line| u64::from(line.quantity)).sum();
-            if matches!(order.status, OrderStatus::Held | OrderStatus::Expired) && units != paid {
-                let detail = format!("The payment was made for {paid} units, and the order has {units}. Refund it.");
-                let stale = Problem {
-                    refund_required: Some(true),
-                    order_status: Some(order.status),
-                    ..Problem::of_kind(ProblemKind::OrderStale, detail)
-                };
-                // An order only loses units. More of them may be the view of a node that lags, which proves no refund.
-                return Err(if units < paid { ClientError::Refused(Box::new(stale)) } else { refusal });
-            }
-        }
-        self.confirm_as_asked(id, &body.payment.as_deref().map_or_default(ConfirmOrder::paid_by), refund).await
-    }
-
-    async fn confirm_as_asked(&self, id: &str, body: &ConfirmOrder, refund: Option<&RefundSlot>) -> Result<OrderInfo, ClientError> {
+    async fn confirm_call(&self, id: &str, body: &ConfirmOrder, refund: Option<&RefundSlot>) -> Result<OrderInfo, ClientError> {
         // Without `if_units` and `reseat`: an unanswered attempt with other options may still spend this payment, so a refusal waits.
         let identity = self.shared.successes.identify((Kind::Confirm, id, &body.payment));
         let single = || {
             let call = Call { refund: refund.cloned(), ..step(paths::CONFIRM, id) };
-            // Send no body unless one is needed, because older nodes refuse a confirm with a body.
+            // A confirm without a body is the cheapest for a node to parse.
             if *body == ConfirmOrder::default() { Ok(call) } else { call.with_body(body) }
         };
         let is_own = |order: &OrderInfo| order.id == id && order.payment == body.payment;
@@ -152,16 +120,7 @@ impl Client {
     }
 
     pub(crate) async fn extend_until(&self, id: &str, until: Time) -> Result<OrderInfo, ClientError> {
-        let order: OrderInfo = match self.answer(&step(paths::EXTEND, id).with_body(&ExtendOrder::until(until))?).await {
-            Err(error) if is_too_new(&error, &["/until"]) => self.extend_info(id).await?,
-            outcome => outcome?,
-        };
-        match order.expires_at.filter(|end| order.status == OrderStatus::Held && *end < until) {
-            Some(end) => Err(ClientError::Protocol {
-                detail: format!("the hold ends at {end}, and not at {until}. A node before 0.8.0 takes no time: upgrade every node"),
-            }),
-            None => Ok(order),
-        }
+        self.answer(&step(paths::EXTEND, id).with_body(&ExtendOrder::until(until))?).await
     }
 
     pub(crate) async fn honour(&self, id: &str, body: &HonourOrder) -> Result<OrderInfo, ClientError> {
@@ -200,16 +159,8 @@ impl Client {
                 ("facts", query.facts.then(|| "true".to_owned())),
             ],
         );
-        // Ask for all metadata. Without this header, a node omits any metadata that the client of release 0.2.0 could not parse.
-        self.answer(&Call::read(listener, target).with_header("holdfast-metadata", "all".to_owned())).await
+        self.answer(&Call::read(listener, target)).await
     }
-}
-
-/// Whether an older node has refused one of these fields because it does not know it. The refusal of a value has a `limit`.
-fn is_too_new(error: &ClientError, fields: &[&str]) -> bool {
-    matches!(error, ClientError::Refused(problem) if problem.kind() == Some(ProblemType::Malformed)
-        && problem.limit.is_none()
-        && problem.pointer.as_deref().is_some_and(|pointer| fields.contains(&pointer)))
 }
 
 fn step(pattern: &str, id: &str) -> Call {

@@ -71,7 +71,6 @@ impl Client {
 
     pub(crate) async fn open_with(&self, sku: &str, open: OpenSku) -> Result<SkuInfo, ClientError> {
         let call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::OPEN, sku));
-        // Send no body unless one is needed, because older nodes refuse it.
         let call = if open == OpenSku::default() { call } else { call.with_body(&open)? };
         self.answer(&call.with_header(holdfast_api::headers::IDEMPOTENCY_KEY, IdempotencyKey::random().header())).await
     }
@@ -81,8 +80,7 @@ impl Client {
         self.answer(&Call::read(Listener::Admin, paths::fill(paths::AUDIT, sku))).await
     }
 
-    /// One page of the audits of all SKUs. Pass the answer's `next` as the cursor of the next page. A node of an older build answers
-    /// `not-found`.
+    /// One page of the audits of all SKUs. Pass the answer's `next` as the cursor of the next page.
     pub async fn audit_page(&self, page: &PageQuery) -> Result<AuditPage, ClientError> {
         let values = [("cursor", page.cursor.clone()), ("limit", page.limit.map(|limit| limit.to_string()))];
         self.answer(&Call::read(Listener::Admin, with_query(paths::AUDITS, &values))).await

@@ -55,14 +55,9 @@ impl Client {
 
     /// Adds, removes or sets stock, or blocks or unblocks seats, at most once per `key`. The stock of a sale is its capacity.
     pub async fn adjust(&self, sku: &str, key: &IdempotencyKey, adjustment: &NewAdjustment) -> Result<SkuInfo, ClientError> {
-        self.answer(&adjustment_call(sku, key).with_body(adjustment)?).await
+        let call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ADJUSTMENTS, sku)).with_body(adjustment)?;
+        self.answer(&Call { key: Some(key.as_str().to_owned()), ..call }.with_header(headers::IDEMPOTENCY_KEY, key.header())).await
     }
-}
-
-/// Builds the request for a stock adjustment. The caller adds the body.
-pub(crate) fn adjustment_call(sku: &str, key: &IdempotencyKey) -> Call {
-    let call = Call::write(Listener::Admin, Effect::Unbounded, paths::fill(paths::ADJUSTMENTS, sku));
-    Call { key: Some(key.as_str().to_owned()), ..call }.with_header(headers::IDEMPOTENCY_KEY, key.header())
 }
 
 /// The name and value of the query parameter `consistency`.

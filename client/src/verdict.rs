@@ -110,7 +110,8 @@ mod tests {
 
     #[test]
     fn busy_nodes_are_left_after_the_pause_they_ask_for() {
-        let problem = Problem { retry_after_ms: Some(30), ..Problem::new(ProblemType::Overloaded, "") };
+        let mut problem = Problem::new(ProblemType::Overloaded, "");
+        problem.retry_after_ms = Some(30);
         let asked = AnswerContext { retry_after: Some(Duration::from_secs(1)), ..context(Fate::Settled, None) };
         let mut fate = Fate::OpenUntil(100);
         let again = Verdict::Retry { wait: Some(Duration::from_millis(30)) };
@@ -136,7 +137,7 @@ mod tests {
 
     #[test]
     fn a_redirect_is_no_answer() {
-        let problem = Problem { status: 302, ..Problem::default() };
+        let problem: Problem = serde_json::from_str(r#"{"status":302}"#).unwrap();
         assert_eq!(judge(&problem, context(Fate::Settled, None), &mut Fate::OpenUntil(1)), Verdict::Invalid);
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! | crate | holds |
 //! |---|---|
-//! | this one | `cli`, the root; `init` with `enroll` and `install`, `setup`, `deploy`, `serve`, `config_check`, `dev`, `backup` with `restore`, `verify`, `scrub`, `readmit`, `kubernetes`; `guest`, which spares a node's memory; the generated help |
+//! | this one | `cli`, the root; `init` with `enroll` and `install`, `setup`, `deploy`, `serve`, `config_check`, `dev`, `backup` with `restore`, `verify`, `readmit`, `kubernetes`; `guest`, which spares a node's memory; the generated help |
 //! | `node/cli` | every command that only calls a cluster |
 //! | `node/server` | one node: configuration, start, stop, runtime |
 //! | `node/http`, `node/listen`, `node/access` | the endpoints; connections; keys and tokens |
@@ -23,7 +23,6 @@ mod init;
 mod kubernetes;
 mod limits;
 mod readmit;
-mod scrub;
 mod serve;
 mod setup;
 mod stopped;

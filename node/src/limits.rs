@@ -35,8 +35,6 @@ pub(crate) const FOLLOW_RUSH_BYTES: u64 = 10_000;
 pub(crate) const FOLLOW_BASE_DELAY_PART: u32 = 7;
 /// Longest time for the last log file after a signal.
 pub(crate) const FOLLOW_LAST_FILE: Duration = Duration::from_secs(3);
-/// Longest time between two bases below level 12, where there are no log files.
-pub(crate) const FOLLOW_ONLY_BASE_EVERY: Duration = Duration::from_hours(1);
 /// Longest wait for a node's answer to begin.
 pub(crate) const FOLLOW_ATTEMPT: Duration = Duration::from_secs(5);
 /// Longest pause after a log file has failed.

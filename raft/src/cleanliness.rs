@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub struct Cleanliness {
     /// The status of the Raft log and the snapshots, which the running node cleans.
     pub log: Cleaned,
-    /// The status of the order log, and of damaged files that were set aside. A [`scrub`](crate::scrub()) of the stopped node cleans both.
+    /// The status of the order log, and of damaged files that were set aside. Only an operator removes those.
     /// From level 12 on, the running node cleans the order log itself.
     pub orders: Cleaned,
 }

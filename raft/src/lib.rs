@@ -30,7 +30,7 @@
 //! | `members` | founding a cluster and joining one, identifying and admitting members, refusing copies of their disks |
 //! | `log`, `snapshot` | openraft's log and snapshots on our storage |
 //! | `stores`, `cleanliness`, `replica` | opening a data directory; whether it has erased texts; the state with the stores behind it |
-//! | `replay`, `scrub`, `readmit` | checks a stopped node's directory; removes erased texts from its order log; overrules its refusal |
+//! | `replay`, `readmit` | checks a stopped node's directory; overrules its refusal |
 //! | `backup` | backup files and log files, and the directories of a new cluster from them |
 //! | `retention`, `machine` | how much log is kept; applying entries |
 //! | `elections` | when a node starts an election, and why there is no leader |
@@ -89,7 +89,6 @@ mod replay;
 mod replica;
 mod retention;
 mod runtime;
-mod scrub;
 mod server;
 #[cfg(feature = "simulation")]
 pub mod simulated;
@@ -117,7 +116,6 @@ pub use cleanliness::{Cleaned, Cleanliness};
 pub use config::*;
 pub use error::*;
 pub use hold_notes::read_hold_notes;
-pub use holdfast_storage::ScrubStep;
 pub use links::{BadLink, LinkFault};
 pub use machine::APPLY_TIME;
 pub use net::PeerListener;
@@ -126,7 +124,6 @@ pub use observer::*;
 pub use readmit::readmit;
 pub use replay::{EarlyEnd, EndCause, History, Ledger, OrdersByStatus, Replay, ReplayError, SkuLedger, replay};
 pub use runtime::CONSENSUS_TIME;
-pub use scrub::{ScrubError, Scrubbed, scrub};
 pub use status::*;
 pub use trail::{Comparison, Opinion, Trail, outvoting};
 

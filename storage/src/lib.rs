@@ -77,7 +77,6 @@ pub use orders::handle::annotations::Annotations;
 pub use orders::handle::changes::Changes;
 pub use orders::handle::erased::BuyerOrders;
 pub use orders::handle::order_log::OrderLog;
-pub use orders::handle::scrub::{ScrubStep, ScrubbedOrders};
 pub use orders::read::audit_log::StoredAuditEntry;
 pub use orders::read::listing::{BuyerChain, ListPage, Query};
 pub use orders::read::order_history::{OrderChange, OrderEvent, StoredOrderHistory};

@@ -288,13 +288,6 @@ pub const LIST_MAX: usize = 1_000;
 /// Most bytes of a damaged order log that a starting node copies aside. It copies them before it opens the log, which changes the file.
 pub const ASIDE_COPY_BYTES: u64 = 256 << 20;
 
-/// Below level 12, the free space that a scrub needs for its copy of the order log, in percent of the original. The copy can be the larger
-/// one.
-pub const SCRUB_COPY_PERCENT: u64 = 125;
-
-/// Free bytes that a scrub needs in addition to the space for its copy.
-pub const SCRUB_SPARE_BYTES: u64 = 64 << 20;
-
 /// Most gaps (ranges of missing pages) that the order log tracks. Further gaps are merged into wider ones.
 pub const MISSING_RANGES: usize = 64;
 

@@ -29,8 +29,6 @@ pub enum Planted {
     SnapshotNameNotSynced,
     /// When purged records are to be removed from the disk, the Raft log keeps its spare files, which still hold old entries.
     KeepSpareSegment,
-    /// A scrub replaces the order log with its copy before the copy is synced.
-    ExchangeBeforeSync,
     /// The order log drops a set of index keys from memory before all of them are written into packs.
     SetDroppedEarly,
     /// A reader of several packs keeps one sled iterator instead of seeking anew, so it misses items when a pack is split meanwhile.
@@ -52,8 +50,6 @@ pub enum Planted {
     SyncLeavesTail,
     /// Packs are written before the file `identity` records level 11, so an older build could open the directory and overlook them.
     PackBeforeIdentity,
-    /// A scrub keeps the hash of an erased text if it is the key of a pack.
-    ScrubKeepsPackKey,
     /// An order log whose pages are all in packs is taken for empty, and so is recorded as needing no scrub.
     PacksLookEmpty,
     /// The catalog names a volume that is not synced.

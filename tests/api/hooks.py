@@ -12,7 +12,6 @@ import schemathesis
 
 SKU = re.compile(r"[A-Za-z0-9._-]{1,64}")
 TIME = re.compile(r"\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d.*")
-WORD = re.compile(r"[a-z]+")
 DIGITS = re.compile(r"[0-9]+")
 ANY = re.compile(r".*", re.DOTALL)
 # A SKU's name has only visible characters, which no pattern can say. Of those beyond ASCII, the Latin letters are kept.
@@ -45,9 +44,6 @@ def filter_case(context, case):
         return False
     # This asks for the order with the id "batch" or "confirms", so it is no undeclared method.
     if case.method.upper() == "GET" and case.path in ("/v1/orders/batch", "/v1/orders/confirms"):
-        return False
-    # The description says that other values have no effect, and gives them a pattern all the same.
-    if not is_text(WORD, (case.headers or {}).get("Holdfast-Metadata", "all")):
         return False
     if is_beyond_its_format(case) or breaks_a_rule_without_schema(case):
         return False

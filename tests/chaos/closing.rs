@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
 use anyhow::{Context, Result};
-use holdfast_client::api::Change;
+use holdfast_client::api::FeedChange;
 use holdfast_client::oracle::{Closing, Counters, SkuCounters};
 use holdfast_workload::closing::{self, Feed, THE_END};
 use holdfast_workload::{NO_LIMIT, Recorder, Ware};
@@ -31,11 +31,13 @@ pub(super) async fn close(crowd: &Crowd, whole: &BTreeSet<u64>) -> Result<(Vec<(
         // The node may also have counted orders that the oracle does not know. Offers name no node, but a node counts a changed one.
         let known = feed.ledger.orders().iter().filter(|order| order.node == id).count() as u64;
         let aside = feed.aside.iter().filter_map(|event| match &event.change {
-            Change::OrderHeld { order } | Change::OrderConfirmed { order } if order.node == id => Some(&order.id),
+            FeedChange::OrderHeld { order, .. } | FeedChange::OrderConfirmed { order, .. } if order.node == id => Some(&order.id),
             _ => None,
         });
         let changed_offers = feed.aside.windows(2).filter(|pair| match (&pair[0].change, &pair[1].change) {
-            (Change::OrderReleased { order: old }, Change::OrderHeld { order: new }) => new.node == 0 && old.buyer == new.buyer,
+            (FeedChange::OrderReleased { order: old, .. }, FeedChange::OrderHeld { order: new, .. }) => {
+                new.node == 0 && old.buyer == new.buyer
+            }
             _ => false,
         });
         counters.accepted -=

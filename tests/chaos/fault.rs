@@ -78,7 +78,7 @@ kinds! {
     F37 => "settings changed meanwhile",
     F38 => "SKUs and sales retired meanwhile, and their orders cancelled",
     F39 => "buyers erased meanwhile",
-    F40 => "a stopped node scrubbed after an erasure",
+    F40 => "a node that must scrub itself after a crash",
     F41 => "the cluster secret rotated",
     F42 => "a standby that follows, lags and gives a backup",
     F43 => "halls and trains meanwhile",

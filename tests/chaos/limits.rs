@@ -194,9 +194,6 @@ pub const CLEAN_EVERY_MS: u64 = 5_000;
 /// From an erasure until a running node has cleaned its log and its snapshots.
 pub const CLEANED_WITHIN: Duration = Duration::from_mins(1);
 
-/// From the start of a scrub's copy until it is killed, in milliseconds.
-pub const SCRUB_STRUCK_AFTER_MS: Range<u64> = 0..150;
-
 /// The delay of each direction between a standby and the other nodes.
 pub const STANDBY_DELAY: Duration = Duration::from_millis(40);
 

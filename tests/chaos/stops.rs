@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use holdfast_client::api::{SaleState, Sku};
+use holdfast_client::api::{SaleState, SkuInfo};
 use holdfast_client::oracle::{Ledger, Name};
 use holdfast_workload::limits::ASKED_WITHIN;
 use holdfast_workload::shop::SHUT;
@@ -71,7 +71,7 @@ impl Doorkeeper {
             let admin = self.lines.at(node.admin);
             if admin.ready(ATTEMPT_WITHIN).await.is_ok() {
                 let told = admin.send(&call, ATTEMPT_WITHIN).await.ok().filter(|answer| answer.status == 200);
-                if let Some(sku) = told.and_then(|answer| serde_json::from_slice::<Sku>(&answer.body).ok()) {
+                if let Some(sku) = told.and_then(|answer| serde_json::from_slice::<SkuInfo>(&answer.body).ok()) {
                     return Some(sku.index);
                 }
                 if to == SaleState::Open {
@@ -82,7 +82,7 @@ impl Doorkeeper {
         None
     }
 
-    async fn look(&mut self) -> Option<Sku> {
+    async fn look(&mut self) -> Option<SkuInfo> {
         let admin = self.lines.at(self.nodes.pick().admin);
         let answer = admin.send(&Call::get(format!("/v1/skus/{SHUT}")), ATTEMPT_WITHIN).await.ok()?;
         serde_json::from_slice(&answer.body).ok()

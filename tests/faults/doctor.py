@@ -151,12 +151,9 @@ def an_erased_buyer(doctor: Doctor) -> None:
         doctor.types(line)
     doctor.finds("a buyer is erased", "scrub")
     doctor.checks.that("unscrubbed:  node 1 (" in doctor.types("status"), "  status names the nodes")
-    for node in NODES:
-        cluster.processes[node].communicate(timeout=PATIENCE_SECONDS)
-        doctor.types(f"scrub --data node-{node}")
-        cluster.serve(node)
+    cluster.serve(*NODES)
+    until("the scrubs", lambda: "unscrubbed" not in doctor.types("status"))
     doctor.finds("all nodes are scrubbed", "")
-    doctor.checks.that("unscrubbed" not in doctor.types("status"), "  status names none")
 
 
 def no_secret(doctor: Doctor) -> None:

@@ -1,4 +1,4 @@
-"""Erases buyers among many orders, and all nodes scrub themselves, one with power cuts. Then no file and no new backup has their texts.
+"""Erases buyers among many orders, and all nodes scrub themselves, one with a power cut. Then no file and no new backup has their texts.
 
 Every text of these buyers has one random word, which is searched in several encodings. Other buyers have another word. That one must be
 found, which shows that the search can see into each kind of file. Needs root: node 1 is on ext4 in a file, whose power can be cut.
@@ -138,8 +138,8 @@ def cut_power(disk: Disk, process: subprocess.Popen[bytes], is_time: Callable[[]
     return was_running
 
 
-def scrub_with_cuts(cluster: Cluster, checks: Checks, disk: Disk, orders: int) -> None:
-    """Node 1 loses its power while it scrubs itself, and again in `holdfast scrub`."""
+def scrub_with_cut(cluster: Cluster, checks: Checks, disk: Disk, orders: int) -> None:
+    """Node 1 loses its power while it scrubs itself."""
 
     def writes_a_volume() -> Callable[[], bool]:
         before = set(disk.at.glob("orders/*.volume"))
@@ -147,11 +147,6 @@ def scrub_with_cuts(cluster: Cluster, checks: Checks, disk: Disk, orders: int) -
 
     checks.that(cut_power(disk, cluster.processes[1], writes_a_volume()), "the power is cut while the running node writes a volume")
     check_data(cluster, checks, 1, orders, "after that")
-    scrub = cluster.start("scrub", cluster.program, "scrub", "--data", disk.at)
-    checks.that(cut_power(disk, scrub, writes_a_volume()), "and in the scrub of the stopped node")
-    check_data(cluster, checks, 1, orders, "after that")
-    cluster.run("scrub", "--data", disk.at, seconds=LONG_SECONDS)
-    checks.that(not files_with(GONE, disk.at), "the next scrub leaves no erased text")
     cluster.serve(1)
 
 
@@ -176,10 +171,8 @@ def main() -> None:
         erase(cluster, checks, args.orders)
         began = time.monotonic()
         checks.that(unscrubbed(cluster, "orders") == len(NODES), "each node reports its order log as not scrubbed")
-        scrub_with_cuts(cluster, checks, disk, total)
+        scrub_with_cut(cluster, checks, disk, total)
         check_backup(cluster, checks, "unscrubbed.backup")
-        refused = subprocess.run([cluster.program, "scrub", "--data", data[2]], capture_output=True, text=True, check=False)
-        checks.that(refused.returncode != 0 and "stop its node" in refused.stderr, "the command refuses a running node")
         until("the scrubs", lambda: unscrubbed(cluster, "orders") + unscrubbed(cluster, "log") == 0, lambda _: time.sleep(0.5))
         found = [file for path in data.values() for file in files_with(GONE, path)]
         checks.that(not found, f"after {time.monotonic() - began:.0f} s each node reports both parts as clean; files with erased texts: {found}")

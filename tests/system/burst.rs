@@ -17,7 +17,7 @@ async fn a_burst_of_calls_waits_its_turn_and_each_gets_its_own_order() -> Result
     let client = Client::new(ClientConfig::with_api([format!("http://{}", cluster.api(1))]))?;
     let calls = (0..CALLS).map(|number| {
         let (client, buyer) = (client.clone(), format!("buyer-{number}"));
-        async move { (client.place(&mut OrderDraft::new(&buyer).line("tee", 1)).await, buyer) }
+        async move { (client.place_info(&mut OrderDraft::new(&buyer).line("tee", 1)).await, buyer) }
     });
     for (placed, buyer) in calls.collect::<JoinSet<_>>().join_all().await {
         ensure!(placed?.order.buyer == buyer, "{buyer} got another order");

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU16, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use holdfast_client::api::{Change, Event};
+use holdfast_client::api::{ChangeEvent, FeedChange};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line;
 use holdfast_tests::http::{self, Call};
@@ -257,8 +257,8 @@ async fn read(api: SocketAddr, path: &str, last: &mut Option<String>, found: &to
         while let Some((frame, behind)) = rest.split_once("\n\n") {
             let field = |name: &str| frame.lines().find_map(|line| line.strip_prefix(name));
             if let (Some(id), Some(data)) = (field("id: "), field("data: ")) {
-                let event: Event = serde_json::from_str(data)?;
-                let Change::OrderConfirmed { order } = event.change else { bail!("not the event of an order: {data}") };
+                let event: ChangeEvent = serde_json::from_str(data)?;
+                let FeedChange::OrderConfirmed { order, .. } = event.change else { bail!("not the event of an order: {data}") };
                 found.send(order.id)?;
                 *last = Some(id.to_owned());
             }

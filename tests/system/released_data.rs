@@ -199,7 +199,7 @@ fn read_flat<T: DeserializeOwned>(json: &[u8]) -> Result<T> {
 }
 
 async fn get(from: SocketAddr, path: &str) -> Result<Value> {
-    let call = Call::get(path).header("holdfast-metadata", "all");
+    let call = Call::get(path);
     let answered = async || http::call(from, &call).await.ok().filter(|answer| answer.status != 503);
     let answer = wait::until(path, AGREED_WITHIN, answered).await?;
     ensure!(answer.status == 200, "{path}: {answer:?}");

@@ -76,7 +76,7 @@ async fn a_year_later_all_of_it_works_with_keys_and_a_node_down_and_outlasts_a_r
         prints(&shop, "audit log", act).await?;
     }
     ensure!(!shop.enter("audit log").await?.stdout.split_whitespace().any(|word| word == "ann"), "an act has the name");
-    prints(&shop, "key list --json", r#""exact_role": "backup""#).await?;
+    prints(&shop, "key list --json", r#""role": "backup""#).await?;
     Operator(&cluster, &backup).is_refused("order list", "forbidden").await?;
     Operator(&cluster, &backup).run("backup --out saved").await?;
 

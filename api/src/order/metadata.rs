@@ -132,7 +132,7 @@ fn object_or_number(fields: Metadata) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{CreateOrder, KeyedOrder, Order};
+    use crate::{NewKeyedOrder, NewOrder, OrderInfo};
 
     #[test]
     fn no_key_has_a_meaning_in_any_type_with_metadata() {
@@ -145,9 +145,9 @@ mod tests {
         ] {
             let read = [
                 Some(parse_metadata(metadata).unwrap()),
-                serde_json::from_str::<Order>(&format!(r#"{{{order},"metadata":{metadata}}}"#)).unwrap().metadata,
-                serde_json::from_str::<CreateOrder<'_>>(&format!(r#"{{"buyer":"b","lines":[],"metadata":{metadata}}}"#)).unwrap().metadata,
-                serde_json::from_str::<KeyedOrder<'_>>(&format!(
+                serde_json::from_str::<OrderInfo>(&format!(r#"{{{order},"metadata":{metadata}}}"#)).unwrap().metadata,
+                serde_json::from_str::<NewOrder<'_>>(&format!(r#"{{"buyer":"b","lines":[],"metadata":{metadata}}}"#)).unwrap().metadata,
+                serde_json::from_str::<NewKeyedOrder<'_>>(&format!(
                     r#"{{"idempotency_key":"k","buyer":"b","lines":[],"metadata":{metadata}}}"#
                 ))
                 .unwrap()

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use holdfast_api::{AdjustStock, Change, Event, EventQuery, FeedChange, FeedEvent};
+use holdfast_api::{ChangeEvent, EventQuery, FeedChange, FeedEvent, NewAdjustment};
 use tokio::time::timeout;
 
 use super::error::BenchError;
@@ -58,7 +58,7 @@ async fn wait_for_quiet(session: &Session<'_>) -> Result<bool, BenchError> {
         if session.began.elapsed() + FEED_WITHIN < ttl {
             continue;
         }
-        while session.client.audit(&own.name).await?.held > 0 {
+        while session.client.audit_info(&own.name).await?.held > 0 {
             if Instant::now() > deadline {
                 lasting = false;
                 break;
@@ -73,9 +73,10 @@ async fn wait_for_quiet(session: &Session<'_>) -> Result<bool, BenchError> {
 /// adjustment's reference.
 async fn mark_the_end(session: &Session<'_>, recorder: &Recorder, own: &OwnSku) -> Result<String, BenchError> {
     let reference = format!("{}-end", own.name);
-    let adjustment = AdjustStock { delta: 1, reason: "holdfast bench ends".into(), reference: Some(reference.clone()) };
+    let mut adjustment = NewAdjustment::by(1, "holdfast bench ends");
+    adjustment.reference = Some(reference.clone());
     let began_us = recorder.micros(Instant::now());
-    let made = session.client.adjust_stock(&own.name, &IdempotencyKey::random(), &adjustment).await?;
+    let made = session.client.adjust(&own.name, &IdempotencyKey::random(), &adjustment).await?;
     let ended_us = recorder.micros(Instant::now());
     let mut recording = recorder.lock();
     let names = &mut recording.history.names;
@@ -90,14 +91,16 @@ async fn read_ledger(session: &Session<'_>, recorder: &Recorder, last: &str) -> 
     let reading = async {
         loop {
             let event = match feed.next_or_gap().await? {
-                // Skip amendments, which move no units. `Event` has no variant for them, so the ledger would report an unknown event.
+                // Amendments move no units.
                 FeedEvent::Change(event) if matches!(event.change, FeedChange::OrderAmended { .. }) => continue,
-                event => Event::from(event),
+                FeedEvent::Change(event) => event,
+                // The ledger reports a gap as an event that it does not know.
+                gap => ChangeEvent::new(gap.id(), gap.at(), FeedChange::Unknown),
             };
             if is_of(session, &event) {
                 ledger.push(&event, &mut recorder.lock().history.names);
             }
-            if matches!(&event.change, Change::StockAdjusted { reference: Some(reference), .. } if reference == last) {
+            if matches!(&event.change, FeedChange::StockAdjusted { reference: Some(reference), .. } if reference == last) {
                 return Ok::<_, ClientError>(());
             }
         }
@@ -109,20 +112,20 @@ async fn read_ledger(session: &Session<'_>, recorder: &Recorder, last: &str) -> 
 }
 
 /// Whether an event is about a SKU of this run.
-fn is_of(session: &Session<'_>, event: &Event) -> bool {
+fn is_of(session: &Session<'_>, event: &ChangeEvent) -> bool {
     let sku = match &event.change {
-        Change::OrderHeld { order }
-        | Change::OrderConfirmed { order }
-        | Change::OrderReleased { order }
-        | Change::OrderExpired { order }
-        | Change::OrderCancelled { order }
-        | Change::OrderReduced { order, .. } => order.lines.first().map(|line| &line.sku),
-        Change::StockAdjusted { sku, .. }
-        | Change::SoldOut { sku }
-        | Change::BackInStock { sku }
-        | Change::PlaceServed { sku, .. }
-        | Change::LineDrawn { sku, .. } => Some(sku),
-        Change::Unknown => return true,
+        FeedChange::OrderHeld { order, .. }
+        | FeedChange::OrderConfirmed { order, .. }
+        | FeedChange::OrderReleased { order, .. }
+        | FeedChange::OrderExpired { order, .. }
+        | FeedChange::OrderCancelled { order, .. }
+        | FeedChange::OrderReduced { order, .. } => order.lines.first().map(|line| &line.sku),
+        FeedChange::StockAdjusted { sku, .. }
+        | FeedChange::SoldOut { sku, .. }
+        | FeedChange::BackInStock { sku, .. }
+        | FeedChange::PlaceServed { sku, .. }
+        | FeedChange::LineDrawn { sku, .. } => Some(sku),
+        _ => return true,
     };
     sku.is_some_and(|sku| session.is_own(sku))
 }
@@ -131,7 +134,7 @@ async fn closing(session: &Session<'_>, recorder: &Recorder) -> Result<Closing, 
     let sessions = sessions(&session.client).await?;
     let mut closing = Closing { sessions, ..Closing::default() };
     for own in &session.own_skus {
-        let audit = session.client.audit(&own.name).await?;
+        let audit = session.client.audit_info(&own.name).await?;
         closing.audits.push((recorder.lock().history.names.number(&own.name), audit));
     }
     Ok(closing)

@@ -65,7 +65,7 @@ async fn sale(
         Some(before) => recovery(session, quiet, before, measured.began + measured.took).await?,
         None => None,
     };
-    let audit = session.client.audit(&sku).await?;
+    let audit = session.client.audit_info(&sku).await?;
     let counts = &measured.tally.counts;
     let sold = audit.held + audit.confirmed;
     let fault = find_fault(audit.conserved && audit.adds_up(), stock, sold, counts);

@@ -81,7 +81,7 @@ async fn measure(session: &mut Session<'_>, plan: &Plan) -> Result<Report, Bench
     let is_lean = plan.per_request.is_some() || plan.open_holds > 0 || plan.rate.is_some() || plan.purchases.is_some();
     let point = if is_lean { lean::point(session, plan, &sku).await? } else { through_client(session, plan, &sku).await? };
     let (paid, open) = (point.counts.steps, point.counts.unknown_orders() + point.counts.errors);
-    let confirmed = session.client.audit(&sku).await?.confirmed;
+    let confirmed = session.client.audit_info(&sku).await?.confirmed;
     let violation = (!(paid..=paid + open).contains(&confirmed))
         .then(|| format!("{sku}: {paid} confirms succeeded and {open} calls have no definite answer, but {confirmed} units are sold"));
     Ok(Report { violations: violation.into_iter().collect(), ..report(session, "purchase", None, vec![point]) })

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use holdfast_api::{BatchAnswer, BatchResult};
+use holdfast_api::{BatchResults, OrderResult};
 
 use super::answer::Answer;
 use super::limits::MAX_CHECKED_CALLS;
@@ -56,14 +56,14 @@ impl Recorder {
 
     /// Records each order of a batch as a separate call, with the start and end times of the whole request.
     pub(super) fn batch(&self, orders: Vec<(String, String)>, sku: &str, outcome: &Outcome<'_>) {
-        let parsed = outcome.answer.filter(Answer::is_success).and_then(|answer| serde_json::from_slice::<BatchAnswer>(answer.body).ok());
+        let parsed = outcome.answer.filter(Answer::is_success).and_then(|answer| serde_json::from_slice::<BatchResults>(answer.body).ok());
         let mut results = parsed.map(|parsed| parsed.results.into_iter());
         let mut recording = self.lock();
         for (key, buyer) in orders {
             let asked = recording.asked(&key, &buyer, sku);
             let result = results.as_mut().and_then(Iterator::next).and_then(|result| match result {
-                BatchResult::Order(order) => Some((201, serde_json::to_vec(&order).ok()?)),
-                BatchResult::Problem(problem) => Some((problem.status, serde_json::to_vec(&problem).ok()?)),
+                OrderResult::Order(order) => Some((201, serde_json::to_vec(&order).ok()?)),
+                OrderResult::Problem(problem) => Some((problem.status, serde_json::to_vec(&problem).ok()?)),
             });
             let whole = outcome.answer.map(|answer| oracle::Answer { status: answer.status, replayed: false, body: answer.body });
             let answer = match &result {

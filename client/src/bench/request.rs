@@ -201,7 +201,7 @@ impl Decimal {
 
 #[cfg(test)]
 mod tests {
-    use holdfast_api::{CreateOrder, CreateOrders};
+    use holdfast_api::{NewOrder, NewOrders};
 
     use super::*;
 
@@ -219,7 +219,7 @@ mod tests {
         for number in [0, 9, 10, 12_345, u64::MAX] {
             let mut out = Vec::new();
             order(&mut out, "127.0.0.1:7110", &names, number, "bench-x");
-            let order: CreateOrder<'_> = serde_json::from_slice(body(&out)).unwrap();
+            let order: NewOrder<'_> = serde_json::from_slice(body(&out)).unwrap();
             assert_eq!((order.buyer.as_ref(), order.lines[0].sku.as_ref(), order.lines[0].quantity), (&*names.buyer(number), "bench-x", 1));
             assert!(String::from_utf8_lossy(&out).contains(&format!("Idempotency-Key: {}\r\n", names.key(number))));
         }
@@ -236,7 +236,7 @@ mod tests {
     fn a_batch_is_one_of_the_contract() {
         let (names, mut out) = (Names::new("run", 7), Vec::new());
         batch(&mut out, "h", &names, 5, 3, "s");
-        let batch: CreateOrders<'_> = serde_json::from_slice(body(&out)).unwrap();
+        let batch: NewOrders<'_> = serde_json::from_slice(body(&out)).unwrap();
         let keys: Vec<_> = batch.orders.iter().map(|order| order.idempotency_key.as_ref()).collect();
         assert_eq!(keys, ["krun-7-5", "krun-7-6", "krun-7-7"]);
     }

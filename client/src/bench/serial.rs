@@ -49,7 +49,7 @@ impl Serial {
 /// The admin listeners whose metrics have the processor time of a node's single-threaded parts.
 pub(super) struct SerialSources {
     nodes: Vec<Target>,
-    /// How many of `nodes` report the time of every single-threaded part. Release 0.3.0 does not report the order log's time.
+    /// How many of `nodes` report the time of every single-threaded part.
     pub(super) complete: usize,
 }
 

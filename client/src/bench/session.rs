@@ -83,7 +83,7 @@ impl<'a> Session<'a> {
         if serial.complete < status.members.len() {
             let (found, all) = (serial.complete, status.members.len());
             notes.push(format!(
-                "serial times cover {found} of {all} nodes, so the ceiling may be too high: the others are not in --admin, down or older"
+                "serial times cover {found} of {all} nodes, so the ceiling may be too high: the others are down, or not in --admin"
             ));
         }
         Ok(Self {
@@ -185,7 +185,7 @@ impl<'a> Session<'a> {
         let deadline = Instant::now() + SPREAD_WITHIN;
         let nodes = self.cluster.members.min(usize::try_from(stock).unwrap_or(usize::MAX));
         while Instant::now() < deadline && !self.is_stopped() {
-            let audit = self.client.audit(sku).await?;
+            let audit = self.client.audit_info(sku).await?;
             if audit.slices.iter().filter(|slice| slice.units > 0).count() >= nodes {
                 break;
             }
@@ -198,7 +198,7 @@ impl<'a> Session<'a> {
     pub(super) async fn close(&mut self) {
         let mut failed = None;
         for own in &self.own_skus {
-            if let Err(error) = self.client.close_sku(&own.name).await {
+            if let Err(error) = self.client.stop_sku(&own.name).await {
                 failed = Some(format!("{} is still on sale, and perhaps other SKUs named {}…: {error}", own.name, self.prefix()));
             }
         }

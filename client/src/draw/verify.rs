@@ -90,7 +90,8 @@ impl Verifier {
     /// Checks that nothing has changed since `saved`, a board from after `draw_at` and before the beacon's number was known.
     pub fn compare(&self, saved: &Board) -> Result<(), Flaw> {
         let saved = saved.draw.as_ref().filter(|saved| saved.roll.is_some() && saved.seed.is_none()).ok_or(Flaw::NotFrozen)?;
-        let frozen = Draw { number: None, seed: None, secret: saved.secret.clone(), ..self.draw.clone() };
+        let mut frozen = self.draw.clone();
+        (frozen.number, frozen.seed, frozen.secret) = (None, None, saved.secret.clone());
         if *saved == frozen { Ok(()) } else { Err(Flaw::Changed) }
     }
 

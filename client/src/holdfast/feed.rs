@@ -72,7 +72,7 @@ impl Feed {
         Self { stream: self.stream.with_sales(), ..self }
     }
 
-    /// Adds the events `refund-due`, and raises the cluster to level 15. Without an admin address it follows the api listener, which needs
+    /// Adds the events `refund-due`. Without an admin address it follows the api listener, which needs
     /// a key and sends nothing but these events and gaps. A node refuses that for the feed of a buyer.
     #[must_use]
     pub fn with_refunds(self) -> Self {
@@ -103,7 +103,7 @@ impl Feed {
         self.stream.last_id()
     }
 
-    /// The cluster whose events these are. Store it with [`last_id`](Self::last_id). Nodes of release 0.2.0 do not name it.
+    /// The cluster whose events these are. Store it with [`last_id`](Self::last_id).
     pub fn cluster_id(&self) -> Option<&str> {
         self.cluster_id.as_deref()
     }

@@ -1,7 +1,7 @@
 //! The client for shops, whose methods are grouped and named as in the SDKs. It has one method for each call, and returns the newest
 //! response types.
 //!
-//! It only forwards to [`Client`], whose many methods keep the types of earlier releases. A new option is a field of a body or a query here.
+//! It only forwards to [`Client`]. A new option is a field of a body or a query here.
 
 mod feed;
 mod lines;

@@ -46,7 +46,7 @@ impl<'a> Orders<'a> {
 
     /// One page of orders, newest first. Without a buyer it needs the admin listener.
     pub async fn page(self, query: &OrderQuery) -> Result<OrderPage, ClientError> {
-        self.0.order_page(query).await
+        self.0.search_orders(&query.clone().into()).await
     }
 
     /// Iterates over all orders that match `query`. If history was lost, it silently omits the lost orders and those whose status is
@@ -60,8 +60,6 @@ impl<'a> Orders<'a> {
 
     /// Sells a held order, usually [`paid_by`](ConfirmOrder::paid_by) a payment. The order keeps its first payment and refuses any other.
     /// Refund a payment if, and only if, the error says [`refund_required`](ClientError::refund_required).
-    ///
-    /// At a node before 0.8.0, the client compares `if_units` itself, and leaves `reseat` out.
     pub async fn confirm(self, id: &str, confirm: &ConfirmOrder) -> Result<OrderInfo, ClientError> {
         self.0.confirm_order(id, confirm).await
     }
@@ -85,8 +83,6 @@ impl<'a> Orders<'a> {
     }
 
     /// Makes a hold or an offer last at least until this time, such as the end of your checkout. A buyer's token cannot do that.
-    ///
-    /// A node before 0.8.0 takes no time, so it makes a plain extension. If that ends earlier, the error is [`ClientError::Protocol`].
     pub async fn extend_until(self, id: &str, until: Time) -> Result<OrderInfo, ClientError> {
         self.0.extend_until(id, until).await
     }
@@ -99,7 +95,6 @@ impl<'a> Orders<'a> {
     /// Cancels a confirmed order. If the call is refused with `order-replaced`, do not refund: the buyer has exchanged the order for
     /// another.
     pub async fn cancel(self, id: &str, options: CancelOptions) -> Result<OrderInfo, ClientError> {
-        // Send no body for the default options, because older nodes refuse a cancel with a body.
         if options == CancelOptions::default() {
             self.0.cancel_info(id).await
         } else {

@@ -7,8 +7,7 @@ use crate::{Client, ClientError};
 
 /// The refunds that are due. Refund each record once, by its id.
 ///
-/// The calls ask the admin listener if one is configured, and otherwise the api listener, which needs a key for them. They need level
-/// 15, to which only the api listener raises the cluster.
+/// The calls ask the admin listener if one is configured, and otherwise the api listener, which needs a key for them.
 #[derive(Clone, Copy, Debug)]
 pub struct Refunds<'a>(pub(super) &'a Client);
 

@@ -123,8 +123,8 @@ impl Joiner {
         entry
     }
 
-    /// Stops joining calls of this kind for `JOIN_PAUSE`. Waiting calls are sent alone too. Joining then resumes, because a node that did
-    /// not support it may have been upgraded.
+    /// Stops joining calls of this kind for `JOIN_PAUSE`. Waiting calls are sent alone too. Joining then resumes, because the proxy that
+    /// refused it may have been mended.
     pub(super) fn pause(&self, kind: Kind) {
         let mut state = locked(&self.lane(kind).state);
         (state.paused_until, state.waiting) = (Some(Instant::now() + JOIN_PAUSE), None);

@@ -103,7 +103,7 @@ impl Client {
                 tracing::debug!(?kind, status = reply.status.as_u16(), "a joined request was not served, so its calls go alone");
                 self.joiner.iter().for_each(|joiner| joiner.pause(kind));
                 // A 4xx status proves that nothing happened only if no other node got the request. A proxy may have sent a copy to a node
-                // that does support joined requests.
+                // that served it.
                 let had_no_effect = reply.status.is_client_error() && was_delivered_once(reply);
                 for_all(&|| if had_no_effect { Outcome::Rejected } else { Outcome::Alone(None) })
             }

@@ -1,6 +1,6 @@
 //! Parses HTTP responses into the form that a `History` records.
 
-use holdfast_api::{Availability, Order, OrderInfo, Problem, ProblemType, Sku};
+use holdfast_api::{AvailabilityInfo, OrderInfo, Problem, ProblemType, SkuInfo};
 
 use super::call::{Asked, Content, Heard};
 use super::names::Names;
@@ -34,9 +34,9 @@ impl Answer<'_> {
         let read = match (self.status, asked) {
             (200 | 201, Asked::Order { .. } | Asked::Step { .. } | Asked::Read { .. }) => self.order(names),
             (200, Asked::Look { .. }) => self
-                .json::<Availability>()
+                .json::<AvailabilityInfo>()
                 .map(|read| Read::of(Heard::Available { index: read.index, available: read.available, held: read.held })),
-            (200 | 201, Asked::Adjust { .. }) => self.json::<Sku>().map(|sku| Read::of(Heard::Adjusted { index: sku.index })),
+            (200 | 201, Asked::Adjust { .. }) => self.json::<SkuInfo>().map(|sku| Read::of(Heard::Adjusted { index: sku.index })),
             _ => self.problem(names),
         };
         read.unwrap_or_else(|| {
@@ -50,13 +50,12 @@ impl Answer<'_> {
     }
 
     fn order(&self, names: &mut Names) -> Option<Read> {
-        let order: Order = self.json()?;
+        let order: OrderInfo = self.json()?;
         let content = Some(Content::of(&order));
         let heard =
             Heard::Order { id: names.number(&order.id), index: order.index, status: order.status, replayed: self.replayed, content };
-        let keeps_text = |info: &OrderInfo| !info.erased || info.reference.is_some() || info.metadata.is_some() || info.payment.is_some();
-        let erased = order.buyer.is_empty().then(|| self.json::<OrderInfo>()).flatten();
-        let oddity = erased.filter(keeps_text).map(|info| format!("an order without a buyer is not wholly erased: {info:?}"));
+        let keeps_text = !order.erased || order.reference.is_some() || order.metadata.is_some() || order.payment.is_some();
+        let oddity = (order.buyer.is_empty() && keeps_text).then(|| format!("an order without a buyer is not wholly erased: {order:?}"));
         Some(Read { order: Some(order.id), oddity, heard })
     }
 

@@ -3,7 +3,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::num::NonZeroU64;
 
-use holdfast_api::{Order, OrderStatus, ProblemKind, ProblemType};
+use holdfast_api::{OrderInfo, OrderStatus, ProblemKind, ProblemType};
 
 use super::body::BodyId;
 use super::names::Name;
@@ -87,7 +87,7 @@ pub struct Content {
 
 impl Content {
     /// The hash of an order in an answer.
-    pub fn of(order: &Order) -> Self {
+    pub fn of(order: &OrderInfo) -> Self {
         let mut hasher = DefaultHasher::new();
         order.buyer.hash(&mut hasher);
         let buyer = NonZeroU64::new(hasher.finish() | 1).filter(|_| !order.buyer.is_empty());

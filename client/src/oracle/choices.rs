@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 
-use holdfast_api::{Change, Event, Order, OrderStatus};
+use holdfast_api::{ChangeEvent, FeedChange, OrderInfo, OrderStatus};
 
 use super::judgement::{Invariant, Violation};
 use super::outages::inherited_deadlines;
@@ -100,26 +100,26 @@ impl ChoiceLine {
     }
 
     /// Whether an event is about one of this line's SKUs.
-    pub fn concerns(&self, event: &Event) -> bool {
+    pub fn concerns(&self, event: &ChangeEvent) -> bool {
         match &event.change {
-            Change::OrderHeld { order }
-            | Change::OrderConfirmed { order }
-            | Change::OrderReleased { order }
-            | Change::OrderExpired { order }
-            | Change::OrderCancelled { order }
-            | Change::OrderReduced { order, .. } => order.lines.iter().any(|line| self.skus.contains_key(&line.sku)),
-            Change::StockAdjusted { sku, .. }
-            | Change::SoldOut { sku }
-            | Change::BackInStock { sku }
-            | Change::PlaceServed { sku, .. }
-            | Change::LineDrawn { sku, .. } => self.skus.contains_key(sku),
-            Change::Unknown => false,
+            FeedChange::OrderHeld { order, .. }
+            | FeedChange::OrderConfirmed { order, .. }
+            | FeedChange::OrderReleased { order, .. }
+            | FeedChange::OrderExpired { order, .. }
+            | FeedChange::OrderCancelled { order, .. }
+            | FeedChange::OrderReduced { order, .. } => order.lines.iter().any(|line| self.skus.contains_key(&line.sku)),
+            FeedChange::StockAdjusted { sku, .. }
+            | FeedChange::SoldOut { sku, .. }
+            | FeedChange::BackInStock { sku, .. }
+            | FeedChange::PlaceServed { sku, .. }
+            | FeedChange::LineDrawn { sku, .. } => self.skus.contains_key(sku),
+            _ => false,
         }
     }
 
     /// Returns the served tickets in the order of their turns, or the first violation. Pass a `shuffle` if the line has a draw. The feed
     /// must end after the last answer, when the line has nothing left to do. Events of other SKUs are skipped.
-    pub fn judge(&self, shuffle: Option<&Shuffle>, feed: &[Event]) -> Result<Vec<u32>, Violation> {
+    pub fn judge(&self, shuffle: Option<&Shuffle>, feed: &[ChangeEvent]) -> Result<Vec<u32>, Violation> {
         let (is_serving, skus, live, offered) = (shuffle.is_none(), self.skus.clone(), BTreeMap::new(), BTreeSet::new());
         let mut replay = Replay {
             line: self,
@@ -136,7 +136,7 @@ impl ChoiceLine {
         let mut readings: Vec<&Reading> = self.readings.iter().collect();
         readings.sort_by_key(|reading| reading.index);
         let mut readings = readings.into_iter().peekable();
-        let events: Vec<&Event> = feed.iter().filter(|event| self.concerns(event)).collect();
+        let events: Vec<&ChangeEvent> = feed.iter().filter(|event| self.concerns(event)).collect();
         for entry in events.chunk_by(|one, next| one.index == next.index) {
             let index = entry[0].index;
             while let Some(reading) = readings.next_if(|reading| reading.index < index) {
@@ -163,59 +163,62 @@ struct Replay<'a> {
     is_serving: bool,
     skus: BTreeMap<String, Units>,
     /// The held and confirmed orders, by id.
-    live: BTreeMap<&'a str, &'a Order>,
+    live: BTreeMap<&'a str, &'a OrderInfo>,
     /// The ids of all orders of the line.
     offered: BTreeSet<&'a str>,
     served: Vec<u32>,
     /// An order that the line has just created. Its units are counted at the following `PlaceServed` event, which names its ticket.
-    offer: Option<&'a Order>,
+    offer: Option<&'a OrderInfo>,
     /// The latest ticket with which each buyer was served.
     won: BTreeMap<&'a str, u32>,
     /// The hold that this entry has released last.
-    released: Option<&'a Order>,
+    released: Option<&'a OrderInfo>,
 }
 
 impl<'a> Replay<'a> {
-    fn take(&mut self, event: &'a Event, entry: &[&Event]) -> Result<(), Violation> {
+    fn take(&mut self, event: &'a ChangeEvent, entry: &[&ChangeEvent]) -> Result<(), Violation> {
         let index = event.index;
         match &event.change {
-            Change::LineDrawn { .. } => self.is_serving = true,
-            Change::StockAdjusted { sku, stock, .. } => self.skus.get_mut(sku).into_iter().for_each(|units| units.stock = *stock),
-            Change::OrderHeld { order } | Change::OrderConfirmed { order } if order.node == 0 && !self.offered.contains(&*order.id) => {
+            FeedChange::LineDrawn { .. } => self.is_serving = true,
+            FeedChange::StockAdjusted { sku, stock, .. } => self.skus.get_mut(sku).into_iter().for_each(|units| units.stock = *stock),
+            FeedChange::OrderHeld { order, .. } | FeedChange::OrderConfirmed { order, .. }
+                if order.node == 0 && !self.offered.contains(&*order.id) =>
+            {
                 self.offered.insert(&order.id);
-                let is_served = |event: &&Event| matches!(&event.change, Change::PlaceServed { order_id, .. } if *order_id == order.id);
+                let is_served =
+                    |event: &&ChangeEvent| matches!(&event.change, FeedChange::PlaceServed { order_id, .. } if *order_id == order.id);
                 if let Some(old) = self.released.take().filter(|old| old.buyer == order.buyer && !entry.iter().any(is_served)) {
                     return self.change(old, order, index);
                 }
                 let other = self.offer.replace(order);
                 demand(other.is_none(), Invariant::I7, || format!("{other:?} has no place"))?;
             }
-            Change::PlaceServed { ticket, order_id, .. } => {
+            FeedChange::PlaceServed { ticket, order_id, .. } => {
                 let order = self.offer.take().filter(|order| order.id == *order_id);
                 let order = order.ok_or_else(|| violation(Invariant::I7, format!("ticket {ticket} is served without an order")))?;
                 self.serve(*ticket, order, index)?;
                 self.won.insert(&order.buyer, *ticket);
                 self.count(order, index)?;
             }
-            Change::OrderHeld { order } | Change::OrderConfirmed { order } if !self.live.contains_key(&*order.id) => {
+            FeedChange::OrderHeld { order, .. } | FeedChange::OrderConfirmed { order, .. } if !self.live.contains_key(&*order.id) => {
                 let passed = self.waiting(index.saturating_sub(1)).next();
                 demand(passed.is_none(), Invariant::I16, || format!("{order:?} gets units at index {index}, past {passed:?}"))?;
                 self.count(order, index)?;
             }
-            Change::OrderReleased { order } => {
+            FeedChange::OrderReleased { order, .. } => {
                 self.released = self.live.get(&*order.id).copied();
                 self.count(order, index)?;
             }
-            Change::OrderHeld { order }
-            | Change::OrderConfirmed { order }
-            | Change::OrderExpired { order }
-            | Change::OrderCancelled { order } => self.count(order, index)?,
+            FeedChange::OrderHeld { order, .. }
+            | FeedChange::OrderConfirmed { order, .. }
+            | FeedChange::OrderExpired { order, .. }
+            | FeedChange::OrderCancelled { order, .. } => self.count(order, index)?,
             _ => {}
         }
         Ok(())
     }
 
-    fn serve(&mut self, ticket: u32, order: &Order, index: u64) -> Result<(), Violation> {
+    fn serve(&mut self, ticket: u32, order: &OrderInfo, index: u64) -> Result<(), Violation> {
         let told = |what: &str| format!("ticket {ticket} {what} at index {index}: {order:?}");
         demand(self.is_serving, Invariant::I16, || told("is served before the draw"))?;
         demand(!self.served.contains(&ticket), Invariant::I7, || told("is served twice"))?;
@@ -234,7 +237,7 @@ impl<'a> Replay<'a> {
     }
 
     /// Takes the order that replaces the offer `old`.
-    fn change(&mut self, old: &Order, new: &'a Order, index: u64) -> Result<(), Violation> {
+    fn change(&mut self, old: &OrderInfo, new: &'a OrderInfo, index: u64) -> Result<(), Violation> {
         let told = |what: &str| format!("{old:?} becomes {new:?} at index {index}, which {what}");
         let winner = self.won.get(&*new.buyer).copied().zip(self.line.wishes.get(&new.buyer)).filter(|_| old.node == 0);
         let (ticket, wish) = winner.ok_or_else(|| violation(Invariant::I7, told("has no place")))?;
@@ -242,7 +245,7 @@ impl<'a> Replay<'a> {
         let is_within = new.lines.iter().map(|line| line.quantity).sum::<u32>() <= wish.quantity && deadlines.contains(&new.expires_at);
         demand(is_within, Invariant::I7, || told("goes beyond the offer"))?;
         self.count(new, index)?;
-        let under = |order: &Order, sku: &str| -> u32 {
+        let under = |order: &OrderInfo, sku: &str| -> u32 {
             order.lines.iter().filter(|line| self.path(&line.sku).any(|(above, _)| above == sku)).map(|line| line.quantity).sum()
         };
         let lacks = |wish: &Wish| {
@@ -258,14 +261,15 @@ impl<'a> Replay<'a> {
     }
 
     /// Updates the held and confirmed units for the order's new status, in each of its SKUs and in the sales above them.
-    fn count(&mut self, order: &'a Order, index: u64) -> Result<(), Violation> {
+    fn count(&mut self, order: &'a OrderInfo, index: u64) -> Result<(), Violation> {
         let is_live = matches!(order.status, OrderStatus::Held | OrderStatus::Confirmed);
         let before = if is_live { self.live.insert(&order.id, order) } else { self.live.remove(&*order.id) };
         for line in &order.lines {
             let path: BTreeSet<String> = self.path(&line.sku).map(|(sku, _)| sku.clone()).collect();
             for (sku, units) in self.skus.iter_mut().filter(|(sku, _)| path.contains(*sku)) {
-                let of =
-                    |order: Option<&Order>, status| order.filter(|order| order.status == status).map_or(0, |_| u64::from(line.quantity));
+                let of = |order: Option<&OrderInfo>, status| {
+                    order.filter(|order| order.status == status).map_or(0, |_| u64::from(line.quantity))
+                };
                 for (count, status) in [(&mut units.held, OrderStatus::Held), (&mut units.confirmed, OrderStatus::Confirmed)] {
                     *count = count.saturating_sub(of(before, status)) + of(Some(order), status);
                 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_api::Audit;
+use holdfast_api::AuditInfo;
 
 use super::call::{Asked, Heard};
 use super::case::Case;
@@ -15,7 +15,7 @@ use super::replay::Moment;
 #[derive(Clone, Debug, Default)]
 pub struct Closing {
     /// The audits of every SKU by each node, with the SKU's name.
-    pub audits: Vec<(Name, Audit)>,
+    pub audits: Vec<(Name, AuditInfo)>,
     /// The session of each serving node.
     pub sessions: BTreeMap<u64, u64>,
     /// The metrics of each node.
@@ -65,7 +65,7 @@ fn at_end(case: &Case<'_>, sku: Name) -> Option<Moment> {
     case.replay.moments.get(&sku)?.last().copied()
 }
 
-fn check_audit(case: &Case<'_>, sku: Name, audit: &Audit, closing: &Closing, judgement: &mut Judgement) {
+fn check_audit(case: &Case<'_>, sku: Name, audit: &AuditInfo, closing: &Closing, judgement: &mut Judgement) {
     let stranded = audit.slices.iter().find(|slice| slice.units > 0 && closing.sessions.get(&slice.node) != Some(&slice.session));
     if let Some(slice) = stranded {
         judgement

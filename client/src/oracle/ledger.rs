@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use holdfast_api::{self as api, Change as Told, Event, Order, OrderStatus};
+use holdfast_api::{self as api, ChangeEvent, FeedChange as Told, OrderInfo, OrderStatus};
 
 use super::body::Line;
 use super::call::Content;
@@ -83,15 +83,15 @@ pub struct Ledger {
 
 impl Ledger {
     /// Adds the next event of the feed.
-    pub fn push(&mut self, event: &Event, names: &mut Names) {
+    pub fn push(&mut self, event: &ChangeEvent, names: &mut Names) {
         let place = (event.index, event.position);
         let change = match &event.change {
-            Told::OrderHeld { order }
-            | Told::OrderConfirmed { order }
-            | Told::OrderReleased { order }
-            | Told::OrderExpired { order }
-            | Told::OrderCancelled { order } => self.push_order(event, order, names),
-            Told::OrderReduced { order, returned } => {
+            Told::OrderHeld { order, .. }
+            | Told::OrderConfirmed { order, .. }
+            | Told::OrderReleased { order, .. }
+            | Told::OrderExpired { order, .. }
+            | Told::OrderCancelled { order, .. } => self.push_order(event, order, names),
+            Told::OrderReduced { order, returned, .. } => {
                 let Some(number) = self.push_reduction(event, order, returned, names) else { return };
                 Change::Reduced(number)
             }
@@ -101,9 +101,9 @@ impl Ledger {
                 stock: *stock,
                 reference: reference.as_ref().map(|reference| names.number(reference)),
             },
-            Told::SoldOut { sku } => Change::SoldOut(names.number(sku)),
+            Told::SoldOut { sku, .. } => Change::SoldOut(names.number(sku)),
             Told::BackInStock { .. } | Told::PlaceServed { .. } | Told::LineDrawn { .. } => return,
-            Told::Unknown => {
+            _ => {
                 self.flaws.push(format!("an event of unknown type at index {}, position {}", event.index, event.position));
                 return;
             }
@@ -111,7 +111,7 @@ impl Ledger {
         self.entries.push(Entry { place, at_ms: event.at.0, change });
     }
 
-    fn push_order(&mut self, event: &Event, reported: &Order, names: &mut Names) -> Change {
+    fn push_order(&mut self, event: &ChangeEvent, reported: &OrderInfo, names: &mut Names) -> Change {
         let status = match event.change {
             Told::OrderConfirmed { .. } => OrderStatus::Confirmed,
             Told::OrderReleased { .. } => OrderStatus::Released,
@@ -148,7 +148,7 @@ impl Ledger {
     }
 
     /// Records a flaw if an erased order still has its reference or metadata.
-    pub(super) fn check_erased(&mut self, reported: &Order, index: u64) {
+    pub(super) fn check_erased(&mut self, reported: &OrderInfo, index: u64) {
         if reported.buyer.is_empty() && (reported.reference.is_some() || reported.metadata.is_some()) {
             self.flaws.push(format!("{} is erased, and keeps a text at index {index}", reported.id));
         }
@@ -246,6 +246,6 @@ impl Ledger {
 }
 
 /// Converts the API's order lines to the oracle's, in which each SKU is a `Name`.
-pub(super) fn lines_of(lines: &[api::Line], names: &mut Names) -> Box<[Line]> {
+pub(super) fn lines_of(lines: &[api::LineInfo], names: &mut Names) -> Box<[Line]> {
     lines.iter().map(|line| Line { sku: names.number(&line.sku), units: line.quantity }).collect()
 }

@@ -1,6 +1,6 @@
 //! Partial returns of orders in the ledger: what is left of an order, and whether its units add up.
 
-use holdfast_api::{self as api, Event, Order};
+use holdfast_api::{self as api, ChangeEvent, OrderInfo};
 
 use super::body::Line;
 use super::call::Content;
@@ -31,7 +31,13 @@ impl Ledger {
     }
 
     /// Adds a partial return, and returns its number. If its order is not in the ledger, records a flaw and returns `None`.
-    pub(super) fn push_reduction(&mut self, event: &Event, reported: &Order, returned: &[api::Line], names: &mut Names) -> Option<u32> {
+    pub(super) fn push_reduction(
+        &mut self,
+        event: &ChangeEvent,
+        reported: &OrderInfo,
+        returned: &[api::LineInfo],
+        names: &mut Names,
+    ) -> Option<u32> {
         let index = event.index;
         let Some(order) = self.number(names.number(&reported.id)) else {
             self.flaws.push(format!("a part of {} is returned at index {index}, and the order was never accepted", reported.id));

@@ -1,6 +1,6 @@
 //! Tests how the client follows the change feed when it has to reconnect.
 
-use holdfast_client::api::{Change, EventId, EventQuery, ProblemType, headers};
+use holdfast_client::api::{EventId, EventQuery, FeedChange, FeedEvent, ProblemType, headers};
 use holdfast_client::{ClientError, FeedError, Holdfast};
 
 use crate::client;
@@ -19,8 +19,8 @@ async fn a_feed_goes_on_at_the_next_node_after_the_last_event() {
     let mut feed = client(&[&first, &second]).events(&EventQuery { from: Some(5), buyer: None });
     let mut ids = Vec::new();
     for _ in 0..3 {
-        let event = feed.next().await.unwrap();
-        assert_eq!(event.change, Change::SoldOut { sku: "s".into() });
+        let FeedEvent::Change(event) = feed.next_or_gap().await.unwrap() else { panic!("a gap") };
+        assert_eq!(event.change, FeedChange::sold_out("s".into()));
         ids.push((event.index, event.position));
     }
     assert_eq!(ids, [(7, 0), (7, 1), (8, 0)], "each once");
@@ -34,19 +34,22 @@ async fn a_feed_that_breaks_before_its_first_event_goes_on_where_it_began() {
     let first = Node::start([answer(200, "retry: 1000\nid: 6-65535\n\nid: 7-0\ndata: {\"unfin")]).await;
     let second = Node::start([answer(200, &event(7, 0))]).await;
     let mut feed = client(&[&first, &second]).events(&EventQuery::default());
-    assert_eq!(feed.next().await.unwrap().index, 7);
+    assert_eq!(feed.next_or_gap().await.unwrap().id().index, 7);
     assert_eq!(second.seen()[0].header(headers::LAST_EVENT_ID), "6-65535");
 }
 
 #[tokio::test]
 async fn each_event_has_the_cluster_of_its_connection() {
-    let named = Step::Answer { status: 200, headers: vec![(headers::HOLDFAST_CLUSTER, "a".into())], body: event(7, 0) };
-    let (first, older) = (Node::start([named]).await, Node::start([answer(200, &event(8, 0)), answer(200, r#"{"cluster_id":"b"}"#)]).await);
-    let mut feed = client(&[&first, &older]).events(&EventQuery::default()).with_cluster_id();
+    let named = |cluster: &str, index| Step::Answer {
+        status: 200,
+        headers: vec![(headers::HOLDFAST_CLUSTER, cluster.into())],
+        body: event(index, 0),
+    };
+    let (first, second) = (Node::start([named("a", 7)]).await, Node::start([named("b", 8)]).await);
+    let mut feed = client(&[&first, &second]).events(&EventQuery::default());
     for (index, cluster) in [(7, "a"), (8, "b")] {
-        assert_eq!((feed.next().await.unwrap().index, feed.cluster_id()), (index, Some(cluster)));
+        assert_eq!((feed.next_or_gap().await.unwrap().id().index, feed.cluster_id()), (index, Some(cluster)));
     }
-    assert_eq!((first.seen().len(), older.seen()[1].target.as_str()), (1, "/v1/cluster"));
 }
 
 #[tokio::test]
@@ -68,21 +71,21 @@ async fn a_feed_ends_at_another_cluster_before_that_has_an_event() {
 #[tokio::test]
 async fn a_refused_feed_says_why() {
     let node = Node::start([problem(ProblemType::Malformed)]).await;
-    let error = client(&[&node]).events(&EventQuery::default()).next().await.unwrap_err();
+    let error = client(&[&node]).events(&EventQuery::default()).next_or_gap().await.unwrap_err();
     assert!(matches!(error, ClientError::Refused(_)), "{error}");
 }
 
 #[tokio::test]
 async fn a_feed_that_nobody_gives_is_unavailable() {
     let node = Node::start([problem(ProblemType::NoLeader)]).await;
-    let error = client(&[&node]).events(&EventQuery::default()).next().await.unwrap_err();
+    let error = client(&[&node]).events(&EventQuery::default()).next_or_gap().await.unwrap_err();
     assert!(matches!(error, ClientError::Unavailable { .. }), "{error}");
 }
 
 #[tokio::test]
 async fn data_that_is_no_event_breaks_the_contract() {
     let node = Node::start([answer(200, "data: nonsense\n\n")]).await;
-    let error = client(&[&node]).events(&EventQuery::default()).next().await.unwrap_err();
+    let error = client(&[&node]).events(&EventQuery::default()).next_or_gap().await.unwrap_err();
     assert!(matches!(error, ClientError::Protocol { .. }), "{error}");
 }
 
@@ -99,6 +102,6 @@ async fn a_feed_after_the_last_handled_event_repeats_the_one_whose_handler_faile
 #[tokio::test]
 async fn the_empty_feeds_of_a_proxy_without_nodes_end_as_unavailable() {
     let proxy = Node::start([answer(200, "retry: 5000\n\n")]).await;
-    let error = client(&[&proxy]).events(&EventQuery::default()).next().await.unwrap_err();
+    let error = client(&[&proxy]).events(&EventQuery::default()).next_or_gap().await.unwrap_err();
     assert!(matches!(error, ClientError::Unavailable { .. }), "{error}");
 }

@@ -25,7 +25,7 @@ fn patient(node: &Node) -> Client {
 
 fn place(client: &Client, key: &str, draft: OrderDraft) -> impl Future<Output = ()> + use<> {
     let (client, mut draft) = (client.clone(), draft.under(IdempotencyKey::new(key).unwrap()));
-    async move { assert_eq!(client.place(&mut draft).await.unwrap().order.id, draft.key().as_str()) }
+    async move { assert_eq!(client.place_info(&mut draft).await.unwrap().order.id, draft.key().as_str()) }
 }
 
 async fn place_all(client: &Client, count: usize, draft: impl Fn() -> OrderDraft) {

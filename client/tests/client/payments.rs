@@ -1,12 +1,12 @@
-//! Tests the client's calls about payments and refunds, also at nodes that do not know them.
+//! Tests the client's calls about payments and refunds.
 
 use holdfast_client::api::{
-    ChangeChoices, ConfirmOrder, EventQuery, HonourOrder, LineOrder, LineSettings, OpenSku, Problem, ProblemType, RefundSearch, Time, paths,
+    ChangeChoices, ConfirmOrder, EventQuery, HonourOrder, LineOrder, LineSettings, OpenSku, ProblemType, RefundSearch, Time, paths,
 };
 use holdfast_client::{ClientConfig, ClientError, Holdfast};
 use serde_json::{Value, json};
 
-use crate::script::{NOW_MS, Node, Step, answer, order, problem, stamped, with_headers};
+use crate::script::{NOW_MS, Node, Step, answer, order, problem, stamped};
 use crate::{client, config};
 
 fn holdfast(node: &Node) -> Holdfast {
@@ -27,10 +27,6 @@ fn paid(units: u32) -> ConfirmOrder {
     let mut confirm = ConfirmOrder::paid_by("p");
     (confirm.if_units, confirm.reseat) = (Some(units), true);
     confirm
-}
-
-fn malformed(pointer: &str, limit: Option<u64>) -> Step {
-    with_headers(&Problem { pointer: Some(pointer.into()), limit, ..Problem::new(ProblemType::Malformed, "") }, Vec::new())
 }
 
 #[tokio::test]
@@ -61,28 +57,10 @@ async fn no_refusal_is_final_while_the_same_payment_with_other_options_is_unansw
 }
 
 #[tokio::test]
-async fn at_an_older_node_the_client_compares_the_units() {
-    for (units, outcome, calls) in [(1, None, 3), (2, Some(("order-stale", true)), 2), (0, Some(("malformed", false)), 2)] {
-        let node = Node::start([malformed("/if_units", None), answer(200, &order("o-1"))]).await;
-        let error = holdfast(&node).orders().confirm("o-1", &paid(units)).await.err();
-        assert_eq!((error.as_ref().map(|error| (error.code().unwrap(), error.refund_required())), node.seen().len()), (outcome, calls));
-        assert!(calls == 2 || requests(&node)[2] == json!(["/v1/orders/o-1/confirm", { "payment": "p" }]));
-    }
-}
-
-#[tokio::test]
-async fn an_extension_succeeds_only_if_the_hold_lasts_as_asked() {
-    let held = answer(200, &order("o-1").replace(r#""node""#, r#""expires_at":"1970-01-01T00:00:05.000Z","node""#));
-    for steps in [vec![held.clone()], vec![malformed("/until", None), held.clone(), malformed("/until", None), held]] {
-        let node = Node::start(steps).await;
-        assert_eq!(holdfast(&node).orders().extend_until("o-1", Time(5_000)).await.unwrap().expires_at, Some(Time(5_000)));
-        let error = holdfast(&node).orders().extend_until("o-1", Time(5_001)).await.unwrap_err();
-        assert!(matches!(error, ClientError::Protocol { .. }), "{error}");
-        assert_eq!(requests(&node)[0], json!(["/v1/orders/o-1/extend", { "until": "1970-01-01T00:00:05.000Z" }]));
-    }
-    let too_late = Node::start([malformed("/until", Some(1))]).await;
-    assert_eq!(holdfast(&too_late).orders().extend_until("o-1", Time(5_000)).await.unwrap_err().code(), Some("malformed"));
-    assert_eq!(too_late.seen().len(), 1, "it uses up no plain extension");
+async fn an_extension_names_its_time() {
+    let node = Node::start([answer(200, &order("o-1").replace(r#""node""#, r#""expires_at":"1970-01-01T00:00:05.000Z","node""#))]).await;
+    assert_eq!(holdfast(&node).orders().extend_until("o-1", Time(5_000)).await.unwrap().expires_at, Some(Time(5_000)));
+    assert_eq!(requests(&node), json!([["/v1/orders/o-1/extend", { "until": "1970-01-01T00:00:05.000Z" }]]));
 }
 
 #[tokio::test]

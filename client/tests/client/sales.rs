@@ -23,7 +23,7 @@ async fn a_sale_needs_no_stock_and_goods_leave_it_by_null() {
     assert_eq!((created.kind, created.sale.as_deref(), created.unlimited), (SkuKind::Sale, Some("tour"), true));
     client.change_sku("adult", 1, &patch).await.unwrap();
     assert_eq!(bodies(&node), [json!({ "sku": "floor", "kind": "sale", "sale": "tour" }), json!({ "sale": null })]);
-    assert_eq!(client.sku("floor").await.unwrap().stock, 9, "the released type reads a sale too");
+    assert_eq!(client.sku_info("floor").await.unwrap().stock, 9);
 }
 
 #[tokio::test]
@@ -42,10 +42,10 @@ async fn the_goods_of_a_sale_are_listed_and_their_availability_is_one_call() {
 async fn every_attempt_of_an_order_names_its_presale_also_in_a_batch() {
     let draft = || OrderDraft::new("b").line("tee-m", 1).presale("fans");
     let node = Node::start([Step::Lose, accepted()]).await;
-    client(&[&node]).place(&mut draft()).await.unwrap();
+    client(&[&node]).place_info(&mut draft()).await.unwrap();
     assert_eq!(bodies(&node).iter().map(|body| &body["presale"]).collect::<Vec<_>>(), ["fans"; 2]);
     let node = Node::start([answer(200, &format!(r#"{{"results":[{{"order":{}}}]}}"#, order("o-1")))]).await;
-    client(&[&node]).place_many(&mut [draft()]).await.unwrap().remove(0).unwrap();
+    client(&[&node]).place_many_info(&mut [draft()]).await.unwrap().remove(0).unwrap();
     assert_eq!(bodies(&node)[0]["orders"][0]["presale"], "fans");
 }
 
@@ -53,7 +53,7 @@ async fn every_attempt_of_an_order_names_its_presale_also_in_a_batch() {
 async fn the_refusals_of_sales_are_final_at_once() {
     for kind in [ProblemKind::NotGoods, ProblemKind::NotAChoice, ProblemKind::PresaleFull, ProblemKind::SaleRule] {
         let node = Node::start([with_headers(&Problem::of_kind(kind, "by the script"), Vec::new())]).await;
-        let error = client(&[&node]).place(&mut OrderDraft::new("b").line("tour", 1)).await.unwrap_err();
+        let error = client(&[&node]).place_info(&mut OrderDraft::new("b").line("tour", 1)).await.unwrap_err();
         assert!(matches!(&error, ClientError::Refused(problem) if problem.any_kind() == Some(kind)), "{error}");
         assert_eq!(node.seen().len(), 1);
     }

@@ -27,7 +27,6 @@ async fn every_attempt_has_the_wish_and_the_answer_has_the_seats_also_in_a_batch
     let line = client(&[&node]).place_info(&mut draft()).await.unwrap().order.lines.remove(0);
     assert_eq!((line.seats, line.to.as_deref()), (vec!["1-A".to_owned()], Some("Nanjing")));
     assert_eq!(bodies(&node).iter().map(|body| &body["lines"]).collect::<Vec<_>>(), [&lines; 2]);
-    assert_eq!(client(&[&node]).place(&mut draft()).await.unwrap().order.lines[0].quantity, 1, "the released type reads it too");
 
     let node = Node::start([answer(200, &format!(r#"{{"results":[{{"order":{ORDER}}}]}}"#))]).await;
     assert_eq!(client(&[&node]).place_many_info(&mut [draft()]).await.unwrap().remove(0).unwrap().lines[0].seats, ["1-A"]);

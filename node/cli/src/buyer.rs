@@ -8,9 +8,6 @@ use crate::failure::Failure;
 use crate::history;
 use crate::output::{self, counted, word};
 
-/// From this cluster level on, the rules for payments, the cancel window and buyer limits still apply to erased orders.
-const KEEPS_RULES_FROM: u16 = 11;
-
 /// Erase a buyer's personal data.
 #[derive(Debug, Args)]
 pub(crate) struct BuyerArgs {
@@ -49,13 +46,7 @@ pub(crate) async fn run(args: BuyerArgs) -> Result<(), Failure> {
     request.dry_run = !args.apply;
     let client = args.endpoints.patient_client()?;
     let erasure = client.erase_buyer(&request).await;
-    let erasure = erasure.map_err(|error| Failure::of_newer_change(error, "Repeat the command: it erases what is left"))?;
-    if !erasure.applied && erasure.orders > 0 && client.cluster().await.is_ok_and(|cluster| cluster.level < KEEPS_RULES_FROM) {
-        output::warning(&format!(
-            "warning: below level {KEEPS_RULES_FROM} an erased order accepts a second payment, and counts towards the limit per buyer \
-             after its cancel. Run `holdfast level raise` first."
-        ));
-    }
+    let erasure = erasure.map_err(|error| Failure::of_change(error, "Repeat the command: it erases what is left"))?;
     if args.endpoints.json { output::json(&erasure) } else { output::lines(&report(&request.buyer, &erasure)) }
 }
 

@@ -40,7 +40,7 @@ impl NginxArgs {
 
 /// Asks the cluster for its members, and prints or writes those that sell.
 pub async fn run(NginxArgs { out, endpoints }: NginxArgs) -> Result<(), Failure> {
-    let list = endpoints.client()?.members().await.map_err(Failure::of_newer_call)?;
+    let list = endpoints.client()?.members().await?;
     let sellers: Vec<&MemberSeat> = list.members.iter().filter(|record| shall_sell(record)).collect();
     if sellers.is_empty() {
         return Err(Failure::Failed("no member sells: nginx needs at least one server".into()));

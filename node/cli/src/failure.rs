@@ -92,23 +92,12 @@ impl Failure {
         Self::Failed(format!("{buyers} would lose a place for ever, so nothing was changed: --drop-waiting {with_flag}"))
     }
 
-    /// Converts the error of a call that release 0.1.0 did not have. A `not-found` becomes the advice to check the port or upgrade the
-    /// node.
-    pub fn of_newer_call(error: ClientError) -> Self {
-        match &error {
-            ClientError::Refused(problem) if problem.kind() == Some(ProblemType::NotFound) => Self::Failed(format!(
-                "the node does not know this call. {CHECK_ADMIN} If so, it runs an older build: upgrade every node first"
-            )),
-            _ => error.into(),
-        }
-    }
-
-    /// Like [`of_newer_call`](Self::of_newer_call), but appends the advice `way_out` to the message if the outcome is unknown.
-    pub(crate) fn of_newer_change(mut error: ClientError, way_out: &str) -> Self {
+    /// Converts the error of a change. If its outcome is unknown, appends the advice `way_out` to the message.
+    pub(crate) fn of_change(mut error: ClientError, way_out: &str) -> Self {
         if let ClientError::Unknown { detail, .. } = &mut error {
             *detail = format!("{}. {way_out}", detail.trim_end_matches('.'));
         }
-        Self::of_newer_call(error)
+        error.into()
     }
 
     /// The exit code of this process.

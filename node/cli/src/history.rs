@@ -87,11 +87,11 @@ impl HistoryArgs {
 pub(crate) async fn run(args: HistoryArgs) -> Result<(), Failure> {
     match &args.command {
         HistoryCommand::Show(endpoints) => {
-            let health = endpoints.client()?.health().await.map_err(Failure::of_newer_call)?;
+            let health = endpoints.client()?.health().await?;
             if endpoints.json { output::json(&health) } else { show(&health) }
         }
         HistoryCommand::Accept(endpoints) => {
-            let accepted = endpoints.client()?.accept_gaps().await.map_err(Failure::of_newer_call)?;
+            let accepted = endpoints.client()?.accept_gaps().await?;
             match &accepted.gaps[..] {
                 _ if endpoints.json => output::json(&accepted),
                 [] => output::line("no history is lost: nothing was accepted"),
@@ -107,7 +107,7 @@ async fn drop_history(args: &DropArgs) -> Result<(), Failure> {
     let mut request = DropHistory::new(args.before);
     (request.skus, request.all_skus, request.dry_run) = (args.sku.clone(), args.all_skus, !args.apply);
     let dropped = args.endpoints.patient_client()?.drop_history(&request).await;
-    let dropped = dropped.map_err(|error| Failure::of_newer_change(error, "Repeat the command: that drops nothing twice"))?;
+    let dropped = dropped.map_err(|error| Failure::of_change(error, "Repeat the command: that drops nothing twice"))?;
     if args.endpoints.json { output::json(&dropped) } else { output::lines(&drop_report(&dropped)) }
 }
 
@@ -169,7 +169,7 @@ pub(crate) fn gather(all: &mut Vec<HistoryGap>, more: Vec<HistoryGap>) {
 fn show(health: &ClusterHealth) -> Result<(), Failure> {
     let row = |member: &MemberHealth| {
         let lacks = match (member.ready, &member.gaps[..]) {
-            (None, _) if member.answered => "unknown: it runs an older build".to_owned(),
+            (None, _) if member.answered => "unknown: it does not say".to_owned(),
             (None, _) => "unknown: it does not answer".to_owned(),
             (_, []) => "nothing".to_owned(),
             (_, gaps) => in_words(gaps),

@@ -41,7 +41,7 @@ impl LeaderArgs {
 /// Transfers the leadership, and prints the new leader.
 pub(crate) async fn run(args: LeaderArgs) -> Result<(), Failure> {
     let LeaderCommand::Transfer(TransferArgs { node, endpoints }) = args.command;
-    let leads = endpoints.patient_client()?.transfer_leader(&TransferLeader { to: node }).await.map_err(Failure::of_newer_call)?;
+    let leads = endpoints.patient_client()?.transfer_leader(&TransferLeader { to: node }).await?;
     if let Some(wanted) = node.filter(|wanted| *wanted != leads.leader) {
         let why = "it is drained and has handed over again, or it lost the election: see `holdfast member list`";
         return Err(Failure::Failed(format!("node {} leads. Node {wanted} does not, because {why}", leads.leader)));

@@ -113,13 +113,13 @@ pub(crate) async fn run(args: LimitArgs) -> Result<(), Failure> {
         Some(patch) => client.patch_limits(&patch).await,
         None => client.limits().await,
     };
-    let limits = limits.map_err(Failure::of_newer_call)?;
+    let limits = limits?;
     if endpoints.json {
         return output::json(&limits);
     }
     output::fields(&fields(&limits))?;
     let needs_keys = limits.key.is_some() || !limits.standing.is_empty();
-    if needs_keys && client.access().await.is_ok_and(|access| access.mode != AccessMode::Keys) {
+    if needs_keys && client.access_info().await.is_ok_and(|access| access.mode != AccessMode::Keys) {
         output::line("note: callers can avoid the limits of key and standing until you run `holdfast access keys`")?;
     }
     Ok(())

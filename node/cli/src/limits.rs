@@ -52,9 +52,6 @@ pub const EXPORT_START_BYTES: u64 = 4 << 10;
 pub const MAX_WORKSHEET_ROWS: u32 = 1_048_576;
 /// Most attempts of `sku set`, which retries if somebody else changes the SKU's settings at the same moment.
 pub const PATCH_ATTEMPTS: u32 = 5;
-/// Most idempotency keys that `sku import` and `sku set` try for one change of stock below level 11. The key consists of the SKU, its old
-/// stock and a counter. If an earlier change has used that key, the counter is increased.
-pub const MAX_EQUAL_UPDATES: u32 = 1_000;
 /// Most orders of one run of `order cancel --sku`, which keeps them in memory.
 pub const MAX_CANCELLED_ORDERS: usize = 1_000_000;
 /// Requests that `order cancel --sku` has in flight.
@@ -78,8 +75,6 @@ pub const MAX_LISTED_PLACES: u32 = 100_000;
 pub const DOCTOR_CERTIFICATE_LEFT: Duration = Duration::from_hours(30 * 24);
 /// `doctor` warns if the last backup is older than this. A continuous backup writes ten log files in that time.
 pub const DOCTOR_BACKUP_AGE: Duration = Duration::from_mins(5);
-/// Below level 12, `doctor` expects only a daily backup, and warns at this age instead of [`DOCTOR_BACKUP_AGE`].
-pub const DOCTOR_BASE_AGE: Duration = Duration::from_hours(26);
 /// `doctor` warns if a voter takes longer than this to sync its log. A local SSD takes a few milliseconds.
 pub const DOCTOR_SYNC: Duration = Duration::from_millis(50);
 /// `doctor` warns if a round trip from the leader to a voter takes longer than this.

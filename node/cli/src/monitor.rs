@@ -8,7 +8,7 @@ use std::{env, fs, io};
 
 use clap::{Args, Subcommand};
 use holdfast_client::api::{BackupReport, Monitor, MonitorKind, WorkReport};
-use holdfast_inventory::{Level, MAX_BUYER_BYTES, NameError, check_visible};
+use holdfast_inventory::{MAX_BUYER_BYTES, NameError, check_visible};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
@@ -26,7 +26,7 @@ pub const HOST_VARIABLE: &str = "HOLDFAST_MONITOR_HOST";
 
 /// Show whether backups and webhook senders keep up.
 ///
-/// Each of them reports to the cluster, from level 13 on. One that stops or falls behind becomes overdue, which raises an alert and fails
+/// Each of them reports to the cluster. One that stops or falls behind becomes overdue, which raises an alert and fails
 /// `holdfast doctor`.
 #[derive(Debug, Args)]
 pub(crate) struct MonitorArgs {
@@ -80,24 +80,20 @@ impl MonitorArgs {
 pub(crate) async fn run(args: MonitorArgs) -> Result<(), Failure> {
     match &args.command {
         MonitorCommand::List(endpoints) => list(endpoints).await,
-        MonitorCommand::Remove { name, endpoints } => {
-            match endpoints.client()?.remove_monitors(name).await.map_err(Failure::of_newer_call)? {
-                removed if !removed.changed => Err(Failure::Failed(format!("there is no monitor {name}: see `holdfast monitor list`"))),
-                removed if endpoints.json => output::json(&removed),
-                _ => output::line(&format!("removed {name}. If it still runs, its next report adds it again")),
-            }
-        }
+        MonitorCommand::Remove { name, endpoints } => match endpoints.client()?.remove_monitors(name).await? {
+            removed if !removed.changed => Err(Failure::Failed(format!("there is no monitor {name}: see `holdfast monitor list`"))),
+            removed if endpoints.json => output::json(&removed),
+            _ => output::line(&format!("removed {name}. If it still runs, its next report adds it again")),
+        },
         MonitorCommand::Offsite(args) => offsite(args).await,
     }
 }
 
 async fn list(endpoints: &Endpoints) -> Result<(), Failure> {
     let client = endpoints.health_client()?;
-    let monitors = client.health().await.map_err(Failure::of_newer_call)?.monitors;
+    let monitors = client.health().await?.monitors;
     if endpoints.json {
         return output::json(&monitors);
-    } else if monitors.is_empty() && client.cluster().await?.level < Level::MONITORS.0 {
-        return output::line("the cluster keeps no monitors until `holdfast level raise`");
     }
     let row = |monitor: &Monitor| {
         let state = match monitor.due_at {
@@ -144,7 +140,7 @@ fn age_of(backup: &Path) -> Result<Duration, Failure> {
 
 /// Sends `report` to the cluster. A failure is only a warning, because copying the backup matters more than reporting it.
 async fn send(endpoints: &Endpoints, report: &BackupReport) {
-    let sent = async { endpoints.impatient_client()?.report_backup(report).await.map_err(Failure::of_newer_call) };
+    let sent = async { endpoints.impatient_client()?.report_backup(report).await.map_err(Failure::from) };
     if let Err(failure) = sent.await {
         output::warning(&format!("warning: the cluster has not recorded the copy: {}", failure.detail()));
     }

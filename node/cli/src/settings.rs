@@ -80,7 +80,7 @@ pub(crate) async fn run(args: SettingsArgs) -> Result<(), Failure> {
         SettingsCommand::Show(endpoints) => endpoints.client()?.settings().await,
         SettingsCommand::Set(set) => set.endpoints.patient_client()?.patch_settings(&patch(&set.changes)?).await,
     };
-    let settings = settings.map_err(Failure::of_newer_call)?;
+    let settings = settings?;
     if args.json() { output::json(&settings) } else { show(&settings) }?;
     for warning in settings.capacities.iter().filter_map(CapacityUse::sentence) {
         output::warning(&format!("warning: {warning}"));
@@ -135,7 +135,6 @@ fn show(settings: &ClusterSettings) -> Result<(), Failure> {
     let row = |name: &str, value: u64, note: String| {
         [short(name).to_owned(), if name == short(name) { value.to_string() } else { time(value) }, note]
     };
-    // An older node does not report these settings.
     let newer =
         [settings.max_plans_bytes.map(bytes), settings.max_maps_bytes.map(bytes), settings.max_erased_orders.map(|most| most.to_string())];
     let newer = NAMES[changeable.len()..].iter().zip(newer).filter_map(|(name, value)| Some([(*name).to_owned(), value?, String::new()]));

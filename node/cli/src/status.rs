@@ -48,7 +48,7 @@ struct Status {
     /// The access policy; absent if authentication is off.
     #[serde(skip_serializing_if = "Option::is_none")]
     access: Option<AccessInfo>,
-    /// What the members say about themselves; absent if the node runs an older build.
+    /// What the members say about themselves; absent if it could not be read.
     #[serde(skip_serializing_if = "Option::is_none")]
     health: Option<ClusterHealth>,
     peer_traffic: PeerTraffic,

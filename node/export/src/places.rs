@@ -30,7 +30,8 @@ pub fn row(shown: &LinePlace) -> Vec<Cell<'_>> {
     let [id, buyer, sku] = [&place.id, &place.buyer, &place.sku].map(Cell::text);
     let [order, goods, tag] = [&shown.order_id, &shown.goods, &shown.tag].map(|text| Cell::optional(text.as_ref()));
     let choices = (!shown.choices.is_empty()).then(|| shown.choices.join(", "));
-    let seats = (!shown.seats.is_empty()).then(|| name_list(&shown.seats));
+    let seats: Vec<String> = place.order.iter().flat_map(|order| &order.lines).flat_map(|line| line.seats.clone()).collect();
+    let seats = (!seats.is_empty()).then(|| name_list(&seats));
     let words =
         [Some(place.status.to_string()), shown.fate.map(|fate| fate.to_string()), shown.by.map(|by| by.to_string()), choices, seats];
     let [status, fate, by, choices, seats] = words.map(Cell::optional);

@@ -14,9 +14,7 @@ use std::future::ready;
 use std::sync::Arc;
 
 use axum::response::Response;
-use holdfast_api::{
-    Availability, AvailabilityInfo, Consistency, JourneyQuery, PresaleAvailability, ProblemKind, ProblemType, SaleState, Time,
-};
+use holdfast_api::{AvailabilityInfo, Consistency, JourneyQuery, PresaleAvailability, ProblemKind, ProblemType, SaleState, Time};
 use holdfast_inventory::{Inventory, Journey, Presale, Sku, SkuId, Stamp, StoppedGoods};
 
 use crate::app::App;
@@ -183,7 +181,7 @@ fn offered(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stam
     let offer = seats.as_ref().and_then(|(journey, _)| inventory.journey_offer(sku.id, *journey));
     let offer = offer.or_else(|| inventory.offer(sku.id)).unwrap_or_else(|| sku.view(None));
     let available = offer.available();
-    let mut shown = AvailabilityInfo::from(Availability {
+    let mut shown = AvailabilityInfo {
         sku: sku.name.as_str().to_owned(),
         available,
         held: offer.held,
@@ -197,14 +195,24 @@ fn offered(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now: Stam
         per_buyer_limit: offer.per_buyer_limit,
         hold_ttl_ms: (!offer.is_sale).then_some(offer.hold_ttl.0),
         waiting: None,
-    });
-    (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&offer, inventory));
-    (shown.closes_at, shown.stopped) = (offer.closes_at.map(|stamp| Time(stamp.0)), offer.stopped);
-    shown.halt = halt::to_api(inventory, sku.id);
+        kind: kind(sku),
+        sale: sale_above(sku, inventory),
+        top_sale: None,
+        unlimited: is_unlimited(&offer, inventory),
+        closes_at: offer.closes_at.map(|stamp| Time(stamp.0)),
+        stopped: offer.stopped,
+        halt: halt::to_api(inventory, sku.id),
+        call_off_index: None,
+        presales: Vec::new(),
+        seating: None,
+        picture: inventory.picture(sku.id).map(|id| id.to_string()),
+        from: None,
+        to: None,
+        skus: Vec::new(),
+    };
     if sku.is_sale() {
         show_stops(&mut shown, inventory.stopped_goods(sku));
     }
-    shown.picture = inventory.picture(sku.id).map(|id| id.to_string());
     if let Some((journey, seats)) = seats {
         (shown.seating, shown.unlimited) = (Some(seating::to_api(&seats, inventory)), false);
         (shown.from, shown.to) = seats.ends(journey).map(|(from, to)| (from.to_owned(), to.to_owned())).unzip();

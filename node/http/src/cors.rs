@@ -29,7 +29,8 @@ use crate::spec::response_headers;
 
 const METHODS: HeaderValue = HeaderValue::from_static("GET, HEAD, POST, PATCH, DELETE");
 
-/// The headers that a page may send. A test compares them with the endpoint definitions.
+/// The headers that a page may send. A test compares them with the endpoint definitions. The TypeScript SDK of 0.8.0 sends
+/// `Holdfast-Metadata`, which has no effect, and a browser would refuse its request if this list lacked it.
 const REQUEST_HEADERS: HeaderValue = HeaderValue::from_static(
     "Authorization, Content-Type, Cache-Control, Idempotency-Key, Apply-Before, Last-Event-ID, Holdfast-Solution, Holdfast-Metadata, \
      Signature, Signature-Input, Content-Digest, X-Request-Id, Traceparent, Tracestate",

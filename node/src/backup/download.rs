@@ -13,24 +13,8 @@ const NEEDS_MAJORITY: &str = "A backup needs a majority of the nodes. If that is
 
 const CHECK_ADDRESSES: &str = "Check that the nodes run, and that --admin or HOLDFAST_ADMIN has their admin addresses";
 
-/// How the cluster learns of a backup.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Recorded {
-    ByReceipt,
-    /// By a node before 0.5.0.
-    WhenSent,
-}
-
-pub(super) async fn download(client: &Client, query: BackupQuery, draft: &Draft) -> Result<Recorded, Failure> {
-    let (begun, recorded) = match client.backup_base(query).await {
-        Err(error) if is_unknown_call(&error) => (client.backup(query).await, Recorded::WhenSent),
-        begun => (begun, Recorded::ByReceipt),
-    };
-    draft.fill(begun.map_err(explained)?).await.map(|()| recorded)
-}
-
-pub(super) fn is_unknown_call(error: &ClientError) -> bool {
-    matches!(error, ClientError::Refused(problem) if problem.kind() == Some(ProblemType::NotFound))
+pub(super) async fn download(client: &Client, query: BackupQuery, draft: &Draft) -> Result<(), Failure> {
+    draft.fill(client.backup_base(query).await.map_err(explained)?).await
 }
 
 fn explained(error: ClientError) -> Failure {
@@ -45,22 +29,18 @@ fn explained(error: ClientError) -> Failure {
             };
             Failure::Failed(format!("no node gave a backup: {reason}{advice}"))
         }
-        _ => Failure::of_newer_call(error),
+        _ => error.into(),
     }
 }
 
-impl Recorded {
-    /// Call it when the file has its name. A failure does not spoil the backup.
-    pub(super) async fn record(self, client: &Client, manifest: &Manifest) {
-        let mut receipt = BackupReceipt::new(manifest.cluster.to_string(), manifest.index.0);
-        receipt.gaps = manifest.gaps.iter().map(|gap| HistoryGap::new(gap.from.0.0, gap.through.0, None)).collect();
-        if self == Self::ByReceipt
-            && let Err(error) = client.record_backup(&receipt).await
-        {
-            output::warning(&format!(
-                "warning: the backup is written, but the cluster may not have recorded it: {}",
-                Failure::from(error).detail()
-            ));
-        }
+/// Lets the cluster record a backup. Call it when the file has its name. A failure does not spoil the backup.
+pub(super) async fn record(client: &Client, manifest: &Manifest) {
+    let mut receipt = BackupReceipt::new(manifest.cluster.to_string(), manifest.index.0);
+    receipt.gaps = manifest.gaps.iter().map(|gap| HistoryGap::new(gap.from.0.0, gap.through.0, None)).collect();
+    if let Err(error) = client.record_backup(&receipt).await {
+        output::warning(&format!(
+            "warning: the backup is written, but the cluster may not have recorded it: {}",
+            Failure::from(error).detail()
+        ));
     }
 }

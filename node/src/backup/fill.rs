@@ -34,7 +34,7 @@ pub(crate) async fn run(args: FillArgs) -> Result<(), Failure> {
     let id = client.cluster().await?.cluster_id;
     let cluster = id.parse::<ClusterId>().map_err(|_| Failure::Failed(format!("the node names no cluster: {id}")))?;
     let request = |block: &PageBlock| FillHistory::new(id.clone(), &codec::encode(block));
-    let before = client.fill_history(&request(&PageBlock::before(LogIndex(0)))).await.map_err(Failure::of_newer_call)?.lacks;
+    let before = client.fill_history(&request(&PageBlock::before(LogIndex(0)))).await?.lacks;
     let clusters = [vec![cluster], predecessors(&client, &before).await].concat();
     let (progress, mut lacks) = (Progress::of_time("searching the backup"), Ok(before.clone()));
     let mut send = |block: &PageBlock| {

@@ -64,7 +64,7 @@ impl Keys {
             ("valid keys", &self.revived, "revoke again those that you revoked or replaced after the backup"),
             ("ended keys", &self.ended, "the configuration names another access secret, so create them anew"),
         ] {
-            let keys: Vec<String> = keys.iter().map(|key| format!("{}.{} ({})", key.name, key.number, key.known_role())).collect();
+            let keys: Vec<String> = keys.iter().map(|key| format!("{}.{} ({})", key.name, key.number, key.role)).collect();
             fields.extend((!keys.is_empty()).then(|| (name, format!("{}: {advice}", keys.join(", ")))));
         }
         fields

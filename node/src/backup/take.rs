@@ -12,7 +12,7 @@ use holdfast_node_cli::output;
 use holdfast_node_process::stop;
 use holdfast_raft::backup::Manifest;
 
-use super::download::download;
+use super::download::{download, record};
 use super::draft::Draft;
 use super::follow::{self, Options};
 use super::salvage;
@@ -25,8 +25,7 @@ pub(crate) struct BackupArgs {
     /// The file to write. It must not exist. Only its owner can read it.
     #[arg(long, value_name = "FILE", required_unless_present = "follow", conflicts_with_all = ["every", "base_every", "keep", "name"])]
     out: Option<PathBuf>,
-    /// Run until stopped, and keep whole backups and all changes since in this folder. Below level 12 it takes only a whole backup
-    /// every hour.
+    /// Run until stopped, and keep whole backups and all changes since in this folder.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["out", "data", "may_lack_orders", "json"])]
     follow: Option<PathBuf>,
     #[command(flatten)]
@@ -87,9 +86,9 @@ async fn write(args: &BackupArgs, out: &Path) -> Result<Manifest, Failure> {
                 config.admin.rotate_left(1);
             }
             Err(failure) => return Err(failure),
-            Ok(recorded) => {
+            Ok(()) => {
                 let manifest = finish(draft, out)?;
-                recorded.record(&client, &manifest).await;
+                record(&client, &manifest).await;
                 return Ok(manifest);
             }
         }

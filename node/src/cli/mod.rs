@@ -20,7 +20,7 @@ use holdfast_node_process::exit::Exit;
 use holdfast_node_process::{leave, log, terminal};
 use holdfast_storage::Disk;
 
-use crate::{backup, config_check, deploy, dev, init, kubernetes, readmit, scrub, serve, setup, verify};
+use crate::{backup, config_check, deploy, dev, init, kubernetes, readmit, serve, setup, verify};
 pub use reference::reference;
 
 /// Inventory for flash sales: a Raft cluster that never oversells and never loses an acknowledged order.
@@ -46,7 +46,6 @@ enum Command {
     Backup(backup::take::BackupArgs),
     Restore(backup::restore::RestoreArgs),
     Verify(verify::VerifyArgs),
-    Scrub(scrub::ScrubArgs),
     Readmit(readmit::ReadmitArgs),
     Completions(shell_help::CompletionsArgs),
     Man(shell_help::ManArgs),
@@ -142,7 +141,6 @@ impl Command {
             Self::Backup(args) => args.json(),
             Self::Restore(args) => args.json(),
             Self::Verify(args) => args.json(),
-            Self::Scrub(args) => args.json(),
         }
     }
 
@@ -173,7 +171,6 @@ impl Command {
             },
             Self::Backup(args) => Box::pin(backup::take::run(args)).await,
             Self::Restore(args) => backup::restore::run(&args),
-            Self::Scrub(args) => scrub::run(&args, disk),
             Self::Readmit(args) => readmit::run(&args),
             Self::Completions(args) => shell_help::completions(&args),
             Self::Man(args) => shell_help::man(&args),

@@ -1,6 +1,6 @@
 //! The demo SKU of a `dev` cluster.
 
-use holdfast_client::api::{CreateSku, Credential, Sku};
+use holdfast_client::api::{Credential, NewSku, SkuInfo};
 use holdfast_client::{Client, ClientConfig};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_server::config::Member;
@@ -11,13 +11,14 @@ use crate::limits::DEV_STOCK;
 const DEMO: &str = "demo";
 
 /// Creates the demo SKU, unless the data directory already has it. A cluster that an earlier run left in mode `keys` asks for the key.
-pub(super) async fn put_on_sale(members: &[Member], key: Option<Credential>) -> Result<Sku, Failure> {
+pub(super) async fn put_on_sale(members: &[Member], key: Option<Credential>) -> Result<SkuInfo, Failure> {
     let admin = members.iter().map(|member| format!("http://{}", member.admin));
     let client = Client::new(ClientConfig::default().and_admin(admin).and_credential(key))?;
-    let sku = CreateSku { sku: DEMO.to_owned(), stock: DEV_STOCK, title: Some("The demo SKU".to_owned()), ..CreateSku::default() };
-    match client.create_sku(&sku).await {
+    let mut sku = NewSku::goods(DEMO);
+    (sku.stock, sku.title) = (Some(DEV_STOCK), Some("The demo SKU".to_owned()));
+    match client.add_sku(&sku).await {
         Ok(created) => Ok(created),
         // The SKU may exist from an earlier run, or the answer to the creation was lost. If it does not exist, report the first error.
-        Err(error) => client.sku(DEMO).await.map_err(|_| error.into()),
+        Err(error) => client.sku_info(DEMO).await.map_err(|_| error.into()),
     }
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use holdfast_api::{AccessRole, ClusterHealth, Monitor, MonitorKind, NewKey, Standing, Time};
-use holdfast_inventory::{Level, NodeId};
+use holdfast_inventory::NodeId;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output::{self, word};
 use tokio::time::{Instant, sleep};
@@ -82,7 +82,7 @@ pub(super) async fn start(Contact { client, status, .. }: &Contact, node: &Node<
         let health = client.health().await?;
         let is_recorded = health.members.iter().filter_map(|member| member.facts.as_ref()).any(|facts| facts.last_backup_at.is_some());
         let has_reported = logs(&health).any(|monitor| monitor.name == format!("{name}:{FOLDER}") && monitor.done_at >= since);
-        Ok((is_recorded && (has_reported || status.level < Level::MONITORS.0)).then_some(()))
+        Ok((is_recorded && has_reported).then_some(()))
     };
     until(has_backup, "the cluster sells, but has no backup yet: read `journalctl -u holdfast-backup`").await?;
     node.machine.say(&format!("holdfast-backup keeps a backup in {FOLDER}"))?;

@@ -148,22 +148,6 @@ fn replay_stores(log: &LogStore, orders: &OrderLog, stored: Option<Inventory>) -
     Ok(Replay { inventory, first, entries, snapshot, passed_snapshot, history })
 }
 
-/// Replays the newest good snapshot and the entries after it that the log marks as committed, as a start does. Returns the state and its
-/// history.
-pub(crate) fn replay_committed(data: &DataDir, stores: Stores) -> Result<(Inventory, OrderLog), ReplayError> {
-    let end = committed_in(&stores.log)?.map_or(0, |committed| committed + 1);
-    let snapshot = stores.snapshot();
-    let Stores { log, orders, snapshots, loaded } = stores;
-    refuse_lost_log(&log, snapshot.max(orders.appended_index()))?;
-    refuse_gap(&log, &snapshots, data)?;
-    let state = loaded.map(|loaded| loaded.value);
-    history::jump(&orders, state.as_ref())?;
-    let begin = snapshot.unwrap_or_default().0;
-    let mut replaying = Replaying { inventory: state.unwrap_or_default(), first: LogIndex(begin + 1), entries: 0, passed_snapshot: false };
-    replaying.follow(&log, &orders, begin..end, None)?;
-    Ok((replaying.inventory, orders))
-}
-
 /// The exclusive end of the entries that were certainly applied, as a zero-based index of the Raft log.
 fn applied_end(log: &LogStore, orders: &OrderLog) -> io::Result<u64> {
     let committed = committed_in(log)?.map_or(0, |committed| committed + 1);

@@ -1,11 +1,11 @@
-//! After an erasure no node gives the texts out, the running nodes clean log and snapshots, and a scrub cleans the rest.
+//! After an erasure no node gives the texts out, and the running nodes clean their files.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 use holdfast_inventory::*;
 use holdfast_raft::backup::BackupChunks;
-use holdfast_raft::{RaftNode, ScrubError, SnapshotPolicy, scrub};
+use holdfast_raft::{RaftNode, SnapshotPolicy};
 use holdfast_storage::ClusterId;
 
 use crate::harness::{Cluster, DEADLINE, eventually, opened};
@@ -126,7 +126,7 @@ fn an_erasure_that_only_the_snapshot_has_is_masked_after_a_start() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_log_that_was_set_aside_outlasts_scrubs_while_history_is_missing_and_is_not_clean() {
+async fn an_order_log_that_was_set_aside_is_not_clean() {
     let mut cluster = started(1, SnapshotPolicy { every_entries: 5, lag_entries: 10, ..SnapshotPolicy::default() }).await;
     buy_and_erase(&cluster).await;
     let erased = cluster.node(1).status().applied;
@@ -138,30 +138,17 @@ async fn an_order_log_that_was_set_aside_outlasts_scrubs_while_history_is_missin
     let (orders, aside) = (data.path().join("orders"), data.path().join("orders.damaged-1"));
     std::fs::rename(&orders, &aside).unwrap();
     std::fs::create_dir(orders).unwrap();
-    for _ in 0..2 {
-        let refused = scrub(&data, &mut |_| ());
-        assert!(matches!(refused, Err(ScrubError::Damage(_))) && aside.exists(), "{refused:?}");
-    }
     drop(data);
     cluster.try_start(NodeId(1), false).await.unwrap();
     tick(&cluster, 1).await;
     let due = || cluster.node(1).cleanliness().orders.due_since;
     assert!(cluster.node(1).orders().scrubbed_index() >= erased && due().is_some(), "the damaged log has the texts");
-    // Remove everything that was set aside. That includes a note, added by the first scrub, on the history that the new log lacks.
+    // Remove everything that was set aside. That includes a note, added by the start, on the history that the new log lacks.
     let dir = cluster.dirs[&NodeId(1)].path();
     for name in holdfast_storage::set_aside_in(dir) {
         std::fs::remove_dir_all(dir.join(name)).unwrap();
     }
     eventually("a clean directory", || due().is_none().then_some(())).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_an_erasure_a_scrub_changes_nothing() {
-    let mut cluster = started(1, SnapshotPolicy::default()).await;
-    cluster.stop(NodeId(1)).await;
-    let data = opened(cluster.dirs[&NodeId(1)].path()).await;
-    assert_eq!(scrub(&data, &mut |step| panic!("{step:?}")).unwrap().last_erasure, None);
-    assert!(data.orders().unwrap().scrubbed_index() == LogIndex(0) && !data.path().join("cleaning").exists());
 }
 
 #[cfg(feature = "planted-bugs")]

@@ -7,7 +7,7 @@ use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use holdfast_inventory::{Incarnation, Level, LogIndex, NodeId, codec};
+use holdfast_inventory::{Incarnation, Level, NodeId, codec};
 
 use super::identity::{IdentityV1, IdentityV2};
 use crate::disk::chance;
@@ -17,7 +17,7 @@ use crate::disk::lock::DirLock;
 use crate::limits::{LOG_FIRST_SEGMENT_BYTES, LOG_SEGMENT_BYTES};
 use crate::log::segment::SegmentBytes;
 use crate::orders::format::form::{Form, Owner};
-use crate::orders::handle::scrub::{self, ScrubStep, ScrubbedOrders};
+use crate::orders::start::interrupted_scrub;
 use crate::planted::{self, Planted};
 use crate::{Disk, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, OwnStarts, Peers, Roster, SnapshotReader, Snapshots, Syncer};
 
@@ -68,7 +68,7 @@ impl DataDir {
         let dir = Self { path: path.to_owned(), lock, disk: Disk::default(), form: Form::default(), is_copy: false };
         dir.refuse_parts_without_identity()?;
         dir.refuse_member_without_log()?;
-        scrub::finish(path).map_err(OpenError::io(path))?;
+        interrupted_scrub::finish(path).map_err(OpenError::io(path))?;
         Ok(dir)
     }
 
@@ -185,14 +185,6 @@ impl DataDir {
     pub fn orders(&self) -> Result<OrderLog, OpenError> {
         self.allow_form_of(self.read_identity()?.as_ref());
         OrderLog::open(&self.path.join("orders"), &self.disk, self.form.clone(), Arc::clone(&self.lock))
-    }
-
-    /// Removes the texts of all [erased](OrderLog::erase) orders from the order log, and removes the files that were set aside as damaged.
-    /// The log's erased set must be the one as of the entry `index`, and `orders` must be the log's last handle. Fails with `StorageFull`
-    /// if there is no room for a copy of the log. Neither an error nor a power cut loses history.
-    pub fn scrub_orders(&self, orders: OrderLog, index: LogIndex, progress: &mut dyn FnMut(ScrubStep)) -> io::Result<ScrubbedOrders> {
-        // If the copy cannot be removed now, the next opening does it.
-        scrub::scrub(&self.path, &self.disk.syncer, orders, index, progress).inspect_err(|_| drop(scrub::finish(&self.path)))
     }
 
     /// Opens the snapshots and verifies the whole of the newest one. Damaged ones are set aside.

@@ -12,6 +12,16 @@ pub fn open(root: &std::path::Path) -> OrderLog {
     data.orders().unwrap()
 }
 
+/// Removes the texts of the `erased` orders from the files of the log, which must have the entry `index`.
+pub fn scrub(log: &OrderLog, erased: &holdfast_inventory::ErasedOrders, index: LogIndex) {
+    let deadline = std::time::Instant::now() + std::time::Duration::from_mins(1);
+    log.request_scrub(erased, index);
+    while log.scrubbed_index() < index {
+        assert!(std::time::Instant::now() < deadline, "the scrub does not end");
+        std::thread::sleep(std::time::Duration::from_millis(10));
+    }
+}
+
 pub fn append(log: &OrderLog, index: u64, events: &[Event]) {
     log.append(LogIndex(index), stamp(index), events).unwrap();
 }

@@ -1,17 +1,14 @@
 //! Tests of erased orders. No read returns their texts. A scrub removes the texts from the order log's files, and the steps of `Renewal`
 //! remove them from the Raft log's files.
 
-use std::fs::File;
-use std::io;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use holdfast_inventory::{BuyerHash, ErasedOrders, Event, EventKind, LogIndex, OrderOption, OrderRef, Status, reference_hash};
-use holdfast_storage::{BuyerChain, DataDir, DataSync, Disk, LogRecord, OpenMode, OrderChange, OrderLog, Query, Renewal, Syncer};
+use holdfast_inventory::{BuyerHash, ErasedOrders, Event, EventKind, Level, LogIndex, OrderOption, OrderRef, Status, reference_hash};
+use holdfast_storage::{BuyerChain, DataDir, DataSync, LogRecord, OpenMode, OrderChange, OrderLog, Query, Renewal};
 
-use crate::common::history::{accepted, append, at, changed, forgotten, noted, open, order};
+use crate::common::history::{accepted, append, at, changed, forgotten, noted, open, order, scrub};
 use crate::common::{append_and_wait, record, started, wait};
 
 /// Part of every text of the buyer who is erased.
@@ -114,20 +111,17 @@ fn the_orders_of_a_buyer_are_all_found_or_the_gap_is_named() {
 }
 
 #[test]
-fn a_scrub_removes_texts_and_hashes_and_changes_no_read() {
+fn a_scrub_removes_texts_and_hashes_from_history_of_the_first_level_and_changes_no_read() {
     let root = tempfile::tempdir().unwrap();
     let data = started(root.path());
     let log = erased_history(&data);
     append(&log, 9, &[changed(0, at(1, 0), Status::Cancelled)]);
     log.sync_through(LogIndex(9)).unwrap();
     assert_eq!(traces(root.path()), [true; 3]);
-    std::fs::create_dir(root.path().join("orders.damaged-1")).unwrap();
-    for name in ["orders.damaged-1/db", "snapshots/3-1.damaged"] {
-        std::fs::write(root.path().join(name), ANN).unwrap();
-    }
     let before = (reads(&log), log.missing(), log.appended_index());
-    let scrubbed = data.scrub_orders(log, LogIndex(9), &mut |_| ()).unwrap();
-    assert_eq!((scrubbed.pages, scrubbed.removed.len()), (5, 2));
+    drop(log);
+    data.raise_level(Level::NEWEST).unwrap();
+    scrub(&data.orders().unwrap(), &erased(), LogIndex(9));
     assert_eq!(traces(root.path()), [false; 3]);
     let log = data.orders().unwrap();
     assert_eq!((reads(&log), log.missing(), log.appended_index()), before);
@@ -180,34 +174,6 @@ fn an_order_log_that_was_made_in_the_middle_of_an_exchange_does_not_replace_both
     both.iter().try_for_each(std::fs::create_dir).unwrap();
     let error = DataDir::open(root.path(), OpenMode::Existing).unwrap_err().to_string();
     assert!(error.contains("a scrub was interrupted") && both.iter().all(|path| path.exists()), "{error}");
-}
-
-/// Simulates a power cut while a scrub syncs its copy of the order log. Syncs of the original file, which has this inode, succeed. A sync
-/// of any other file empties that file and fails.
-struct CutAtCopy(u64);
-
-impl Syncer for CutAtCopy {
-    fn sync(&self, file: &File) -> io::Result<()> {
-        if file.metadata()?.ino() == self.0 {
-            return Ok(());
-        }
-        file.set_len(0)?;
-        Err(io::Error::other("the power is gone"))
-    }
-}
-
-#[test]
-fn a_power_cut_at_the_sync_of_the_copy_loses_no_page() {
-    let root = tempfile::tempdir().unwrap();
-    let data = started(root.path());
-    let log = erased_history(&data);
-    let syncer = Arc::new(CutAtCopy(root.path().join("orders/db").metadata().unwrap().ino()));
-    let before = reads(&log);
-    data.clone().on_disk(Disk { syncer, ..Disk::default() }).scrub_orders(log, LAST, &mut |_| ()).unwrap_err();
-    let log = data.orders().unwrap();
-    log.erase(&erased());
-    assert!(log.appended_index() == Some(LAST) && reads(&log) == before, "pages are lost");
-    assert_eq!(log.scrubbed_index(), LogIndex(0));
 }
 
 /// After the steps of `Renewal`, no file of the Raft log may contain a purged record. The test leaves old records in all three places where
@@ -268,10 +234,8 @@ fn every_planted_bug_of_erasing_is_caught() {
     use holdfast_inventory::planted::{self as of_state, Catch, not_caught};
     use holdfast_storage::planted::{Planted, plant};
 
-    let promises: [Catch<Planted>; 2] = [
-        (Planted::KeepSpareSegment, a_renewed_log_has_no_byte_of_its_purged_records, "purged records are in"),
-        (Planted::ExchangeBeforeSync, a_power_cut_at_the_sync_of_the_copy_loses_no_page, "pages are lost"),
-    ];
+    let promises: [Catch<Planted>; 1] =
+        [(Planted::KeepSpareSegment, a_renewed_log_has_no_byte_of_its_purged_records, "purged records are in")];
     assert_eq!(not_caught(plant, &promises), []);
     let masks: [Catch<_>; 1] = [(of_state::Planted::MaskOnlyAccepted, no_read_has_a_text_of_an_erased_order, "a read has an erased text")];
     assert_eq!(not_caught(of_state::plant, &masks), []);

@@ -69,7 +69,9 @@ fn seats_stay_through_a_restart_an_erasure_and_a_scrub() {
     assert_eq!(log.order(ANN).unwrap().unwrap().options.payment(), Some("pay-1"));
     log.erase(&[ANN].into_iter().collect());
     assert_has_the_seats(&log);
-    data.scrub_orders(log, LogIndex(5), &mut |_| ()).unwrap();
+    drop(log);
+    data.raise_level(holdfast_inventory::Level::NEWEST).unwrap();
+    crate::common::history::scrub(&data.orders().unwrap(), &[ANN].into_iter().collect(), LogIndex(5));
     let log = data.orders().unwrap();
     assert_has_the_seats(&log);
     let options = log.order(ANN).unwrap().unwrap().options;

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use holdfast_client::api::Change;
+use holdfast_client::api::FeedChange;
 use holdfast_harness::cluster::Cluster;
 use holdfast_harness::http::{self, Answer, Call};
 use holdfast_harness::limits::{AGREED_WITHIN, ORDER_WITHIN};
@@ -164,8 +164,8 @@ async fn check(cluster: &Cluster, due: &BTreeMap<String, u64>, confirmed: u64) -
         let mut returned: BTreeMap<String, u64> = BTreeMap::new();
         let reading = feed::read_until(admin, &end, |event| {
             let (order, lines) = match &event.change {
-                Change::OrderCancelled { order } => (order, &order.lines),
-                Change::OrderReduced { order, returned } => (order, returned),
+                FeedChange::OrderCancelled { order, .. } => (order, &order.lines),
+                FeedChange::OrderReduced { order, returned, .. } => (order, returned),
                 _ => return,
             };
             *returned.entry(order.id.clone()).or_default() += lines.iter().map(|line| u64::from(line.quantity)).sum::<u64>();

@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use anyhow::{Context, Result, bail, ensure};
-use holdfast_client::api::{ActList, Event, OrderStatus, Time, paths};
+use holdfast_client::api::{ActPage, ChangeEvent, OrderStatus, Time, paths};
 use holdfast_client::oracle::{Asked, Change, Deed, Entry, Heard, History, Ledger, LedgerOrder, Name, Sales};
 use holdfast_workload::closing::{Feed, THE_END};
 use holdfast_workload::past::{HEIR_STOCK, OLD, OLD_STOCK, POSTER, SEASON};
@@ -110,14 +110,19 @@ async fn restore(
     let entries = same_until(old, &new, index)?;
     // A later erasure has taken names from the old feed, and with them the ids of their places.
     let erased = recorder.erased();
-    let nameless = |event: &Event| {
+    let nameless = |event: &ChangeEvent| {
         let mut event = json!(event);
         if event["sku"] == POSTER {
             event["place"].take();
         }
+        // An erasure or a retirement also changes these fields of earlier events.
+        event["retired"].take();
+        for field in ["erased", "payment", "refund", "retired", "replaced_by"] {
+            event["order"][field].take();
+        }
         erased.iter().fold(event.to_string(), |text, name| text.replace(name, ""))
     };
-    let until = |events: &[Event]| events.iter().filter(|event| event.index <= index).map(nameless).collect::<Vec<_>>();
+    let until = |events: &[ChangeEvent]| events.iter().filter(|event| event.index <= index).map(nameless).collect::<Vec<_>>();
     ensure!(until(old_events) == until(&new_events), "the events of lines and payments differ");
     if let Some((id, _)) = promised.iter().find(|(id, _)| new.number(*id).is_none()) {
         bail!("the acknowledged order {} is lost", recorder.book().history.names.text(*id));
@@ -211,7 +216,7 @@ fn sold_at(ledger: &Ledger, sales: &Sales, sku: Name, mut stock: u64, index: u64
 async fn postponed_after(node: &mut Connection, sku: &str, index: u64) -> Result<Option<Time>> {
     let (wanted, mut before) = (format!("sku postpone {sku}:"), Some(String::new()));
     while let Some(query) = before {
-        let page: ActList = serde_json::from_value(http::read(node, &format!("{}?limit=1000{query}", paths::ACCESS_LOG)).await?)?;
+        let page: ActPage = serde_json::from_value(http::read(node, &format!("{}?limit=1000{query}", paths::ACCESS_LOG)).await?)?;
         let done = page.acts.iter().filter(|act| act.index > index && act.refused.is_none() && act.act.starts_with(&wanted));
         if let Some(at) = done.map(|act| act.at).min() {
             return Ok(Some(at));

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use crate::limits::{CUT_OFF_AT_REVOKE, QUIET_WITHIN};
 use crate::plan::{Fault, Planned, Target};
-use crate::{call, scrubs, trace};
+use crate::{call, trace};
 
 #[derive(Debug)]
 pub(crate) struct Directory(Mutex<Known>);
@@ -102,7 +102,8 @@ impl Driver for Directory {
             }
             // It may learn of the erasures by a snapshot.
             Cue::Erasing if actor.one_in(3) => self.strike(Duration::ZERO, ms(20..1_200), Fault::Kill, any),
-            Cue::Erased if actor.one_in(2) => self.strike(ms(50..500), ms(20..1_200), Fault::Scrub(scrubs::cut(actor)), any),
+            // It may be scrubbing its files.
+            Cue::Erased if actor.one_in(2) => self.strike(ms(50..500), ms(20..1_200), *actor.any(&[Fault::Kill, Fault::PowerCut]), any),
             _ => {}
         }
     }

@@ -13,7 +13,7 @@
 //! | `plan` | what a seed decides: cluster, load and faults |
 //! | `climate`, `failover` | with some seeds lasting slowness, half-broken links or wrong clocks; what the cluster must do without a healing |
 //! | `scenario` | with some seeds copies of disks, another cluster, starved nodes or two faults at once, and their rules |
-//! | `world` | one run: steps, faults, scrubs, checks after each step |
+//! | `world` | one run: steps, faults, checks after each step |
 //! | `cluster` | the nodes and their twins, their disks and wall clocks |
 //! | `process` | a node that can be starved or paused |
 //! | `network`, `call` | connections, cuts; calls of buyers |

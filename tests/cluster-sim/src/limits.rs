@@ -115,9 +115,6 @@ pub(crate) const CLEAN_EVERY_MS: u64 = 1_000;
 /// Longest time until all nodes have cleaned their logs and are scrubbed.
 pub(crate) const CLEAN_WITHIN: Duration = Duration::from_secs(40);
 
-/// A scrub has about so many syncs.
-pub(crate) const SCRUB_SYNCS: u32 = 16;
-
 /// Shortest load during which the secret is rotated.
 pub(crate) const ROTATION_LOAD: Duration = Duration::from_secs(4);
 

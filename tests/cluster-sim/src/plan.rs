@@ -140,8 +140,6 @@ pub(crate) enum Fault {
     WallClock(i64),
     /// Delays messages by up to this many milliseconds.
     Delay(u64),
-    /// Kills the process, scrubs its disk and starts it again. The power may fail after so many syncs of the scrub.
-    Scrub(Option<u32>),
 }
 
 impl Fault {

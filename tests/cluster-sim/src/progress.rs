@@ -51,8 +51,6 @@ pub(crate) enum MachineTask {
     Wipe(u64, Duration),
     /// Stops all nodes for this time, which passes at once. Only before the sale opens.
     Sleep(Duration),
-    /// Kills a node, scrubs its disk and starts it again. The power may fail after so many syncs of the scrub.
-    Scrub(u64, Option<u32>),
     /// Starts a twin, with the configuration of its original or with the addresses of the twins.
     StartTwin { twin: u64, has_own_addresses: bool },
     /// Kills a twin if it runs.

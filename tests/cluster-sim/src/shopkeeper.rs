@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Error, Result};
 use futures_util::future::{join_all, try_join, try_join_all, try_join3};
-use holdfast_client::api::Change;
+use holdfast_client::api::FeedChange;
 use holdfast_inventory::Level;
 use holdfast_workload::closing::{self, Feed, THE_END};
 use holdfast_workload::life::{self, Memory};
@@ -94,12 +94,12 @@ impl Shopkeeper {
             workload.settle(&members.present).await?;
         }
         if self.plan.years.is_some_and(|years| years.scrubs_all) {
-            scrubs::scrub_all(self, &members.present).await?;
+            scrubs::search_all(self, &members.present).await?;
         }
         closing::holds_end(actor).await?;
         let closing = closing::close(actor, &members.present, &members.sellers).await?;
         let feeds = try_join_all(members.present.iter().map(|node| self.feed(*node))).await?;
-        self.progress.served.set(feeds[0].1.aside.iter().filter(|event| matches!(event.change, Change::PlaceServed { .. })).count());
+        self.progress.served.set(feeds[0].1.aside.iter().filter(|event| matches!(event.change, FeedChange::PlaceServed { .. })).count());
         try_join_all(workloads.iter().map(|workload| workload.check(&feeds))).await?;
         let (judgement, violations) = closing::judge(actor, &feeds, &closing);
         for violation in violations {

@@ -215,7 +215,7 @@ const IN_THE_PAST: [Core; 5] =
 /// The same for bugs outside the core, which the simulation of the protocol cannot reach.
 const IN_RAFT: [Raft; 2] = [Raft::ForgetMaskAtInstall, Raft::SequenceByOwnSecret];
 /// No run fills a segment of the log, so none has a spare one: see the tests of storage for `KeepSpareSegment`.
-const IN_STORAGE: [Storage; 3] = [Storage::ExchangeBeforeSync, Storage::JournalNotSynced, Storage::SledTrustedAfterCrash];
+const IN_STORAGE: [Storage; 2] = [Storage::JournalNotSynced, Storage::SledTrustedAfterCrash];
 
 #[test]
 fn planted_bugs_of_the_years_are_found() {

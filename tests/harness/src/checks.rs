@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{self, Event, SkuInfo, SkuKind, SkuPage, headers};
+use holdfast_client::api::{ChangeEvent, FeedChange, SkuInfo, SkuKind, SkuPage, headers, limits};
 use holdfast_client::oracle::{self, Asked, Heard, History, Ledger, LedgerOrder, Line, Names, Sales, Terms, judge_with_sales};
 use serde_json::json;
 
@@ -122,7 +122,7 @@ async fn family(admin: SocketAddr, sku: &str) -> Result<Vec<SkuInfo>> {
     if top.kind == SkuKind::Goods {
         return Ok(vec![top]);
     }
-    let path = format!("/v1/skus?sale={}&limit={}", top.sku, api::limits::MAX_SALE_SKUS);
+    let path = format!("/v1/skus?sale={}&limit={}", top.sku, limits::MAX_SALE_SKUS);
     let under: SkuPage = serde_json::from_value(http::read(&mut connection, &path).await?)?;
     Ok([top].into_iter().chain(under.skus).collect())
 }
@@ -237,8 +237,8 @@ pub async fn end_of_feed(admin: SocketAddr) -> Result<String> {
 }
 
 /// The events of a node that are about these SKUs.
-async fn events(admin: SocketAddr, end: &str, skus: &[SkuInfo]) -> Result<Vec<Event>> {
-    let (mut events, is_wanted) = (Vec::new(), |event: &Event| skus.iter().any(|sku| is_about(&event.change, &sku.sku)));
+async fn events(admin: SocketAddr, end: &str, skus: &[SkuInfo]) -> Result<Vec<ChangeEvent>> {
+    let (mut events, is_wanted) = (Vec::new(), |event: &ChangeEvent| skus.iter().any(|sku| is_about(&event.change, &sku.sku)));
     let read = AtomicUsize::new(0);
     let reading = feed::read_until(admin, end, |event| {
         read.fetch_add(1, Ordering::Relaxed);
@@ -248,26 +248,22 @@ async fn events(admin: SocketAddr, end: &str, skus: &[SkuInfo]) -> Result<Vec<Ev
     Ok(events)
 }
 
-fn is_about(change: &api::Change, of: &str) -> bool {
-    use api::Change::{
-        BackInStock, LineDrawn, OrderCancelled, OrderConfirmed, OrderExpired, OrderHeld, OrderReduced, OrderReleased, PlaceServed, SoldOut,
-        StockAdjusted, Unknown,
-    };
+fn is_about(change: &FeedChange, of: &str) -> bool {
+    use FeedChange::{BackInStock, LineDrawn, OrderReduced, PlaceServed, SoldOut, StockAdjusted};
     match change {
-        OrderHeld { order } | OrderConfirmed { order } | OrderReleased { order } | OrderExpired { order } | OrderCancelled { order } => {
-            order.lines.iter().any(|line| line.sku == of)
+        OrderReduced { order, returned, .. } => order.lines.iter().chain(returned).any(|line| line.sku == of),
+        StockAdjusted { sku, .. } | SoldOut { sku, .. } | BackInStock { sku, .. } | PlaceServed { sku, .. } | LineDrawn { sku, .. } => {
+            sku == of
         }
-        OrderReduced { order, returned } => order.lines.iter().chain(returned).any(|line| line.sku == of),
-        StockAdjusted { sku, .. } | SoldOut { sku } | BackInStock { sku } | PlaceServed { sku, .. } | LineDrawn { sku, .. } => sku == of,
-        Unknown => true,
+        other => other.order().is_none_or(|order| order.lines.iter().any(|line| line.sku == of)),
     }
 }
 
 /// The terms of a SKU. Adds its adjustments to the history: tests make them without a record, and with a reference.
-fn terms(told: &SkuInfo, events: &[Event], history: &mut History) -> Result<Terms> {
+fn terms(told: &SkuInfo, events: &[ChangeEvent], history: &mut History) -> Result<Terms> {
     let (name, mut adjusted) = (history.names.number(&told.sku), 0_i64);
     for event in events {
-        if let api::Change::StockAdjusted { sku, delta, reference, .. } = &event.change
+        if let FeedChange::StockAdjusted { sku, delta, reference, .. } = &event.change
             && *sku == told.sku
         {
             adjusted += *delta;
@@ -294,7 +290,7 @@ mod tests {
         "created_at":"2026-01-01T00:00:00.000Z","node":1,"index":7}"#;
 
     /// What the oracle says of one order that ended with `answer`, when the feed has these events.
-    fn judged(answer: Option<&str>, events: &[Event]) -> Judgement {
+    fn judged(answer: Option<&str>, events: &[ChangeEvent]) -> Judgement {
         let node = SocketAddr::from(([127, 0, 0, 1], 1));
         let answer = answer.map(|body| Answer { status: 201, headers: HeaderMap::new(), body: body.to_owned().into() });
         let attempt = Attempt { began: Instant::now(), ended: Instant::now(), node, answer };
@@ -310,7 +306,7 @@ mod tests {
 
     #[test]
     fn a_lost_and_an_invented_order_are_found() {
-        let sold = |order: &str| -> Event {
+        let sold = |order: &str| -> ChangeEvent {
             let event = format!(r#"{{"index":7,"position":0,"at":"2026-01-01T00:00:00.000Z","type":"order-confirmed","order":{order}}}"#);
             serde_json::from_str(&event).unwrap()
         };

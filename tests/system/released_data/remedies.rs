@@ -66,7 +66,7 @@ async fn keeps_its_remedies(name: &str, backup: Option<&str>) -> Result<()> {
     ensure_imports(&cluster).await?;
     let access = get(cluster.admin(1), "/v1/access").await?;
     let mut keys = access["keys"].as_array().context("no keys")?.iter();
-    ensure!(keys.any(|key| key["name"] == "gate" && key["newer_role"] == "door"), "{access}");
+    ensure!(keys.any(|key| key["name"] == "gate" && key["role"] == "door"), "{access}");
     cluster.end().await
 }
 

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use futures_util::future::join_all;
-use holdfast_client::api::{BatchAnswer, BatchResult, OrderInfo, OrderStatus};
+use holdfast_client::api::{BatchResults, OrderInfo, OrderResult, OrderStatus};
 use holdfast_client::oracle::{Asked, Line, Step};
 use serde_json::{Value, json};
 
@@ -99,11 +99,11 @@ impl Actor {
                 Err(Missed::NotSent) => continue,
                 whole => whole.ok(),
             };
-            let results = whole.as_ref().and_then(|whole| whole.expect::<BatchAnswer>(200).ok()).map_or(Vec::new(), |told| told.results);
+            let results = whole.as_ref().and_then(|whole| whole.expect::<BatchResults>(200).ok()).map_or(Vec::new(), |told| told.results);
             for (at, wish) in wishes.iter().enumerate() {
                 let answer = whole.clone().map(|whole| match results.get(at) {
-                    Some(BatchResult::Order(order)) => Answer { status: 201, body: json!(order).to_string(), replayed, ..whole },
-                    Some(BatchResult::Problem(problem)) => Answer { status: problem.status, body: json!(problem).to_string(), ..whole },
+                    Some(OrderResult::Order(order)) => Answer { status: 201, body: json!(order).to_string(), replayed, ..whole },
+                    Some(OrderResult::Problem(problem)) => Answer { status: problem.status, body: json!(problem).to_string(), ..whole },
                     // A problem with the whole call applies to each order.
                     None => whole,
                 });

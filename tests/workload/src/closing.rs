@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{AuditInfo, AuditPage, ChangeEvent, ClusterStatus, Event, GapEvent, Time};
+use holdfast_client::api::{AuditInfo, AuditPage, ChangeEvent, ClusterStatus, GapEvent, Time};
 use holdfast_client::oracle::{Closing, Judgement, Ledger, Terms, judge_with_sales};
 use memchr::memmem;
 
@@ -26,7 +26,7 @@ pub struct Feed {
     /// For the oracle.
     pub ledger: Ledger,
     /// The events that bypass it.
-    pub aside: Vec<Event>,
+    pub aside: Vec<ChangeEvent>,
     /// The events of SKUs with a plan, with their seats.
     pub seats: Vec<ChangeEvent>,
     /// The events of SKUs that may be retired.
@@ -49,7 +49,7 @@ pub struct Feed {
 
 impl Feed {
     /// Adds the next event. Its text must not name one of the `erased` buyers.
-    pub fn push(&mut self, event: &Event, text: &[u8], recorder: &Recorder, erased: &[String]) -> Result<()> {
+    pub fn push(&mut self, event: &ChangeEvent, text: &[u8], recorder: &Recorder, erased: &[String]) -> Result<()> {
         ensure!(past::name_in(text, erased).is_none(), "I5: the change feed has an erased name: {}", String::from_utf8_lossy(text));
         if memmem::find(text, b"dropped_before").is_some() {
             self.dropped_before = serde_json::from_slice::<GapEvent>(text)?.gap.dropped_before;
@@ -107,7 +107,7 @@ pub async fn close(actor: &Actor, members: &[u64], sellers: &[u64]) -> Result<Cl
             let single = try_join_all(wares.iter().map(async |ware| actor.get(&audit(&ware.sku).at(node)).await)).await?;
             for (Ware { sku, .. }, single) in wares.iter().zip(single) {
                 let listed = all.iter().find(|audit| audit.sku == *sku).with_context(|| format!("no audit of {sku}"))?;
-                closing.audits.extend([listed.clone().into(), single].map(|audit| (actor.recorder.name(sku), audit)));
+                closing.audits.extend([listed.clone(), single].map(|audit| (actor.recorder.name(sku), audit)));
             }
         }
         // The oracle judges a slice by its session.

@@ -160,7 +160,7 @@ impl Run<'_> {
             }
             self.report.phases.push(phase);
         }
-        let audit = self.session.client.audit(&site.sku).await?;
+        let audit = self.session.client.audit_info(&site.sku).await?;
         let units = audit.held + audit.confirmed;
         let buyers = site.pressed.load(Ordering::Relaxed);
         if !audit.conserved || units > buyers {

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use holdfast_api::limits::MAX_ROW_SEATS;
-use holdfast_api::{NewPlan, NewSku, PlanRow, SetLine, Time, paths};
+use holdfast_api::{LineSettings, NewPlan, NewSku, PlanRow, Time, paths};
 use tokio::time::Instant;
 
 use super::connection::Front;
@@ -70,7 +70,9 @@ impl Site {
         wanted.opens_at = Some(Time(opens_ms + if plan.goods == Goods::Line { millis(LINE_STANDS_FOR) } else { 0 }));
         let sku = session.add(wanted).await?;
         if plan.goods == Goods::Line {
-            session.client.set_line(&sku, &SetLine { any_name: signer.is_none(), ..SetLine::default() }).await?;
+            let mut line = LineSettings::default();
+            line.any_name = signer.is_none();
+            session.client.put_line(&sku, &line).await?;
         }
         let site = Self {
             fronts,

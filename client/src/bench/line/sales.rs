@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use holdfast_api::{Board, LineOrder, PatchSku, SetLine, Time, paths};
+use holdfast_api::{Board, LineOrder, LineSettings, SkuPatch, Time, paths};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::crowd::{Crowd, Traffic};
@@ -59,11 +59,12 @@ async fn announce(session: &Session<'_>, sku: &str, plan: Plan) -> Result<Instan
     let (client, until_draw) = (&session.client, plan.joining + LINE_PAUSE);
     let (asked, now_ms) = (Instant::now(), client.time().await?.now_ms);
     let after = |time| Some(Time(now_ms + millis(time)));
-    let patch = PatchSku { opens_at: Some(after(until_draw + LINE_PAUSE)), ..PatchSku::default() };
-    client.patch_sku(sku, client.sku(sku).await?.version, &patch).await?;
-    let line =
-        SetLine { order: LineOrder::Draw, draw_at: after(until_draw), max_places: Some(plan.buyers), any_name: true, ..SetLine::default() };
-    client.set_line(sku, &line).await?;
+    let mut patch = SkuPatch::default();
+    patch.opens_at = Some(after(until_draw + LINE_PAUSE));
+    client.change_sku(sku, client.sku_info(sku).await?.version, &patch).await?;
+    let mut line = LineSettings::default();
+    (line.order, line.draw_at, line.max_places, line.any_name) = (LineOrder::Draw, after(until_draw), Some(plan.buyers), true);
+    client.put_line(sku, &line).await?;
     Ok(asked + until_draw + LINE_PAUSE)
 }
 
@@ -71,7 +72,7 @@ async fn announce(session: &Session<'_>, sku: &str, plan: Plan) -> Result<Instan
 async fn watch<T>(session: &Session<'_>, sku: &str, shows: impl Fn(Board) -> Option<T>) -> Result<T, BenchError> {
     let until = Instant::now() + BUYER_PATIENCE;
     while Instant::now() < until {
-        if let Some(found) = shows(session.client.board(sku).await?) {
+        if let Some(found) = shows(session.client.line_board(sku).await?.board) {
             return Ok(found);
         }
         sleep(CONNECT_PAUSE).await;
@@ -96,7 +97,7 @@ impl Meter {
         let (requests, peak_per_second) = self.traffic.total_and_peak();
         let Plan { buyers, units, .. } = self.plan;
         let quick = winners.iter().filter(|buyer| **buyer < buyers / 10).count();
-        let audit = session.client.audit(sku).await?;
+        let audit = session.client.audit_info(sku).await?;
         let (won, sold) = (winners.len() as u64, audit.held + audit.confirmed);
         let is_sound = audit.conserved && [won, sold] == [u64::from(units); 2];
         Ok(Sale {

@@ -161,7 +161,7 @@ impl Run<'_> {
             return Err(ClientError::Usage { detail: "the nodes refuse the buyers' key: check HOLDFAST_SHOP_KEY".to_owned() }.into());
         }
         let (paid, failed) = (measured.tally.counts.steps, totals.failed.values().sum::<u64>());
-        let sold = session.client.audit(&sku).await?.confirmed;
+        let sold = session.client.audit_info(&sku).await?.confirmed;
         if !(paid..=paid + failed).contains(&sold) {
             self.violations.push(format!("{sku}: {paid} confirms succeeded and {failed} failed, but {sold} units are sold"));
         }

@@ -1,6 +1,6 @@
 //! The oracle's checks of a sale's waiting line: each place gets its best available choice in its turn, and losers learn that they lost.
 
-use holdfast_client::api::{Change, Event, Order, OrderStatus, Time};
+use holdfast_client::api::{ChangeEvent, EventId, FeedChange, OrderStatus, Time};
 use holdfast_client::oracle::{ChoiceLine, Invariant};
 
 use self::Told::{Added, Changed, Direct, Paid, Released, Served};
@@ -38,29 +38,33 @@ fn line() -> ChoiceLine {
 }
 
 /// Builds a change feed from the events of each log entry. The entries get the indexes 10, 20 and so on.
-fn feed(entries: &[&[Told]]) -> Vec<Event> {
-    let order = |ticket: u32, sku, status| Order {
-        node: 0,
-        status,
-        ..new_order(1, &format!("o{ticket}{sku}"), WISHES[ticket as usize % WISHES.len()].0, &[(sku, 1)])
+fn feed(entries: &[&[Told]]) -> Vec<ChangeEvent> {
+    let order = |ticket: u32, sku, status| {
+        let mut order = new_order(1, &format!("o{ticket}{sku}"), WISHES[ticket as usize % WISHES.len()].0, &[(sku, 1)]);
+        (order.node, order.status) = (0, status);
+        order
     };
     let changes = |told: &Told| match *told {
         Served(ticket, sku) => vec![
-            Change::OrderHeld { order: order(ticket, sku, OrderStatus::Held) },
-            Change::PlaceServed { sku: "drop".into(), place: String::new(), ticket, order_id: format!("o{ticket}{sku}") },
+            FeedChange::of_status(order(ticket, sku, OrderStatus::Held)),
+            FeedChange::place_served("drop".into(), String::new(), ticket, format!("o{ticket}{sku}")),
         ],
         Changed(ticket, sku, units) => {
             let mut order = order(ticket, sku, OrderStatus::Held);
             order.lines[0].quantity = units;
-            vec![Change::OrderHeld { order }]
+            vec![FeedChange::of_status(order)]
         }
-        Paid(ticket, sku) => vec![Change::OrderConfirmed { order: order(ticket, sku, OrderStatus::Confirmed) }],
-        Released(ticket, sku) => vec![Change::OrderReleased { order: order(ticket, sku, OrderStatus::Released) }],
-        Added(sku, stock) => vec![Change::StockAdjusted { sku: sku.into(), delta: 1, stock, reason: String::new(), reference: None }],
-        Direct(sku) => vec![Change::OrderHeld { order: new_order(1, "direct", "eve", &[(sku, 1)]) }],
+        Paid(ticket, sku) => vec![FeedChange::of_status(order(ticket, sku, OrderStatus::Confirmed))],
+        Released(ticket, sku) => vec![FeedChange::of_status(order(ticket, sku, OrderStatus::Released))],
+        Added(sku, stock) => vec![FeedChange::stock_adjusted(sku.into(), 1, stock, String::new(), None)],
+        Direct(sku) => vec![FeedChange::of_status(new_order(1, "direct", "eve", &[(sku, 1)]))],
     };
-    let events = |(number, entry): (u64, &&[Told])| -> Vec<Event> {
-        entry.iter().flat_map(changes).map(|change| Event { index: number * 10, position: 0, at: Time(0), change }).collect()
+    let events = |(number, entry): (u64, &&[Told])| -> Vec<ChangeEvent> {
+        entry
+            .iter()
+            .flat_map(changes)
+            .map(|change| ChangeEvent::new(EventId { index: number * 10, position: 0 }, Time(0), change))
+            .collect()
     };
     (1..).zip(entries).flat_map(events).collect()
 }

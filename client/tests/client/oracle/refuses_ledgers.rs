@@ -1,6 +1,6 @@
 //! The oracle rejects a cluster's events (the ledger) if they contradict each other, or the nodes' final audits and metrics.
 
-use holdfast_client::api::{Change, Event, OrderStatus, Time};
+use holdfast_client::api::{ChangeEvent, EventId, FeedChange, OrderStatus, Time};
 use holdfast_client::oracle::{Asked, Heard, Invariant, Step};
 
 use super::world::World;
@@ -46,32 +46,21 @@ fn an_order_that_changes_its_content_is_found_out() {
     let mut other = World::with_tees(9, None);
     other.held(10, "a", "bob", ONE);
     world.step((11, 20), "a", Step::Release, Heard::Nothing);
-    let order = holdfast_client::api::Order {
-        id: "a".into(),
-        status: OrderStatus::Released,
-        buyer: "bob".into(),
-        lines: Vec::new(),
-        created_at: Time(10),
-        expires_at: None,
-        node: 1,
-        index: 12,
-        reference: None,
-        metadata: None,
-    };
-    world.event(12, 12, Change::OrderReleased { order });
+    let order = holdfast_client::api::OrderInfo::new("a".into(), OrderStatus::Released, "bob".into(), Vec::new(), Time(10), 1, 12);
+    world.event(12, 12, FeedChange::of_status(order));
     world.refused(Invariant::I10, "different content");
 }
 
 #[test]
 fn an_event_that_cannot_be_read_is_told_and_makes_ledgers_differ() {
     let mut world = World::with_tees(9, None);
-    world.event(12, 12, Change::BackInStock { sku: "tee".into() });
+    world.event(12, 12, FeedChange::back_in_stock("tee".into(), None));
     world.accepted();
-    world.event(13, 13, Change::Unknown);
+    world.event(13, 13, FeedChange::Unknown);
     world.refused(Invariant::I10, "unknown type at index 13");
     let [one, mut other] = [&["a"], &["a"]].map(|ids| world.other_ledger(ids));
     assert_eq!(one.difference(&other), None);
-    let event = Event { index: 13, position: 0, at: Time(13), change: Change::Unknown };
+    let event = ChangeEvent::new(EventId { index: 13, position: 0 }, Time(13), FeedChange::Unknown);
     other.push(&event, &mut world.history.names);
     assert!(one.difference(&other).unwrap().contains("flaws"));
 }

@@ -1,6 +1,6 @@
 //! The oracle rejects refusals with a false reason, and refused requests that took effect anyway.
 
-use holdfast_client::api::{Order, OrderStatus, ProblemType, Time};
+use holdfast_client::api::{OrderInfo, OrderStatus, ProblemType, Time};
 use holdfast_client::oracle::{Asked, Heard, Invariant, Step};
 
 use super::world::{Lines, World, held_by_ann, refusal};
@@ -125,7 +125,7 @@ fn cluster_time_that_leaps_is_found_out() {
 
 #[test]
 fn an_answer_that_tells_another_order_than_the_ledger_is_found_out() {
-    let answered = |change: fn(&mut Order)| {
+    let answered = |change: fn(&mut OrderInfo)| {
         let mut world = World::with_tees(9, None);
         world.held(10, "a", "ann", ONE);
         let told = world.told("a", change);
@@ -133,7 +133,7 @@ fn an_answer_that_tells_another_order_than_the_ledger_is_found_out() {
         world
     };
     answered(|_| ()).accepted();
-    let changes: [fn(&mut Order); 4] = [
+    let changes: [fn(&mut OrderInfo); 4] = [
         |order| order.buyer = "bob".into(),
         |order| order.lines[0].quantity = 2,
         |order| order.created_at = Time(11),

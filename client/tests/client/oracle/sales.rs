@@ -3,7 +3,7 @@
 use holdfast_client::api::OrderStatus::{Confirmed, Released};
 use holdfast_client::api::ProblemKind::NotGoods;
 use holdfast_client::api::ProblemType::{BuyerLimit, InsufficientStock, SoldOut};
-use holdfast_client::api::{Change, ProblemType};
+use holdfast_client::api::{FeedChange, ProblemType};
 use holdfast_client::oracle::{Asked, Heard, Invariant, Step};
 
 use super::world::{Lines, World};
@@ -93,7 +93,7 @@ fn a_sale_sells_out_by_its_own_number() {
     let told = |sku: &str| {
         let mut world = nearly_full();
         world.holds(30, "cy", &[("tee", 1)]);
-        world.event(30, 30, Change::SoldOut { sku: sku.into() });
+        world.event(30, 30, FeedChange::sold_out(sku.into()));
         world.denies(40, "di", &[("adult", 1)], (SoldOut, sku), None);
         world
     };

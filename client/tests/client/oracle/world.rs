@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use holdfast_client::api::{Audit, Change, Event, Line as ApiLine, Order, OrderStatus, ProblemKind, ProblemType, SliceUnits, Time};
+use holdfast_client::api::{ChangeEvent, EventId, FeedChange, LineInfo, OrderInfo, OrderStatus, ProblemKind, ProblemType, Time};
 use holdfast_client::oracle::{
     Act, Asked, BodyId, Call, Closing, Content, Counters, Deed, Heard, History, Invariant, Judgement, Ledger, Line, Name, Outcome, Sales,
     SkuCounters, Step, Terms, judge_with_sales,
 };
+use serde_json::json;
 
 /// The default hold time of every SKU. It is so long that no hold expires unless a test intends it.
 pub(crate) const HOLD_MS: u64 = 600_000;
@@ -18,7 +19,7 @@ pub(crate) struct World {
     terms: Vec<Terms>,
     pub(crate) sales: Sales,
     position: (u64, u16),
-    orders: BTreeMap<String, Order>,
+    orders: BTreeMap<String, OrderInfo>,
     pub(crate) closing: Option<Closing>,
 }
 
@@ -65,7 +66,7 @@ impl World {
         let mut order = new_order(index, id, buyer, lines);
         order.expires_at = Some(Time(index + hold_ms));
         self.orders.insert(id.into(), order.clone());
-        self.event(index, index, Change::OrderHeld { order });
+        self.event(index, index, FeedChange::of_status(order));
     }
 
     /// Records a new held order at log index `index` and cluster time `at_ms`.
@@ -73,14 +74,15 @@ impl World {
         let mut order = new_order(index, id, buyer, lines);
         (order.created_at, order.expires_at) = (Time(at_ms), Some(Time(at_ms + HOLD_MS)));
         self.orders.insert(id.into(), order.clone());
-        self.event(index, at_ms, Change::OrderHeld { order });
+        self.event(index, at_ms, FeedChange::of_status(order));
     }
 
     /// Records a new order that is confirmed at once, at log index `index`.
     pub(crate) fn bought(&mut self, index: u64, id: &str, buyer: &str, lines: Lines<'_>) {
-        let order = Order { status: OrderStatus::Confirmed, ..new_order(index, id, buyer, lines) };
+        let mut order = new_order(index, id, buyer, lines);
+        order.status = OrderStatus::Confirmed;
         self.orders.insert(id.into(), order.clone());
-        self.event(index, index, Change::OrderConfirmed { order });
+        self.event(index, index, FeedChange::of_status(order));
     }
 
     /// Gives an existing order another status.
@@ -89,34 +91,29 @@ impl World {
     }
 
     pub(crate) fn becomes_at(&mut self, index: u64, at_ms: u64, id: &str, status: OrderStatus) {
-        let order = Order { status, index, expires_at: None, ..self.orders[id].clone() };
-        let change = match status {
-            OrderStatus::Held => Change::OrderHeld { order },
-            OrderStatus::Confirmed => Change::OrderConfirmed { order },
-            OrderStatus::Released => Change::OrderReleased { order },
-            OrderStatus::Expired => Change::OrderExpired { order },
-            OrderStatus::Cancelled => Change::OrderCancelled { order },
-        };
-        self.event(index, at_ms, change);
+        let mut order = self.orders[id].clone();
+        (order.status, order.index, order.expires_at) = (status, index, None);
+        self.event(index, at_ms, FeedChange::of_status(order));
     }
 
     /// Records a partial return: the order gives back `returned` and keeps `left`.
     pub(crate) fn reduced(&mut self, index: u64, id: &str, returned: Lines<'_>, left: Lines<'_>) {
-        let order = Order { lines: api_lines(left), ..self.orders[id].clone() };
+        let mut order = self.orders[id].clone();
+        order.lines = api_lines(left);
         self.orders.insert(id.into(), order.clone());
-        self.event(index, index, Change::OrderReduced { order: Order { index, ..order }, returned: api_lines(returned) });
+        order.index = index;
+        self.event(index, index, FeedChange::order_reduced(order, api_lines(returned)));
     }
 
     pub(crate) fn adjusted(&mut self, index: u64, delta: i64, stock: u64, reference: &str) {
-        let change =
-            Change::StockAdjusted { sku: "tee".into(), delta, stock, reason: "found".into(), reference: Some(reference.to_owned()) };
+        let change = FeedChange::stock_adjusted("tee".into(), delta, stock, "found".into(), Some(reference.to_owned()));
         self.event(index, index, change);
     }
 
-    pub(crate) fn event(&mut self, index: u64, at_ms: u64, change: Change) {
+    pub(crate) fn event(&mut self, index: u64, at_ms: u64, change: FeedChange) {
         let position = if self.position.0 == index { self.position.1 + 1 } else { 0 };
         self.position = (index, position);
-        self.ledger.push(&Event { index, position, at: Time(at_ms), change }, &mut self.history.names);
+        self.ledger.push(&ChangeEvent::new(EventId { index, position }, Time(at_ms), change), &mut self.history.names);
     }
 
     /// Builds the events of another node, in which ann holds one unit for each order id in `ids`.
@@ -124,7 +121,7 @@ impl World {
         let mut ledger = Ledger::default();
         for (index, id) in (10..).zip(ids) {
             let order = new_order(index, id, "ann", &[("tee", 1)]);
-            let event = Event { index, position: 0, at: Time(index), change: Change::OrderHeld { order } };
+            let event = ChangeEvent::new(EventId { index, position: 0 }, Time(index), FeedChange::of_status(order));
             ledger.push(&event, &mut self.history.names);
         }
         ledger
@@ -180,7 +177,7 @@ impl World {
     }
 
     /// Builds a response that shows the recorded order `id`, as modified by `change`.
-    pub(crate) fn told(&mut self, id: &str, change: impl Fn(&mut Order)) -> Heard {
+    pub(crate) fn told(&mut self, id: &str, change: impl Fn(&mut OrderInfo)) -> Heard {
         let mut order = self.orders[id].clone();
         change(&mut order);
         let (index, status, content) = (order.index, order.status, Some(Content::of(&order)));
@@ -242,9 +239,9 @@ impl World {
     /// Sets the final audit and metrics of `tee`, in a cluster of one node. All available units are in that node's slice.
     pub(crate) fn close(&mut self, stock: u64, held: u64, confirmed: u64) -> &mut Closing {
         let available = stock - held - confirmed;
-        let slices = vec![SliceUnits { node: 1, session: 5, units: available }];
-        let audit =
-            Audit { sku: "tee".into(), stock, pool: 0, slices, held, confirmed, conserved: true, index: 999, digest: String::new() };
+        let audit = json!({ "sku": "tee", "stock": stock, "pool": 0, "slices": [{ "node": 1, "session": 5, "units": available }],
+            "held": held, "confirmed": confirmed, "conserved": true, "index": 999, "digest": "" });
+        let audit = serde_json::from_value(audit).unwrap();
         let sku = self.name("tee");
         let accepted = self.ledger.orders().len() as u64;
         let counters = Counters { node: 1, accepted, is_whole: true, skus: vec![SkuCounters { sku, stock, available, held, confirmed }] };
@@ -271,23 +268,12 @@ impl World {
     }
 }
 
-pub(crate) fn new_order(index: u64, id: &str, buyer: &str, lines: Lines<'_>) -> Order {
-    Order {
-        id: id.into(),
-        status: OrderStatus::Held,
-        buyer: buyer.into(),
-        lines: api_lines(lines),
-        created_at: Time(index),
-        expires_at: None,
-        node: 1,
-        index,
-        reference: None,
-        metadata: None,
-    }
+pub(crate) fn new_order(index: u64, id: &str, buyer: &str, lines: Lines<'_>) -> OrderInfo {
+    OrderInfo::new(id.into(), OrderStatus::Held, buyer.into(), api_lines(lines), Time(index), 1, index)
 }
 
-fn api_lines(lines: Lines<'_>) -> Vec<ApiLine> {
-    lines.iter().map(|(sku, quantity)| ApiLine { sku: (*sku).into(), quantity: *quantity }).collect()
+fn api_lines(lines: Lines<'_>) -> Vec<LineInfo> {
+    lines.iter().map(|(sku, quantity)| LineInfo::new(*sku, *quantity)).collect()
 }
 
 /// A refusal without a SKU.

@@ -1,7 +1,7 @@
 //! Cancels of old orders, settings that change, retired SKUs and erased buyers.
 
 use holdfast_client::api::OrderStatus::{Cancelled, Confirmed};
-use holdfast_client::api::{Change, Order, ProblemKind, ProblemType};
+use holdfast_client::api::{FeedChange, ProblemKind, ProblemType};
 use holdfast_client::oracle::Invariant::{I5, I6, I7, I8, I10, I12, I17};
 use holdfast_client::oracle::Outcome::{Done, Refused, Unknown};
 use holdfast_client::oracle::{Answer, Asked, Call, Deed, Heard, Line, Outcome, Step, text_in};
@@ -208,8 +208,9 @@ fn an_erased_order_that_nobody_heard_of_needs_an_open_key_and_keeps_no_text_and_
 
     let mut world = World::with_tees(9, None);
     world.erases("ann", Done(100));
-    let order = Order { status: Confirmed, reference: Some("ann's".into()), ..new_order(10, "a", "", &[("tee", 1)]) };
-    world.event(10, 10, Change::OrderConfirmed { order });
+    let mut order = new_order(10, "a", "", &[("tee", 1)]);
+    (order.status, order.reference) = (Confirmed, Some("ann's".into()));
+    world.event(10, 10, FeedChange::of_status(order));
     world.order_at_once((5, 15), "k", "ann", &[("tee", 1)], Heard::Nothing);
     world.refused(I10, "keeps a text");
 

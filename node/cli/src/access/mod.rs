@@ -5,7 +5,7 @@ mod status;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use holdfast_client::api::{AccessInfo, AccessMode, KeyRole, PatchAccess};
+use holdfast_client::api::{AccessInfo, AccessMode, AccessRole, PatchAccess};
 use holdfast_node_access::Root;
 
 use crate::endpoints::{Endpoints, KEY_VARIABLE, credential};
@@ -101,7 +101,7 @@ fn init(args: &InitArgs) -> Result<(), Failure> {
 }
 
 async fn change(endpoints: &Endpoints, patch: PatchAccess) -> Result<(), Failure> {
-    let access = endpoints.patient_client()?.patch_access_info(&patch).await.map_err(Failure::of_newer_call)?;
+    let access = endpoints.patient_client()?.patch_access_info(&patch).await?;
     if endpoints.json { output::json(&access) } else { output::line(&describe(&patch, &access)) }
 }
 
@@ -123,7 +123,7 @@ fn describe(patch: &PatchAccess, access: &AccessInfo) -> String {
     if patch.new_secret {
         return format!("the cluster has the access secret of node {}: give it to the other nodes, and make new keys", access.node);
     }
-    let has_shop = access.keys.iter().any(|key| key.role == KeyRole::Shop && !key.revoked);
+    let has_shop = access.keys.iter().any(|key| key.role == AccessRole::Shop && !key.revoked);
     match access.mode {
         AccessMode::Open => "open: everybody who reaches a node may make its calls".to_owned(),
         AccessMode::Observe => "observe: nobody is refused; `holdfast access status` counts who would be".to_owned(),

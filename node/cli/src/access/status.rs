@@ -35,7 +35,7 @@ pub(super) async fn run(endpoints: &Endpoints) -> Result<(), Failure> {
 async fn ask(endpoints: &Endpoints, node: &str) -> Result<AccessInfo, Failure> {
     let config =
         ClientConfig { admin: vec![node.to_owned()], attempt_timeout: STATUS_ATTEMPT, retry_for: STATUS_RETRY_FOR, ..endpoints.config() };
-    Client::new(config)?.access_info().await.map_err(Failure::of_newer_call)
+    Client::new(config)?.access_info().await.map_err(Failure::from)
 }
 
 fn summary(access: &AccessInfo) -> [(&'static str, String); 4] {

@@ -64,7 +64,7 @@ async fn collect(client: &Client, limit: u32, before: Option<u64>) -> Result<Act
     found.next = before;
     loop {
         let query = ActQuery { before: found.next, limit: Some(left.min(MAX_PAGE)) };
-        let page = client.act_page(query).await.map_err(Failure::of_newer_call)?;
+        let page = client.act_page(query).await?;
         left = left.saturating_sub(u32::try_from(page.acts.len()).unwrap_or(u32::MAX));
         found.acts.extend(page.acts);
         history::gather(&mut found.gaps, page.gaps);

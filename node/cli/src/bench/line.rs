@@ -11,8 +11,7 @@ use crate::output::{self, or_dash};
 
 #[derive(Debug, Args)]
 pub(super) struct LineSale {
-    /// Run the same sale twice: with direct orders at the opening, and with a draw that the buyers join within --seconds. Raises the
-    /// cluster to level 4.
+    /// Run the same sale twice: with direct orders at the opening, and with a draw that the buyers join within --seconds.
     #[arg(long, conflicts_with_all = ["plateau", "requests", "stock", "threads", "check", "report", "hold_ms"])]
     line: bool,
     /// With --line: number of buyers.

@@ -166,14 +166,10 @@ impl Finding {
         (!nodes.is_empty()).then(|| Self::fault(format!("{}: {problem}", named(nodes)), fix))
     }
 
-    /// Builds findings with the verdict `Unchecked` for members that have not reported their configuration and resources, because they are
-    /// down or run an older build.
+    /// Builds findings with the verdict `Unchecked` for members that have not reported their configuration and resources.
     fn unknown(state: &ClusterState) -> Vec<Self> {
-        let (down, older): (Vec<u64>, Vec<u64>) = state.unknown().into_iter().partition(|node| state.is_down(*node));
-        let reasons = [
-            (down, "no answer", "repeat when all nodes run"),
-            (older, "not reported, as by an older build", "upgrade every node to this build: docs/operating/upgrading.md"),
-        ];
+        let (down, silent): (Vec<u64>, Vec<u64>) = state.unknown().into_iter().partition(|node| state.is_down(*node));
+        let reasons = [(down, "no answer", "repeat when all nodes run"), (silent, "not reported", "repeat when the nodes answer")];
         let reasons = reasons.into_iter().filter(|(nodes, ..)| !nodes.is_empty());
         reasons.map(|(nodes, why, fix)| Self::unchecked(format!("{}: {why}", named(&nodes)), fix)).collect()
     }

@@ -53,8 +53,7 @@ pub(super) fn voters(state: &ClusterState) -> Vec<Finding> {
         return one_machine(state);
     }
     if running > majority {
-        // Enough voters seem to be up. But a node of an older build cannot tell which are down while there is no leader, and then the check
-        // must not pass.
+        // Enough voters seem to be up. But without a leader and the health of the members, a node cannot tell which are down.
         let is_known = state.health.is_some() || voters.iter().all(|voter| voter.alive.is_some());
         return (!is_known).then(|| Finding::unchecked("it is not known which voters run", REPEAT_WITH_LEADER)).into_iter().collect();
     }

@@ -68,7 +68,7 @@ pub(super) fn memory(state: &ClusterState, orders: u64) -> Vec<Finding> {
     for (node, facts) in state.facts() {
         let problem = match (facts.memory_room_orders, facts.memory_free_bytes) {
             (Some(room), _) if room < orders => format!("its memory has room for about {room} of {orders} expected orders"),
-            // An older build makes no forecast, and keeps no reserve.
+            // The node has no forecast.
             (None, Some(free)) if free < needed => {
                 format!("{} of memory are free, and {orders} orders need {}, so it would be killed", size(free), size(needed))
             }

@@ -4,7 +4,6 @@ use std::fmt;
 use std::time::Duration;
 
 use holdfast_client::api::{AccessMode, Time};
-use holdfast_inventory::Level;
 use serde::Serialize;
 
 use super::{ClusterState, Finding};
@@ -15,29 +14,19 @@ use crate::limits::DOCTOR_CERTIFICATE_LEFT;
 #[serde(rename_all = "snake_case")]
 pub(crate) enum PeerTraffic {
     Encrypted,
-    /// The nodes use TLS, but would still accept plaintext from an older build.
-    PlainAllowed,
-    /// Some traffic is plaintext, because a member runs an older build without TLS between nodes.
-    PartlyPlain,
-    /// Traffic is plaintext, because no cluster secret is configured or the answering node runs an older build without TLS between nodes.
+    /// Traffic is plaintext, because no cluster secret is configured.
     Plain,
     /// The health of the members could not be read.
     Unknown,
 }
 
 pub(crate) fn peer_traffic(state: &ClusterState) -> PeerTraffic {
-    let is_below = state.cluster.level < Level::PEERS_NEED_TLS.0;
     if state.facts().next().is_none() {
-        return if is_below && state.is_older { PeerTraffic::Plain } else { PeerTraffic::Unknown };
-    }
-    if !state.with(|facts| !facts.has_cluster_secret).is_empty() {
-        PeerTraffic::Plain
-    } else if is_below && state.unknown().into_iter().any(|node| !state.is_down(node)) {
-        PeerTraffic::PartlyPlain
-    } else if state.with(|facts| !facts.peers_encrypted).is_empty() {
+        PeerTraffic::Unknown
+    } else if state.with(|facts| !facts.has_cluster_secret).is_empty() {
         PeerTraffic::Encrypted
     } else {
-        PeerTraffic::PlainAllowed
+        PeerTraffic::Plain
     }
 }
 
@@ -45,8 +34,6 @@ impl fmt::Display for PeerTraffic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Encrypted => "encrypted",
-            Self::PlainAllowed => "encrypted, but plain is accepted until `holdfast level raise`",
-            Self::PartlyPlain => "plain with the nodes that run an older build",
             Self::Plain => "plain",
             Self::Unknown => "unknown",
         })
@@ -56,17 +43,8 @@ impl fmt::Display for PeerTraffic {
 pub(super) fn access(state: &ClusterState) -> Vec<Finding> {
     const FIX: &str = "give the callers keys, then `holdfast access keys`: docs/operating/access.md";
     const OPEN: &str = "no key is needed, so anybody who connects can order, read buyers' names and change the stock";
-    if state.facts().next().is_some() {
-        let open = Finding::on(&state.with(|facts| facts.access != AccessMode::Keys), OPEN, FIX);
-        return open.into_iter().chain(Finding::unknown(state)).collect();
-    }
-    // A node of an older build does not report each member's access mode, so use the mode in the cluster's policy. If there is no policy
-    // below level 3, the cluster is open, because authentication needs that level.
-    match state.access.as_ref().map(|access| access.mode) {
-        Some(AccessMode::Keys) => Vec::new(),
-        None if state.cluster.level >= Level::ACCESS_POLICY.0 => Finding::unknown(state),
-        _ => vec![Finding::fault(OPEN, FIX)],
-    }
+    let open = Finding::on(&state.with(|facts| facts.access != AccessMode::Keys), OPEN, FIX);
+    open.into_iter().chain(Finding::unknown(state)).collect()
 }
 
 pub(super) fn traffic(state: &ClusterState) -> Vec<Finding> {
@@ -93,19 +71,11 @@ pub(super) fn traffic(state: &ClusterState) -> Vec<Finding> {
 }
 
 fn between_nodes(state: &ClusterState) -> Option<Finding> {
-    const PLAIN: &str = "buyers' names pass between nodes in plain text";
-    Some(match peer_traffic(state) {
-        PeerTraffic::Encrypted | PeerTraffic::Unknown => return None,
-        PeerTraffic::PlainAllowed => {
-            Finding::fault("the nodes still accept plain connections from each other, which show buyers' names", "`holdfast level raise`")
-        }
-        PeerTraffic::Plain if state.facts().next().is_some() => Finding::fault(
-            format!("there is no cluster secret, so {PLAIN}, and anybody can pose as a node"),
+    (peer_traffic(state) == PeerTraffic::Plain).then(|| {
+        Finding::fault(
+            "there is no cluster secret, so buyers' names pass between nodes in plain text, and anybody can pose as a node",
             "`openssl rand -hex 32 > cluster.secret`, name it in `cluster.secret_file` on all nodes, stop all, and start all",
-        ),
-        PeerTraffic::Plain | PeerTraffic::PartlyPlain => {
-            Finding::fault(format!("an older build runs, so {PLAIN}"), "upgrade every node, then `holdfast level raise`")
-        }
+        )
     })
 }
 

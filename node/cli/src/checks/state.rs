@@ -2,10 +2,8 @@
 
 use futures_util::future::join_all;
 use holdfast_api::alarms::{Alarm, Cause, of_cluster, of_health};
-use holdfast_client::api::{
-    AccessInfo, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, NodeFacts, ProblemType, Role, Standing,
-};
-use holdfast_client::{Client, ClientError};
+use holdfast_client::Client;
+use holdfast_client::api::{AccessInfo, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, NodeFacts, Role, Standing};
 use tokio::time::timeout;
 
 use crate::endpoints::Endpoints;
@@ -22,12 +20,10 @@ pub(crate) struct ClusterState {
     pub(crate) alarms: Vec<Alarm>,
     /// The changes of members that are not complete.
     pub(crate) changes: Vec<MemberChange>,
-    /// The access policy. `None` without a leader, or if the node runs release 0.1.0.
+    /// The access policy. `None` without a leader.
     pub(crate) access: Option<AccessInfo>,
-    /// The health report of all members. `None` if it could not be read, for example because the node runs an older build.
+    /// The health report of all members. `None` if it could not be read.
     pub(crate) health: Option<ClusterHealth>,
-    /// Whether the node that answered the health request is too old to report the members' configuration and resources.
-    pub(crate) is_older: bool,
 }
 
 impl ClusterState {
@@ -47,18 +43,12 @@ impl ClusterState {
         let (health, audits, changes, access) = tokio::join!(
             for_health.health(),
             sku::audits(client),
-            async { if has_leader { changes(client).await } else { Ok(Vec::new()) } },
-            // Ignore errors: a node of an older build has no authentication, and so lacks this endpoint.
+            async { if has_leader { client.members().await.map(|list| list.changes) } else { Ok(Vec::new()) } },
             async { if has_leader { client.access_info().await.ok() } else { None } },
         );
         let mut others = Vec::new();
-        let is_older = match &health {
-            Ok(health) => health.members.iter().all(|member| member.facts.is_none()),
-            Err(error) => is_unknown_call(error),
-        };
         let health = match health {
             Ok(health) => Some(health),
-            Err(_) if is_older => None,
             Err(error) => {
                 others.push(format!("the health of the members could not be read: {}", Failure::from(error).detail()));
                 None
@@ -87,7 +77,7 @@ impl ClusterState {
         });
         others.extend(changes.iter().filter(|change| change.blocked).map(|change| change.detail.clone()));
         alarms.extend(others.into_iter().map(|text| Cause::Other.alarm(text)));
-        Self { cluster, audits, alarms, changes, access, health, is_older }
+        Self { cluster, audits, alarms, changes, access, health }
     }
 
     /// The members that are not being removed.
@@ -143,16 +133,4 @@ async fn other_cluster(client: &Client, first: &ClusterStatus) -> Option<String>
     }
     let ClusterStatus { node, cluster_id, .. } = client.cluster().await.ok().filter(|other| other.cluster_id != first.cluster_id)?;
     Some(format!("node {node} belongs to another cluster, {cluster_id}: after a restore, start every node on its new data directory"))
-}
-
-/// The pending membership changes. Empty if the node is too old to support them.
-async fn changes(client: &Client) -> Result<Vec<MemberChange>, ClientError> {
-    match client.members().await {
-        Err(error) if is_unknown_call(&error) => Ok(Vec::new()),
-        listed => listed.map(|list| list.changes),
-    }
-}
-
-fn is_unknown_call(error: &ClientError) -> bool {
-    matches!(error, ClientError::Refused(problem) if problem.kind() == Some(ProblemType::NotFound))
 }

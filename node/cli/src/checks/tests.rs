@@ -1,7 +1,7 @@
 //! Tests that each check finds its fault in the responses of an otherwise healthy cluster. `tests/faults/doctor.py` uses real nodes.
 
 use holdfast_api::alarms::{of_certificates, of_cluster, of_health};
-use holdfast_client::api::{AccessInfo, AccessMode, ClusterHealth, NodeFacts, Role, RoundTrip, SaleState, SkuKind};
+use holdfast_client::api::{AccessMode, ClusterHealth, NodeFacts, Role, RoundTrip, SaleState, SkuKind};
 use holdfast_inventory::Level;
 use serde_json::{from_value, json};
 
@@ -35,8 +35,7 @@ fn sound() -> Case {
     let members = [1, 2, 3].map(|id| json!({ "id": id, "answered": true, "ready": true, "facts": facts }));
     let health = json!({ "node": 1, "members": members, "lost": [], "last_erasure": { "index": 1, "at": Time(NOW) } });
     let (cluster, health) = (from_value(cluster).unwrap(), Some(from_value(health).unwrap()));
-    let state =
-        ClusterState { cluster, audits: Vec::new(), alarms: Vec::new(), changes: Vec::new(), access: None, health, is_older: false };
+    let state = ClusterState { cluster, audits: Vec::new(), alarms: Vec::new(), changes: Vec::new(), access: None, health };
     Case { state, skus: Ok(vec![sku("tee", 1_000_000, None)]), orders: None, now: Time(NOW) }
 }
 
@@ -139,14 +138,6 @@ fn each_overdue_monitor_fails_its_own_check_and_a_clock_that_is_behind_hides_no_
 }
 
 #[test]
-fn below_level_12_daily_backups_are_enough() {
-    for (later, wanted) in [(DAY, "level"), (DAY + DAY / 12, "level backup")] {
-        let faults = found(Verdict::Fault, |case| (case.state.cluster.level, case.now.0) = (Level::L11_CHANGES.0, NOW + later));
-        assert_eq!(checks(&faults), wanted);
-    }
-}
-
-#[test]
 fn the_scrub_after_a_drop_is_no_fault_while_it_is_on_schedule() {
     assert_eq!(found(Verdict::Fault, |case| (facts(case).log_unscrubbed, facts(case).is_scrubbing_drop) = (true, true)), [""; 0]);
 }
@@ -189,13 +180,8 @@ fn a_capacity_that_fills_up_is_found_once() {
 fn a_fix_assumes_neither_the_round_of_a_rotation_nor_the_place_of_a_directory() {
     let rotation = found(Verdict::Fault, |case| facts(case).accepts_other_secret = true).concat();
     assert!(rotation.contains("the new secret in `cluster.secret_file`, and only then remove"), "{rotation}");
-    for (level, fix) in [(11, "`holdfast scrub --data DIR`"), (12, "it cleans that within a day")] {
-        let scrub = found(Verdict::Fault, |case| {
-            case.state.cluster.level = level;
-            facts(case).orders_unscrubbed = true;
-        });
-        assert!(scrub.concat().contains(fix), "{scrub:?}");
-    }
+    let scrub = found(Verdict::Fault, |case| facts(case).orders_unscrubbed = true);
+    assert!(scrub.concat().contains("it cleans that within a day"), "{scrub:?}");
 }
 
 #[test]
@@ -208,21 +194,6 @@ fn what_a_silent_node_would_report_is_not_checked() {
     assert!(checks(&faults) == "nodes voters" && faults[0].contains("systemctl start holdfast@2"), "{faults:?}");
     assert!(["journalctl -u holdfast@2", "network", "secret"].iter().all(|cause| faults[0].contains(cause)), "it may run: {faults:?}");
     assert_eq!(checks(&found(Verdict::Unchecked, silence)), "access traffic certificates sync memory disk level settings scrub");
-}
-
-#[test]
-fn an_older_build_is_judged_by_what_it_tells() {
-    let older = |mode| {
-        move |case: &mut Case| {
-            let mut access = AccessInfo::default();
-            access.mode = mode;
-            (case.state.health, case.state.is_older, case.state.access, case.state.cluster.level) = (None, true, Some(access), 4);
-        }
-    };
-    assert_eq!(checks(&found(Verdict::Fault, older(AccessMode::Open))), "access traffic level");
-    assert_eq!(checks(&found(Verdict::Fault, older(AccessMode::Keys))), "traffic level");
-    let unchecked = checks(&found(Verdict::Unchecked, older(AccessMode::Keys)));
-    assert_eq!(unchecked, "traffic certificates sync round-trips cap memory disk settings backup");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use holdfast_inventory::Level;
 use serde::Serialize;
 
 use super::{ClusterState, Finding};
-use crate::limits::{DOCTOR_BACKUP_AGE, DOCTOR_BASE_AGE};
+use crate::limits::DOCTOR_BACKUP_AGE;
 
 /// A node whose files may still have the texts of an erased buyer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -42,21 +42,14 @@ impl fmt::Display for Unscrubbed {
 }
 
 pub(super) fn scrub(state: &ClusterState) -> Vec<Finding> {
-    // There is nothing to scrub if nothing was ever erased. Erasing is impossible below level 9.
-    if state.cluster.level < Level::ERASURE.0
-        || state.health.as_ref().is_some_and(|health| health.last_erasure.is_none() && !state.is_older)
-    {
+    if state.health.as_ref().is_some_and(|health| health.last_erasure.is_none()) {
         return Vec::new();
     }
     let finding = |dirty: Unscrubbed| {
         let node = dirty.node;
-        let fix = if dirty.orders && state.cluster.level < Level::LIVE_SCRUB.0 {
-            "stop it, run `holdfast scrub --data DIR` on its data directory as its user, and start it: one node at a time".to_owned()
-        } else {
-            format!(
-                "it cleans that within a day, or at once after `systemctl restart holdfast@{node}`; `holdfast status` names damaged files that it keeps"
-            )
-        };
+        let fix = format!(
+            "it cleans that within a day, or at once after `systemctl restart holdfast@{node}`; `holdfast status` names damaged files that it keeps"
+        );
         Finding::fault(format!("node {node}: the texts of erased or dropped orders can still be read in its {}", dirty.parts()), fix)
     };
     let on_schedule = state.with(|facts| facts.is_scrubbing_drop);
@@ -102,15 +95,10 @@ pub(super) fn settings(state: &ClusterState) -> Vec<Finding> {
 /// Checks the age of the last backup. It uses the later of local time and cluster time, so that a slow clock cannot hide an old backup.
 pub(super) fn backup(state: &ClusterState, now: Time) -> Vec<Finding> {
     let now = Time(state.health.as_ref().and_then(|health| health.now).map_or(now.0, |cluster| cluster.0.max(now.0)));
-    if state.cluster.level < Level::BACKUPS_ARE_NOTED.0 {
-        let problem = format!("below level {} the cluster does not note its backups", Level::BACKUPS_ARE_NOTED.0);
-        return vec![Finding::unchecked(problem, "look at your backup files, or `holdfast level raise` and take one")];
-    }
-    let most = if state.cluster.level < Level::CONTINUOUS_BACKUPS.0 { DOCTOR_BASE_AGE } else { DOCTOR_BACKUP_AGE };
     let problem = match state.facts().map(|(_, facts)| facts.last_backup_at.map(|at| at.0)).max() {
         None => return Finding::unknown(state),
         Some(None) => "the cluster knows of no backup, so losing its disks would lose every order".to_owned(),
-        Some(Some(at)) if Duration::from_millis(now.0.saturating_sub(at)) <= most => return Vec::new(),
+        Some(Some(at)) if Duration::from_millis(now.0.saturating_sub(at)) <= DOCTOR_BACKUP_AGE => return Vec::new(),
         Some(Some(at)) => format!("the last backup is of {}, so losing the disks would lose every later order", Time(at)),
     };
     vec![Finding::fault(

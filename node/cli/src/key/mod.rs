@@ -87,7 +87,7 @@ pub(crate) async fn run(args: KeyArgs) -> Result<(), Failure> {
         KeyCommand::List(endpoints) => list(&endpoints).await,
         KeyCommand::Rotate(args) => rotate(args).await,
         KeyCommand::Revoke(RevokeArgs { name, endpoints }) => {
-            let access = endpoints.patient_client()?.revoke_key_info(&name).await.map_err(Failure::of_newer_call)?;
+            let access = endpoints.patient_client()?.revoke_key_info(&name).await?;
             if endpoints.json { output::json(&access) } else { output::line(&format!("{name} is revoked")) }
         }
     }
@@ -96,7 +96,7 @@ pub(crate) async fn run(args: KeyArgs) -> Result<(), Failure> {
 async fn create(CreateArgs { name, role, endpoints }: CreateArgs) -> Result<(), Failure> {
     // Services get their keys before the cluster asks for them. Staff get one to be kept from harm.
     let is_for_staff = matches!(role, AccessRole::Viewer | AccessRole::Merchant | AccessRole::Door);
-    let given = endpoints.patient_client()?.create_key_info(&NewKey::new(name, role)).await.map_err(Failure::of_newer_call)?;
+    let given = endpoints.patient_client()?.create_key_info(&NewKey::new(name, role)).await?;
     show(&given, &endpoints)?;
     if is_for_staff && endpoints.client()?.access_info().await.is_ok_and(|access| access.mode != AccessMode::Keys) {
         output::warning("warning: the cluster does not require keys, so this role limits nothing until you run `holdfast access keys`");
@@ -107,14 +107,14 @@ async fn create(CreateArgs { name, role, endpoints }: CreateArgs) -> Result<(), 
 /// Rotates an API key. The request names the number of the key to replace, so that a retry does not rotate the new key as well.
 async fn rotate(args: RotateArgs) -> Result<(), Failure> {
     let client = args.endpoints.patient_client()?;
-    let access = client.access_info().await.map_err(Failure::of_newer_call)?;
+    let access = client.access_info().await?;
     let number = access.keys.iter().filter(|key| key.name == args.name && is_newest(key)).map(|key| key.number).max();
     let grace_ms = args.grace.map(|grace| u64::try_from(grace.as_millis()).unwrap_or(u64::MAX));
     show(&client.rotate_key_info(&args.name, &RotateKey { number, grace_ms }).await?, &args.endpoints)
 }
 
 async fn list(endpoints: &Endpoints) -> Result<(), Failure> {
-    let access = endpoints.client()?.access_info().await.map_err(Failure::of_newer_call)?;
+    let access = endpoints.client()?.access_info().await?;
     if endpoints.json {
         return output::json(&access.keys);
     }
@@ -136,7 +136,7 @@ fn row(key: &KeyInfo) -> [String; 5] {
         Some(ends) => format!("replaced, ends {ends}"),
         None => "valid".to_owned(),
     };
-    [format!("{}.{}", key.name, key.number), key.known_role().to_string(), key.created_at.to_string(), key.given_at.to_string(), state]
+    [format!("{}.{}", key.name, key.number), key.role.to_string(), key.created_at.to_string(), key.given_at.to_string(), state]
 }
 
 #[cfg(test)]

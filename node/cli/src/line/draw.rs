@@ -71,7 +71,7 @@ impl DrawArgs {
             })?;
             (url, bytes.to_vec())
         };
-        // Checked here too, because a node of an earlier release takes any number.
+        // Checked here too, so that the error names the source.
         let signature = serde_json::from_slice::<Published>(&bytes).ok().map(|published| published.signature);
         signature
             .filter(|signature| is_signature(round, signature))

@@ -78,10 +78,7 @@ pub(super) async fn buyers_with(client: &Client, sku: &str, tag: &str) -> Result
 
 impl TagsArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let found = client.line_tags(&self.sku).await.map_err(Failure::of_newer_call)?;
-        if !found.keeps_tags {
-            output::warning("the cluster keeps no tags below level 14. Run `holdfast level raise` while all nodes are up");
-        }
+        let found = client.line_tags(&self.sku).await?;
         if self.endpoints.json {
             return output::json(&found);
         }
@@ -95,7 +92,7 @@ impl PlaceFilter {
     /// Reads the page that `query` asks for, and moves the query to the next one.
     async fn page(&self, client: &Client, query: &mut PlacesQuery, limit: u32) -> Result<Vec<LinePlace>, Failure> {
         (query.status, query.tag, query.limit) = (self.status, self.tag.clone(), Some(limit.min(MAX_PAGE)));
-        let page = client.places(&self.sku, query).await.map_err(Failure::of_newer_call)?;
+        let page = client.places(&self.sku, query).await?;
         query.from = page.next;
         Ok(page.places)
     }

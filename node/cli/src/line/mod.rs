@@ -164,7 +164,7 @@ impl LineArgs {
 pub(crate) async fn run(args: LineArgs) -> Result<(), Failure> {
     let (json, client) = (args.json(), args.endpoints().client()?);
     match args.command {
-        LineCommand::Set(args) => show::board(&args.send().await.map_err(Failure::of_newer_call)?, json),
+        LineCommand::Set(args) => show::board(&args.send().await?, json),
         LineCommand::Show(ShowArgs { place: Some(id), .. }) => show::place(&client.read_place(&id, std::time::Duration::ZERO).await?, json),
         LineCommand::Show(args) => show::board(&client.line_board(&args.sku.unwrap_or_default()).await?, json),
         LineCommand::Join(args) => show::place(&join(&client, args).await?, json),
@@ -173,9 +173,9 @@ pub(crate) async fn run(args: LineArgs) -> Result<(), Failure> {
         LineCommand::List(args) => args.run(&client).await,
         LineCommand::Tags(args) => args.run(&client).await,
         LineCommand::Notice(NoticeArgs { sku, text: Some(text), clear: false, .. }) => {
-            show::board(&client.set_notice(&sku, &SetNotice::new(text)).await.map_err(Failure::of_newer_call)?, json)
+            show::board(&client.set_notice(&sku, &SetNotice::new(text)).await?, json)
         }
-        LineCommand::Notice(args) => show::board(&client.clear_notice(&args.sku).await.map_err(Failure::of_newer_call)?, json),
+        LineCommand::Notice(args) => show::board(&client.clear_notice(&args.sku).await?, json),
         LineCommand::Export(args) => args.run(&client).await,
         LineCommand::Remove(args) => args.run(&client).await,
         LineCommand::Draw(args) => show::board(&args.send(&client).await?, json),
@@ -186,7 +186,7 @@ pub(crate) async fn run(args: LineArgs) -> Result<(), Failure> {
 
 async fn end(client: &Client, args: &EndArgs) -> Result<Board, Failure> {
     if !args.drop_waiting
-        && let waiting @ 1.. = client.board(&args.sku).await?.waiting
+        && let waiting @ 1.. = client.line_board(&args.sku).await?.board.waiting
     {
         return Err(Failure::would_drop(waiting, "ends the line"));
     }

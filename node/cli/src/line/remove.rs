@@ -70,7 +70,7 @@ impl RemoveArgs {
         for (number, piece) in buyers.chunks(MAX_LISTED_NAMES).enumerate() {
             let mut request = RemoveBuyers::new(piece.to_vec());
             (request.undo, request.dry_run) = (self.undo, !self.apply);
-            let answer = client.remove_buyers(&self.sku, &request).await.map_err(Failure::of_newer_call);
+            let answer = client.remove_buyers(&self.sku, &request).await.map_err(Failure::from);
             let answer = answer.map_err(|failure| if self.apply && number > 0 { broken_off(&failure, number) } else { failure })?;
             report.keeps_served_out &= answer.keeps_served_out;
             request.buyers.into_iter().zip(answer.results).for_each(|(buyer, result)| report.buyers.entry(result).or_default().push(buyer));
@@ -91,13 +91,13 @@ impl RemoveArgs {
         let line = |(result, buyers): (&RemovalResult, &Vec<String>)| {
             let more = if buyers.len() > WINNERS_SHOWN { " … (--json lists all)" } else { "" };
             let first = buyers[..buyers.len().min(WINNERS_SHOWN)].join(" ");
-            format!("{} {}: {first}{more}", counted(buyers.len() as u64, "buyer"), self.words(*result, report.keeps_served_out))
+            format!("{} {}: {first}{more}", counted(buyers.len() as u64, "buyer"), self.words(*result))
         };
         let last = (!self.apply).then(|| "Nothing was changed: repeat with --apply.".to_owned());
         output::lines(&report.buyers.iter().map(line).chain(last).collect::<Vec<_>>())
     }
 
-    fn words(&self, result: RemovalResult, keeps_served_out: bool) -> &'static str {
+    fn words(&self, result: RemovalResult) -> &'static str {
         match (result, self.apply) {
             (RemovalResult::Removed, true) => "removed for good",
             (RemovalResult::Removed, false) => "to remove for good",
@@ -106,13 +106,8 @@ impl RemoveArgs {
             (RemovalResult::MayJoin, _) => "free to join again, without a place",
             (RemovalResult::Unchanged, _) if self.undo => "not removed",
             (RemovalResult::Unchanged, _) => "removed already",
-            (RemovalResult::Served, true) if keeps_served_out => {
-                "kept from joining again, whose orders stay until you release or cancel them"
-            }
-            (RemovalResult::Served, false) if keeps_served_out => {
-                "to keep from joining again, whose orders stay until you release or cancel them"
-            }
-            (RemovalResult::Served, _) => "served already, and free to join again unless you repeat this after `holdfast level raise`",
+            (RemovalResult::Served, true) => "kept from joining again, whose orders stay until you release or cancel them",
+            (RemovalResult::Served, false) => "to keep from joining again, whose orders stay until you release or cancel them",
             (RemovalResult::NotInLine, _) => "never in this line, and free to join it",
             _ => "with a result that this program does not know",
         }

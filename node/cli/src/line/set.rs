@@ -3,7 +3,6 @@
 use clap::Args;
 use holdfast_client::api::{BeaconFormat, LineBoard, LineOrder, LineSettings, Problem, ProblemType, SkuKind, Time};
 use holdfast_client::{Client, ClientError};
-use holdfast_inventory::Level;
 use holdfast_node_access::drand::{self, Round};
 
 use crate::endpoints::Endpoints;
@@ -79,9 +78,6 @@ impl SetArgs {
         let board = client.put_line(&self.sku, &line).await?;
         if let Some(warning) = late_draw(&self.sku, board.board.opens_at, Round::of(&board).map(Round::time).or(line.draw_at)) {
             output::warning(&warning);
-        }
-        if is_draw {
-            crate::level::warn_below(&client, Level::DRAWS_ARE_WATCHED, "nothing counts the changes of a frozen draw").await;
         }
         warn_without_limit(&client, &self.sku).await;
         Ok(board)

@@ -119,7 +119,7 @@ pub(super) fn place(shown: &LinePlace, json: bool) -> Result<(), Failure> {
     fields.extend(shown.fate.map(|fate| ("record", fates::words(fate, shown.by, !shown.choices.is_empty()))));
     fields.extend(shown.is_final.then(|| ("result", LOST.to_owned())));
     output::fields(&fields)?;
-    let Some(order) = shown.order() else { return Ok(()) };
+    let Some(order) = &place.order else { return Ok(()) };
     output::line("")?;
-    order::show(&order)
+    order::show(order)
 }

@@ -114,7 +114,7 @@ impl VerifyArgs {
         }
         fields.extend(has_choices.then(|| ("not proved", "that a place was rightly passed over: choices are not public".into())));
         if !changes_counted {
-            fields.push(("not proved", "that nothing was changed and set back: below level 14, the cluster has not counted that".into()));
+            fields.push(("not proved", "that nothing was changed and set back: the release that froze the draw did not count that".into()));
         }
         output::fields(&fields)
     }

@@ -10,7 +10,7 @@ use crate::output::{self, or_dash};
 
 /// Prints every member that the cluster ever had, and its pending changes.
 pub(super) async fn run(endpoints: &Endpoints) -> Result<(), Failure> {
-    let list = endpoints.client()?.members().await.map_err(Failure::of_newer_call)?;
+    let list = endpoints.client()?.members().await?;
     if endpoints.json {
         return output::json(&list);
     }

@@ -117,7 +117,7 @@ async fn change(target: &Target, ask: impl AsyncFn() -> Result<MemberChanged, Cl
     let asking = async { if target.no_wait { ask().await } else { wait::until_asked(&ask).await } };
     let asked = tokio::select! {
         biased;
-        asked = asking => asked.map_err(Failure::of_newer_call)?,
+        asked = asking => asked?,
         lack = majority::lost(&prober) => return Err(Failure::Failed(format!(
             "{lack}. Afterwards `holdfast member list` shows whether node {node} is changing"
         ))),
@@ -167,7 +167,7 @@ pub async fn remove(client: &Client, node: u64, no_spare: bool) -> Result<(), Fa
 /// Sets a member's weight. It does not wait: the cluster redistributes the stock within seconds.
 async fn weigh(target: &WeightTarget) -> Result<(), Failure> {
     let patch = PatchMember { weight: Some(target.weight), ..PatchMember::default() };
-    let changed = target.endpoints.patient_client()?.patch_member(target.node, &patch).await.map_err(Failure::of_newer_call)?;
+    let changed = target.endpoints.patient_client()?.patch_member(target.node, &patch).await?;
     if target.endpoints.json { output::json(&changed) } else { output::line(&format!("node {} has weight {}", target.node, target.weight)) }
 }
 

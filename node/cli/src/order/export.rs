@@ -1,9 +1,9 @@
 //! `holdfast order export`: writes all orders as a spreadsheet, a page at a time.
 
 use clap::Args;
+use holdfast_client::Client;
 use holdfast_client::api::limits::MAX_PAGE;
-use holdfast_client::api::{OrderPage, OrderSearch, OrderStatus, ProblemType, Time};
-use holdfast_client::{Client, ClientError};
+use holdfast_client::api::{OrderSearch, OrderStatus, Time};
 use holdfast_node_export::orders::{Export, Zone};
 
 use super::list::read_status;
@@ -54,7 +54,7 @@ impl ExportArgs {
         query.status = if self.endpoints.json { self.status } else { orders.listed_status() };
         let mut gaps = Vec::new();
         loop {
-            let page = page(client, &mut query).await?;
+            let page = client.search_orders(&query).await?;
             orders.records(&page).try_for_each(|(order, rows)| export.record(&order, rows))?;
             let is_last = export.is_unread() || orders.ends_with(&page);
             history::gather(&mut gaps, page.gaps);
@@ -70,22 +70,10 @@ impl ExportArgs {
     }
 }
 
-/// Reads one page of orders. A node of an older build rejects the parameter `facts`, which asks for extra details of each order. The
-/// request is then repeated without it.
-async fn page(client: &Client, query: &mut OrderSearch) -> Result<OrderPage, ClientError> {
-    match client.search_orders(query).await {
-        Err(ClientError::Refused(problem)) if query.facts && problem.kind() == Some(ProblemType::Malformed) => {
-            query.facts = false;
-            let page = client.search_orders(query).await?;
-            output::warning("the node runs an older build: the export lacks partial returns, paid_at, ended_at and presale");
-            Ok(page)
-        }
-        page => page,
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use holdfast_client::api::OrderPage;
+
     use super::*;
 
     const ORDER: &str = r#"{"id":"a","buyer":"ann","lines":[{"sku":"tee","quantity":2}],"created_at":"1970-01-01T00:00:00.005Z""#;

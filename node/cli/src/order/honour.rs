@@ -44,7 +44,7 @@ impl HonourArgs {
             {
                 problem.detail = format!("{} To honour the order all the same, add --pass {rule}.", problem.detail).into();
             }
-            Failure::of_newer_change(error, "Repeat the command: it takes effect only once")
+            Failure::of_change(error, "Repeat the command: it takes effect only once")
         })
     }
 }

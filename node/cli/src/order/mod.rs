@@ -69,7 +69,7 @@ enum OrderCommand {
         until: Option<Time>,
     },
     /// List the refunds that are due, newest first. Refund each once, by its id. With --out or --separator: as a spreadsheet. With --json:
-    /// one refund on each line. Needs level 15.
+    /// one refund on each line.
     Refunds(RefundsArgs),
     /// List orders, newest first.
     List(ListArgs),

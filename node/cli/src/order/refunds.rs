@@ -3,7 +3,6 @@
 use clap::Args;
 use holdfast_client::api::{RefundRecord, RefundRecords, RefundSearch, Time};
 use holdfast_client::{Client, ClientError, Holdfast};
-use holdfast_inventory::Level;
 use holdfast_node_export::refunds::{RECORD_HEADINGS, due, note, record_row};
 
 use crate::endpoints::Endpoints;
@@ -44,8 +43,7 @@ impl RefundsArgs {
         let (mut query, mut gaps, mut rows) = (RefundSearch::default(), Vec::new(), Vec::new());
         (query.since, query.until, query.order, query.sku) = (self.since, self.until, self.order, self.sku);
         let begin = loop {
-            let RefundRecords { refunds, next, gaps: more, history_begin, .. } =
-                holdfast.refunds().page(&query).await.map_err(Failure::of_newer_call)?;
+            let RefundRecords { refunds, next, gaps: more, history_begin, .. } = holdfast.refunds().page(&query).await?;
             match &mut export {
                 Some(export) => refunds.iter().try_for_each(|refund| export.record(refund, [record_row(refund)]))?,
                 None => rows.extend(refunds.iter().map(row)),
@@ -65,7 +63,7 @@ impl RefundsArgs {
 
 fn table(rows: &[[String; 7]]) -> Result<(), Failure> {
     if rows.is_empty() {
-        return output::line("No refund is recorded. Cancels and refused payments from before level 15 have no record.");
+        return output::line("No refund is recorded.");
     }
     let (shown, others) = rows.split_at(rows.len().min(SHOWN_REFUNDS));
     output::lines(&output::trimmed_table_lines(["REFUND", "AT", "ORDER", "REASON", "PAYMENTS", "DUE", "NOTE"], shown))?;
@@ -77,22 +75,13 @@ fn row(refund: &RefundRecord) -> [String; 7] {
     [refund.id.clone(), refund.at.to_string(), refund.order.clone(), refund.reason.to_string(), payments, due(refund), note(refund)]
 }
 
-/// The refunds of an order and its chain, oldest first. It asks only the admin listener, because the other one would raise the level.
+/// The refunds of an order and its chain, oldest first.
 pub(super) async fn of_order(client: Client, id: &str) -> Vec<RefundRecord> {
-    let may_have_records = match client.cluster().await {
-        Ok(cluster) => cluster.level >= Level::REFUND_RECORDS.0,
-        // A merchant may read refunds, but not the level.
-        Err(error) => matches!(error, ClientError::Refused(_)),
-    };
-    if !may_have_records {
-        return Vec::new();
-    }
     let mut query = RefundSearch::default();
     query.order = Some(id.to_owned());
     match Holdfast::from(client).refunds().list(query).collect().await {
         Ok(refunds) => return refunds.into_iter().rev().collect(),
         Err(ClientError::Refused(_)) => {}
-        Err(error) if error.code() == Some("older-member") => {}
         Err(error) => output::warning(&format!("warning: the refunds of this order cannot be read: {error}")),
     }
     Vec::new()

@@ -108,7 +108,7 @@ impl ImportArgs {
         report.notes.extend(warnings.iter().map(|warning| format!("Warning: {warning}")));
         let imported: Vec<&String> = report.skus.iter().map(|entry| &entry.sku).collect();
         let only_adds_kinds = !names_stage && report.count(Action::New) > 0 && report.new_seats(&venue).next().is_none();
-        match sale_picture::wanted(&client, &venue, target.sale, &existing, &imported).await {
+        match sale_picture::wanted(&venue, target.sale, &existing, &imported) {
             _ if only_adds_kinds && target.sale.picture.is_some() => {}
             Ok(picture) => report.picture = picture.map(|picture| picture.id.as_str()),
             Err(reason) => report.notes.push(reason.to_string()),
@@ -199,7 +199,7 @@ impl ImportArgs {
             ))
         };
         for (category, entry) in venue.categories.iter().zip(&report.skus).filter(|(_, entry)| entry.action == Action::New) {
-            client.add_plan(&category.plan).await.map_err(|error| broken_off(&entry.sku, Failure::of_newer_call(error)))?;
+            client.add_plan(&category.plan).await.map_err(|error| broken_off(&entry.sku, error.into()))?;
         }
         let create = async |sku: NewSku| sku::add_missing(client, &sku).await.map_err(|error| broken_off(&sku.sku, error.into()));
         for (category, entry) in venue.categories.iter().zip(&mut report.skus) {

@@ -123,7 +123,7 @@ impl AddArgs {
             venue.one(self.category.as_deref()).map_err(|reason| self.file.wrong(reason))?
         };
         let added = self.endpoints.client()?.add_plan(&category.plan).await;
-        let added = added.map_err(|error| Failure::of_newer_change(error, "Repeat the command: a plan is stored only once"))?;
+        let added = added.map_err(|error| Failure::of_change(error, "Repeat the command: a plan is stored only once"))?;
         for note in &venue.notes {
             output::warning(note);
         }

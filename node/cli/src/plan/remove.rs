@@ -41,7 +41,7 @@ impl RemoveArgs {
         let mut query = RemovePlanQuery::default();
         query.forget_names = self.forget_names;
         let removed = client.remove_plan(&self.id, &query).await;
-        removed.map_err(|error| Failure::of_newer_change(error, "Repeat the command: if it does not find the plan, that is removed"))?;
+        removed.map_err(|error| Failure::of_change(error, "Repeat the command: if it does not find the plan, that is removed"))?;
         if self.endpoints.json {
             return output::json(&json!({ "id": self.id, "saved": saved }));
         }
@@ -51,7 +51,7 @@ impl RemoveArgs {
 
     /// Saves the plan to a file, syncs it, and returns its name.
     async fn save(&self, client: &Client) -> Result<String, Failure> {
-        let plan = client.plan(&self.id).await.map_err(Failure::of_newer_call)?;
+        let plan = client.plan(&self.id).await?;
         let bytes = serde_json::to_vec(&plan).map_err(io::Error::from)?;
         if Venue::saved(&bytes).is_none() {
             return Err(Failure::Failed("the node's answer does not have the id of this plan. Nothing was changed".into()));

@@ -48,7 +48,7 @@ impl ReportArgs {
 async fn fetch(client: &Client, sale: &str) -> Result<SaleReport, Failure> {
     let progress = Progress::of_percent("reading history");
     loop {
-        let answer = client.sale_report(sale).await.map_err(Failure::of_newer_call)?;
+        let answer = client.sale_report(sale).await?;
         match answer.report {
             Some(report) => return Ok(report),
             None => progress.set(answer.percent.into()),

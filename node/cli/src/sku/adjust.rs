@@ -1,7 +1,7 @@
 //! `holdfast sku adjust`: adds or removes stock.
 
 use clap::Args;
-use holdfast_client::api::{AdjustStock, SkuInfo};
+use holdfast_client::api::{NewAdjustment, SkuInfo};
 use holdfast_client::{Client, ClientError, IdempotencyKey};
 
 use crate::endpoints::Endpoints;
@@ -30,7 +30,8 @@ pub(super) struct AdjustArgs {
 impl AdjustArgs {
     pub(super) async fn send(self, client: &Client) -> Result<SkuInfo, ClientError> {
         let key = self.key.unwrap_or_else(IdempotencyKey::random);
-        let adjustment = AdjustStock { delta: self.delta, reason: self.reason, reference: self.reference };
-        client.adjust_sku(&self.sku, &key, &adjustment).await
+        let mut adjustment = NewAdjustment::by(self.delta, self.reason);
+        adjustment.reference = self.reference;
+        client.adjust(&self.sku, &key, &adjustment).await
     }
 }

@@ -1,14 +1,12 @@
 //! Reads the audits of many SKUs.
 //!
-//! For a few SKUs, each audit is a separate request. For more, the paged list of all audits is read. Older nodes lack that endpoint, so
-//! they always get one request per SKU.
+//! For a few SKUs, each audit is a separate request. For more, the paged list of all audits is read.
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use holdfast_client::api::limits::MAX_PAGE;
 use holdfast_client::api::{AuditInfo, PageQuery, ProblemType, SkuQuery};
 use holdfast_client::{Client, ClientError};
 
-use super::list::all;
 use crate::failure::Failure;
 use crate::limits::AUDITS_AT_ONCE;
 
@@ -18,35 +16,26 @@ pub(crate) async fn audits(client: &Client) -> Result<Vec<AuditInfo>, Failure> {
     let mut few = SkuQuery::default();
     few.limit = Some(AUDITS_AT_ONCE);
     let first = client.sku_page(&few).await?;
-    let skus = if first.next.is_none() {
-        first.skus
-    } else if let Some(audits) = by_pages(client).await? {
-        return Ok(audits);
-    } else {
-        all(client).await?
-    };
-    by_names(client, &skus.into_iter().map(|sku| sku.sku).collect::<Vec<_>>()).await
+    if first.next.is_some() {
+        return by_pages(client).await;
+    }
+    by_names(client, &first.skus.into_iter().map(|sku| sku.sku).collect::<Vec<_>>()).await
 }
 
 /// Audits these SKUs, and skips unknown ones. The result may include other SKUs too.
 pub(crate) async fn audits_of(client: &Client, names: &[String]) -> Result<Vec<AuditInfo>, Failure> {
-    if names.len() > AUDITS_AT_ONCE as usize
-        && let Some(audits) = by_pages(client).await?
-    {
-        return Ok(audits);
-    }
-    by_names(client, names).await
+    if names.len() > AUDITS_AT_ONCE as usize { by_pages(client).await } else { by_names(client, names).await }
 }
 
-/// Reads all audits page by page. `None` if the node is too old for that.
-async fn by_pages(client: &Client) -> Result<Option<Vec<AuditInfo>>, ClientError> {
+/// Reads all audits page by page.
+async fn by_pages(client: &Client) -> Result<Vec<AuditInfo>, Failure> {
     let (mut audits, mut query) = (Vec::new(), PageQuery { cursor: None, limit: Some(MAX_PAGE) });
     loop {
-        let Some(page) = unless(ProblemType::NotFound, client.audit_page(&query).await)? else { return Ok(None) };
+        let page = client.audit_page(&query).await?;
         audits.extend(page.audits);
         query.cursor = page.next;
         if query.cursor.is_none() {
-            return Ok(Some(audits));
+            return Ok(audits);
         }
     }
 }
@@ -87,7 +76,7 @@ mod tests {
                 "state": "open", "hold_ttl_ms": 0, "late_confirm": "refuse", "version": 1, "index": 1, "conserved": true, "digest": "0" })
     }
 
-    fn answer(uri: &Uri, skus: usize, has_pages: bool) -> Result<Value, ProblemType> {
+    fn answer(uri: &Uri, skus: usize) -> Result<Value, ProblemType> {
         let page = |field: &str| {
             let value = |name: &str| uri.query()?.split('&').find_map(|pair| pair.strip_prefix(name)?.parse::<usize>().ok());
             let first = value("cursor=").unwrap_or(0);
@@ -96,8 +85,7 @@ mod tests {
         };
         match uri.path() {
             paths::SKUS => Ok(page("skus")),
-            paths::AUDITS if has_pages => Ok(page("audits")),
-            paths::AUDITS => Err(ProblemType::NotFound),
+            paths::AUDITS => Ok(page("audits")),
             path => match path.split('/').nth(3).unwrap().parse().unwrap() {
                 REMOVED => Err(ProblemType::UnknownSku),
                 number => Ok(sku(number)),
@@ -106,12 +94,12 @@ mod tests {
     }
 
     /// Audits a fake node with `skus` SKUs, named 0, 1 and so on. Returns the audited SKUs, and how many requests were sent.
-    async fn audited(skus: usize, has_pages: bool) -> (Vec<usize>, usize) {
+    async fn audited(skus: usize) -> (Vec<usize>, usize) {
         let requests = Arc::new(AtomicUsize::new(0));
         let counted = Arc::clone(&requests);
         let node = Router::new().fallback(move |uri: Uri| {
             counted.fetch_add(1, Ordering::Relaxed);
-            let answer = answer(&uri, skus, has_pages);
+            let answer = answer(&uri, skus);
             std::future::ready(answer.map(Json).map_err(|kind| (StatusCode::NOT_FOUND, Json(Problem::new(kind, "")))))
         });
         let audits = audits(&client_of(node).await).await.unwrap();
@@ -120,12 +108,12 @@ mod tests {
 
     #[tokio::test]
     async fn many_skus_take_one_request_for_each_thousand() {
-        assert_eq!(audited(2_001, true).await, ((0..2_001).collect(), 4));
-        assert_eq!(audited(0, true).await, (Vec::new(), 1));
+        assert_eq!(audited(2_001).await, ((0..2_001).collect(), 4));
+        assert_eq!(audited(0).await, (Vec::new(), 1));
     }
 
     #[tokio::test]
-    async fn an_older_node_is_asked_by_name() {
-        assert_eq!(audited(40, false).await, ((0..40).filter(|number| *number != REMOVED).collect(), 43));
+    async fn a_few_skus_are_asked_by_name_and_a_removed_one_is_skipped() {
+        assert_eq!(audited(10).await, ((0..10).filter(|number| *number != REMOVED).collect(), 11));
     }
 }

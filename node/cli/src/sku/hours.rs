@@ -1,7 +1,7 @@
 //! Shows the times that a postponement moves or a pause overruns, and moves the latter.
 
 use holdfast_client::Client;
-use holdfast_client::api::{MovedTime, Presale, SkuInfo, SkuKind, SkuPatch, Time};
+use holdfast_client::api::{MovedTime, Presale, SkuInfo, SkuKind, SkuPatch};
 
 use crate::failure::Failure;
 use crate::output::{self, or_dash, word};
@@ -44,11 +44,6 @@ pub(super) fn ask(overrun: &[MovedTime]) -> Vec<String> {
         crate::ask::agrees(&format!("Move these hours, because {} has passed during the pause?", end_of(times)))
     };
     by_sku(overrun).filter(|_| crate::ask::is_possible()).filter(agrees).map(|times| times[0].sku.clone()).collect()
-}
-
-/// Whether an end that has passed moves into the future.
-pub(super) fn revives(time: &MovedTime, now: Time) -> bool {
-    !is_opening(time) && time.before.is_some_and(|before| before <= now) && now < time.after
 }
 
 /// After a pause, names the commands that move the hours that it has overrun.

@@ -54,7 +54,7 @@ impl MapArgs {
     pub(super) async fn run(self) -> Result<(), Failure> {
         let (client, mut query) = (self.endpoints.admin_client()?, MapQuery::default());
         (query.from, query.to, query.blocked, query.consistency) = (self.journey.from, self.journey.to, true, Consistency::Linearizable);
-        let map = client.seat_map(&self.sku, &query).await.map_err(Failure::of_newer_call)?;
+        let map = client.seat_map(&self.sku, &query).await?;
         if self.endpoints.json && self.list.is_none() {
             return output::json(&map);
         }

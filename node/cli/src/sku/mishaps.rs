@@ -3,12 +3,10 @@
 use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::{LineOrder, Postpone, SaleState, SkuInfo, Time};
-use holdfast_inventory::Level;
 
 use super::{daylight, hours, open, show};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::level::warn_below;
 use crate::output::{self, word};
 use crate::values::read_time;
 
@@ -39,18 +37,12 @@ pub(super) struct ResumeArgs {
 }
 
 pub(super) async fn pause(client: &Client, name: &str, json: bool) -> Result<(), Failure> {
-    let sku = client.pause_sku(name).await.map_err(Failure::of_newer_call)?;
+    let sku = client.pause_sku(name).await?;
     show(&sku, json)?;
     if let Some(sale) = &sku.sale {
         output::warning(&format!("note: while buyers wait for {name}, a line also holds back the goods of {sale} that compete with it"));
     }
     hours::note_next_end(client, sku).await;
-    warn_below(
-        client,
-        Level::OPEN_KEEPS_HALT.max(Level::LINES_HOLD_BACK),
-        "any `open` ends the pause, and a line passes over paused goods",
-    )
-    .await;
     Ok(())
 }
 
@@ -69,7 +61,7 @@ impl ResumeArgs {
         let overrun = if extended.is_empty() { overrun } else { client.sku_info(&self.sku).await?.overrun };
         let (moved, left): (Vec<_>, Vec<_>) = overrun.into_iter().partition(|time| extended.contains(&time.sku));
         hours::set(client, &moved).await?;
-        let sku = client.unpause_sku(&self.sku).await.map_err(Failure::of_newer_call)?;
+        let sku = client.unpause_sku(&self.sku).await?;
         show(&sku, self.endpoints.json)?;
         hours::note("moved", &moved);
         hours::offer(&left);
@@ -83,21 +75,11 @@ impl ResumeArgs {
 impl PostponeArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         let mut asked = Postpone::to(self.to);
-        asked.dry_run = true;
-        // Only a cluster below level 14 would move a past time. A node of an older build has no preview.
-        if let Ok(time) = client.time().await
-            && let Ok(preview) = client.postpone_sku(&self.sku, &asked).await
-            && let Some(over) = preview.moved.iter().find(|moved| hours::revives(moved, Time(time.now_ms)))
-        {
-            let way = "Run `holdfast level raise` first, or pause the sale instead";
-            return Err(Failure::Failed(format!("below level 14, hours of {} that are over would sell again. {way}", over.sku)));
-        }
         asked.dry_run = self.dry_run;
-        let sku = client.postpone_sku(&self.sku, &asked).await.map_err(Failure::of_newer_call)?;
+        let sku = client.postpone_sku(&self.sku, &asked).await?;
         show(&sku, self.endpoints.json)?;
         hours::note(if self.dry_run { "would move" } else { "moved" }, &sku.moved);
         daylight::warn(&sku.moved, self.to);
-        warn_below(client, Level::POSTPONING_SPARES_PAST, "a sale that has opened is put off from its old opening").await;
         note_line(client, &sku).await;
         if sku.stopped {
             output::warning(&format!(
@@ -113,11 +95,8 @@ impl PostponeArgs {
 /// Warns of the times in the line of a postponed sale that do not move. A failure to read the line is ignored, because the sale is already
 /// postponed.
 async fn note_line(client: &Client, sku: &SkuInfo) {
-    let board = client.board(&sku.sku).await.ok().filter(|board| !board.ended);
-    if board.as_ref().is_some_and(|board| board.held > 0) {
-        warn_below(client, Level::POSTPONING_KEEPS_OFFERS, "offers expire before the new opening, unless you pause the sale too").await;
-    }
-    let board = board.filter(|board| board.order == LineOrder::Draw);
+    let board =
+        client.line_board(&sku.sku).await.ok().map(|shown| shown.board).filter(|board| !board.ended && board.order == LineOrder::Draw);
     if let Some(draw) = board.and_then(|board| board.draw).filter(|draw| draw.drawn.is_none()) {
         output::warning(&format!("note: the draw still closes at {}", draw.draw_at));
     }

@@ -3,7 +3,6 @@
 use futures_util::{StreamExt as _, stream};
 use holdfast_client::api::{HaltKind, OpenSku, SaleState, SkuInfo};
 use holdfast_client::{Client, ClientError, Holdfast};
-use holdfast_inventory::Level;
 
 use crate::failure::Failure;
 use crate::limits::SWITCHES_AT_ONCE;
@@ -38,10 +37,6 @@ pub(super) async fn open(client: &Client, name: &str, asked: OpenSku) -> Result<
         read => read?,
     };
     let halted = before.halt.as_ref().filter(|halt| halt.sku == before.sku && !asked.only_close);
-    if let Some(halt) = halted.filter(|halt| halt.kind == HaltKind::CalledOff) {
-        let harm = format!("the list no longer marks the refunds of this call-off: they have an index above {}", halt.index);
-        crate::level::warn_below(client, Level::CALL_OFFS_ARE_REMEMBERED, &harm).await;
-    }
     let after = holdfast.skus().open_with(name, asked).await?;
     match halted.map(|halt| halt.kind) {
         _ if asked.only_close => {}

@@ -103,7 +103,7 @@ async fn plan(client: &Client, skus: &[SkuInfo], has_line: bool) -> Result<Vec<R
     for sku in skus.iter().rev() {
         plan.push(match client.retire_sku(&sku.sku, &RetireSku::dry_run()).await {
             Err(error) if error.problem().and_then(|problem| problem.rule.as_deref()).is_some_and(will_pass) => foreseen(sku),
-            other => other.map_err(Failure::of_newer_call)?,
+            other => other?,
         });
         progress.add(1);
     }
@@ -138,7 +138,7 @@ async fn carry_out(client: &Client, skus: &[SkuInfo]) -> (Vec<Retirement>, Resul
 }
 
 fn failure(sku: &str, error: ClientError) -> Failure {
-    maybe_retired(Failure::of_newer_change(error, &format!("If `holdfast sku show {}` does not find it, it is retired", word(sku))))
+    maybe_retired(Failure::of_change(error, &format!("If `holdfast sku show {}` does not find it, it is retired", word(sku))))
 }
 
 /// If the failure is `unknown-sku`, adds a hint that the SKU may already be retired.

@@ -124,7 +124,7 @@ impl Change {
             }
             _ => {}
         }
-        let setter = Setter::choose(client, self.close_if_short, self.if_stock.is_some()).await;
+        let setter = Setter { close_if_short: self.close_if_short, is_strict: self.if_stock.is_some() };
         let set = setter
             .set(client, sku, from, to, &format!("stock set to {to}"))
             .await

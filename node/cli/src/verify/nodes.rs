@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::try_join_all;
-use holdfast_client::api::{AuditInfo, OrderQuery, SkuKind, limits::MAX_PAGE};
+use holdfast_client::api::{AuditInfo, OrderSearch, SkuKind, limits::MAX_PAGE};
 use holdfast_client::{Client, ClientConfig, ClientError, Trust};
 use tokio::time::{Instant, sleep};
 
@@ -67,9 +67,10 @@ impl Node {
     async fn orders(&self, seatings: &Seatings) -> Result<Listed, Failure> {
         let before = self.index().await?;
         let (mut orders, mut owners, mut links) = (Orders::default(), Owners::new(seatings), Links::default());
-        let mut page = OrderQuery { limit: Some(MAX_PAGE), ..OrderQuery::default() };
+        let mut page = OrderSearch::default();
+        page.limit = Some(MAX_PAGE);
         loop {
-            let answer = match self.client.order_page(&page).await {
+            let answer = match self.client.search_orders(&page).await {
                 // The node is up, but may still be fetching its order history from a peer.
                 Err(ClientError::Unavailable { .. }) => return Ok(Listed::Unavailable),
                 answer => answer?,

@@ -100,7 +100,7 @@ pub(crate) struct WebhookArgs {
     /// Also send pauses, postponements and call-offs. With --only, name their types instead.
     #[arg(long, conflicts_with = "only")]
     sales: bool,
-    /// Also send refund-due, with the record of each refund. That raises the cluster to level 15. With --only, name the type instead.
+    /// Also send refund-due, with the record of each refund. With --only, name the type instead.
     #[arg(long, conflicts_with = "only")]
     refunds: bool,
     /// Pauses between the attempts of an event that the receiver refuses. The last one repeats. SIGHUP ends the current pauses.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use holdfast_api::{EventId, ProblemType, WebhookReport};
+use holdfast_api::{EventId, WebhookReport};
 use tokio::sync::watch;
 
 use super::limits::{REPORT_EVERY, REPORTS_WITHIN};
@@ -28,7 +28,6 @@ impl Reports {
             let mut report = WebhookReport::new(self.name.clone(), self.cluster.clone(), next, millis(self.within));
             (report.sales, report.refunds) = (self.sales, self.refunds);
             let error = members.client().report_webhook(&report).await.err();
-            let error = error.filter(|error| error.problem().is_none_or(|problem| problem.kind() != Some(ProblemType::NotFound)));
             if let (false, Some(error)) = (std::mem::replace(&mut has_failed, error.is_some()), error) {
                 tracing::warn!("the cluster has not recorded this sender's position: {}", Failure::from(error).detail());
             }

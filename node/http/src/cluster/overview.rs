@@ -10,7 +10,6 @@ use holdfast_api::alarms::{cluster_alarms, health_alarms, of_certificates};
 use holdfast_api::{MemberChange, Overview, OverviewQuery, OverviewWithHealth};
 use holdfast_node_access::Role;
 use http::StatusCode;
-use serde_json::{Value, to_value};
 use tokio::time::timeout;
 
 use super::survey::{Survey, searched, survey};
@@ -30,7 +29,7 @@ pub(crate) async fn overview<P: Port>(caller: Caller<P>, query: QueryOf<Overview
     caller.respond(outcome.map(|overview| json_answer(StatusCode::OK, &overview)))
 }
 
-async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value, Reply> {
+async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<OverviewWithHealth, Reply> {
     let (limit, text) = (page_limit(query.limit)?, searched(query.q.as_deref())?);
     // Events reveal buyers and orders, so omit them without a recent read index: the node may have missed a revocation of the caller's key.
     let shows_events = caller.port.has_recent_read_index() && !caller.is_limited_to(Role::Door);
@@ -49,11 +48,8 @@ async fn read<P: Port>(caller: &Caller<P>, query: OverviewQuery) -> Result<Value
     });
     let now_ms = caller.port.time().now.0;
     let Survey { skus, matching, held } = sales;
-    let overview = Overview { now_ms, cluster, alarms, changes, nodes, skus, matching, held, events: Vec::new() };
-    let mut shown = to_value(OverviewWithHealth::new(overview, health)).map_err(|_| Reply::internal())?;
-    // Put the events into the JSON directly. The type of `Overview::events` has no seats, and changing it would break released clients.
-    shown["events"] = to_value(events).map_err(|_| Reply::internal())?;
-    Ok(shown)
+    let overview = Overview { now_ms, cluster, alarms, changes, nodes, skus, matching, held, events };
+    Ok(OverviewWithHealth::new(overview, health))
 }
 
 async fn changes<P: Port>(app: &App<P>) -> Vec<MemberChange> {

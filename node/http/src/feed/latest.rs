@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::io;
 
-use holdfast_api::{Change, ChangeEvent};
+use holdfast_api::{ChangeEvent, FeedChange};
 use holdfast_inventory::LogIndex;
 use holdfast_storage::Missing;
 
@@ -21,8 +21,8 @@ pub(crate) fn latest<P: Port>(app: &App<P>) -> io::Result<Vec<ChangeEvent>> {
         let from = LogIndex(before.0.saturating_sub(span).max(1));
         let last = last_between(app, from, before)?;
         let shown = last.iter().rev().filter_map(|event| item::to_api(app, event));
-        // Keep only the events that `Change`, the event type of older clients, can express. That includes all events that move units.
-        events.extend(shown.filter(|event| Change::from(event.change.clone()) != Change::Unknown));
+        // An amendment moves no units.
+        events.extend(shown.filter(|event| !matches!(event.change, FeedChange::OrderAmended { .. })));
         if events.len() >= LATEST_EVENTS {
             break;
         }

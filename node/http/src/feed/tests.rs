@@ -8,7 +8,7 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::{Body, BodyDataStream};
 use futures_util::{FutureExt as _, StreamExt as _};
-use holdfast_api::{Change, Event, EventId, FeedEvent, Order, OrderStatus};
+use holdfast_api::{ChangeEvent, EventId, FeedChange, FeedEvent, OrderInfo, OrderStatus};
 use holdfast_inventory::{
     self as core, BuyerRequest, Content, LogIndex, NodeId, OrderLine, OrderRef, SettingsPatch, SkuId, Stamp, Transition,
 };
@@ -81,8 +81,9 @@ impl Stream {
         Self(stream)
     }
 
-    async fn next(&mut self) -> Event {
-        self.next_or_gap().await.into()
+    async fn next(&mut self) -> ChangeEvent {
+        let FeedEvent::Change(event) = self.next_or_gap().await else { panic!("a gap") };
+        event
     }
 
     async fn next_or_gap(&mut self) -> FeedEvent {
@@ -94,7 +95,7 @@ impl Stream {
         event
     }
 
-    async fn take(&mut self, count: usize) -> Vec<Event> {
+    async fn take(&mut self, count: usize) -> Vec<ChangeEvent> {
         let mut events = Vec::new();
         for _ in 0..count {
             events.push(self.next().await);
@@ -104,15 +105,15 @@ impl Stream {
 }
 
 /// The event's type, the number of units in its order, and the number of units that the event gave back.
-fn caps(event: &Event) -> (&'static str, u32, u32) {
-    let units = |lines: &[holdfast_api::Line]| lines.iter().map(|line| line.quantity).sum();
+fn caps(event: &ChangeEvent) -> (&'static str, u32, u32) {
+    let units = |lines: &[holdfast_api::LineInfo]| lines.iter().map(|line| line.quantity).sum();
     let (order, returned) = match &event.change {
-        Change::OrderReduced { order, returned } => (order, units(returned)),
-        Change::OrderHeld { order }
-        | Change::OrderConfirmed { order }
-        | Change::OrderReleased { order }
-        | Change::OrderExpired { order }
-        | Change::OrderCancelled { order } => (order, 0),
+        FeedChange::OrderReduced { order, returned, .. } => (order, units(returned)),
+        FeedChange::OrderHeld { order, .. }
+        | FeedChange::OrderConfirmed { order, .. }
+        | FeedChange::OrderReleased { order, .. }
+        | FeedChange::OrderExpired { order, .. }
+        | FeedChange::OrderCancelled { order, .. } => (order, 0),
         other => panic!("{other:?}"),
     };
     (event.change.name(), units(&order.lines), returned)
@@ -147,7 +148,7 @@ async fn a_stream_sends_the_same_events_wherever_it_starts() {
     }
     let all = node.follow("?buyer=bob&from=1", None).await.take(18).await;
     assert_eq!(all.iter().filter(|event| event.change.name() == "order-reduced").count(), 6);
-    let ids: Vec<EventId> = all.iter().map(Event::id).collect();
+    let ids: Vec<EventId> = all.iter().map(ChangeEvent::id).collect();
     assert!(ids.is_sorted_by(|one, next| one < next), "{ids:?}");
 
     let mut streams = Vec::new();
@@ -181,7 +182,7 @@ async fn events_have_the_lines_that_an_order_had_then() {
             node.step(&id, step).await;
         }
         let reply = node.shop.api(get(&format!("/v1/orders/{id}"))).await;
-        read.push(serde_json::from_value::<Order>(reply.body).unwrap().lines);
+        read.push(serde_json::from_value::<OrderInfo>(reply.body).unwrap().lines);
     }
     // Release the three units one by one. The third release ends the order.
     for key in ["r1", "r2", "r3"] {

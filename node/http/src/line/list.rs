@@ -75,7 +75,7 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, name: &str, query: PlacesQ
     for (position, at) in seated {
         match order_of(caller, at).await {
             Ok(order) if order.lines.iter().all(|line| line.seats.is_empty()) => {}
-            Ok(order) => page.places[position].set_order(order),
+            Ok(order) => page.places[position].place.order = Some(order),
             // Skip an order that is lost in an accepted gap. Otherwise this page could never be listed.
             Err(_) if orders::is_lost(caller, at) => {}
             Err(reply) => return Err(reply),

@@ -144,7 +144,7 @@ impl PlaceView {
         let mut body = self.to_api(caller)?;
         if let Some(at) = self.place.order {
             match order_of(caller, at).await {
-                Ok(order) => body.set_order(order),
+                Ok(order) => body.place.order = Some(order),
                 // Show the place without its order if that history was dropped.
                 Err(_) if caller.is_dropped(at.index) => {}
                 Err(reply) => return Err(reply),

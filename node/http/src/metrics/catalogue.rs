@@ -184,7 +184,7 @@ metrics! {
     ERASED_ORDERS = "holdfast_erased_orders", Gauge, "",
         "Orders whose buyer was erased.";
     UNSCRUBBED = "holdfast_unscrubbed_seconds", Gauge, "part",
-        "Age of the oldest erasure whose texts may still be in this node's files, else 0. The running node cleans the parts `log` and `orders`. Below level 12, `orders` needs `holdfast scrub`.";
+        "Age of the oldest erasure whose texts may still be in this node's files, else 0. The running node cleans the parts `log` and `orders`.";
     LAST_BACKUP = "holdfast_last_backup_timestamp_seconds", Gauge, "",
         "When the cluster last recorded a backup or a log file of one, in seconds since 1970. 0 if none is recorded, as below level 9.";
     MONITOR_DONE = "holdfast_monitor_done_timestamp_seconds", Gauge, "kind, name",

@@ -10,7 +10,6 @@ pub(crate) mod refunds;
 use std::sync::Arc;
 
 use axum::body::to_bytes;
-use axum::extract::Request;
 use axum::response::Response;
 use bytes::Bytes;
 use holdfast_api::headers::HOLDFAST_STAMP;
@@ -21,7 +20,6 @@ use http::HeaderValue;
 
 use self::answer::answer;
 use super::buyer_request::ANONYMOUS;
-use super::listed_metadata::Listed;
 use super::search::{Needle, Searched};
 use super::terms::read_reference;
 use super::{facts, find, reply};
@@ -39,27 +37,25 @@ const NEEDS_GAP: &str = "This list needs history that this node lacks. Repeat th
                          an operator must fill the gap from a backup, or else accept it.";
 
 /// Lists the orders of all buyers: for operators.
-pub(crate) async fn list_all<P: Port>(caller: Caller<P>, query: QueryOf<OrderSearch>, request: Request) -> Response {
-    let listed = Listed::asked_by(request.headers());
+pub(crate) async fn list_all<P: Port>(caller: Caller<P>, query: QueryOf<OrderSearch>) -> Response {
     let outcome = async {
         let mut query = query.get()?;
         query.buyer = caller.shown_buyer(query.buyer)?;
-        run(&caller, query, listed).await
+        run(&caller, query).await
     };
     let outcome = outcome.await;
     caller.respond(outcome)
 }
 
 /// Lists one buyer's orders.
-pub(crate) async fn list_own<P: Port>(caller: Caller<P>, query: QueryOf<OrderSearch>, request: Request) -> Response {
-    let listed = Listed::asked_by(request.headers());
+pub(crate) async fn list_own<P: Port>(caller: Caller<P>, query: QueryOf<OrderSearch>) -> Response {
     let outcome = async {
         let mut query = query.get()?;
         query.buyer = caller.shown_buyer(query.buyer)?;
         if query.buyer.is_none() {
             return Err(Reply::malformed_at("query/buyer", "The buyer is missing. Add ?buyer=… to the URL."));
         }
-        run(&caller, query, listed).await
+        run(&caller, query).await
     };
     let outcome = outcome.await;
     caller.respond(outcome)
@@ -67,16 +63,16 @@ pub(crate) async fn list_own<P: Port>(caller: Caller<P>, query: QueryOf<OrderSea
 
 /// A page of all buyers' orders, as the JSON of an [`OrderPage`](holdfast_api::OrderPage).
 pub(crate) async fn json<P: Port>(caller: &Caller<P>, asked: OrderSearch) -> Result<Bytes, Reply> {
-    to_bytes(run(caller, asked, Listed::Readable).await?.into_body(), usize::MAX).await.map_err(|_| Reply::internal())
+    to_bytes(run(caller, asked).await?.into_body(), usize::MAX).await.map_err(|_| Reply::internal())
 }
 
-async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderSearch, listed: Listed) -> Result<Response, Reply> {
+async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderSearch) -> Result<Response, Reply> {
     caller.may_search(&asked)?;
     if let Some(reference) = &mut asked.reference {
         *reference = read_reference(("query", "/reference"), reference)?.into_owned();
     }
     if let Some(key) = &asked.key {
-        return by_key(caller, &asked, key, listed).await;
+        return by_key(caller, &asked, key).await;
     }
     let needle = asked.q.as_deref().map(Needle::new).transpose()?;
     caller.admit_list()?;
@@ -89,7 +85,7 @@ async fn run<P: Port>(caller: &Caller<P>, mut asked: OrderSearch, listed: Listed
     let (page, stamp) =
         current_page(caller, turn.as_ref(), (query, needle), asked.buyer.as_deref(), asked.status.map(OrderStatus::word)).await?;
     caller.may_find(page.orders.len() + page.unknown.len())?;
-    respond(caller, turn.as_ref(), asked, (page, stamp), listed).await
+    respond(caller, turn.as_ref(), asked, (page, stamp)).await
 }
 
 async fn respond<P: Port>(
@@ -97,10 +93,9 @@ async fn respond<P: Port>(
     turn: Option<&Turn<'_>>,
     asked: OrderSearch,
     (page, stamp): (CurrentPage, Stamp),
-    listed: Listed,
 ) -> Result<Response, Reply> {
     let mut response = if page.orders.len() + page.unknown.len() <= MAX_INLINE_ORDERS && !asked.facts {
-        answer(caller, &asked, &page, &[], listed)?
+        answer(caller, &asked, &page, &[])?
     } else {
         let (app, id_codec) = (Arc::clone(caller), *caller.id_codec()?);
         blocking(turn, move || {
@@ -114,7 +109,7 @@ async fn respond<P: Port>(
                 )
             };
             let facts = page.orders.iter().filter(|_| asked.facts).map(of).collect::<Result<Vec<_>, _>>()?;
-            Ok(answer(&app, &asked, &page, &facts, listed))
+            Ok(answer(&app, &asked, &page, &facts))
         })
         .await??
     };
@@ -218,7 +213,7 @@ async fn read_doubtful<P: Port>(caller: &Caller<P>, page: &mut CurrentPage) -> R
 }
 
 /// Lists the one order with this idempotency key. The list is empty if the key was never used, or has been forgotten.
-async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderSearch, key: &str, listed: Listed) -> Result<Response, Reply> {
+async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderSearch, key: &str) -> Result<Response, Reply> {
     let Some(buyer) = &asked.buyer else {
         return Err(Reply::malformed_at("query/buyer", "The buyer is missing: each buyer has keys of its own. Add &buyer=… to the URL."));
     };
@@ -250,7 +245,7 @@ async fn by_key<P: Port>(caller: &Caller<P>, asked: &OrderSearch, key: &str, lis
         }
     }
     let turn = if asked.facts { caller.list_turn(buyer).await? } else { None };
-    respond(caller, turn.as_ref(), asked.clone(), (page, stamp), listed).await
+    respond(caller, turn.as_ref(), asked.clone(), (page, stamp)).await
 }
 
 /// An order as it was at `index`.

@@ -18,7 +18,7 @@
 //! | `part`, `any_age`, `extension`, `honour` | partial returns; cancels of old orders; an extension until a time; staff confirm an expired order |
 //! | `find`, `chain` | look up an order, and its chain of replacements |
 //! | `read`, `history`, `imports` | the handlers that read an order, its events, and the ids of imported orders |
-//! | `list`, `search`, `facts`, `listed_metadata` | lists of orders and of refunds |
+//! | `list`, `search`, `facts` | lists of orders and of refunds |
 //! | `erase`, `take_back` | erase a buyer; undo the import of an order |
 //! | `reply`, `order_json` | write the response with one order |
 //! | `results`, `postponed` | write the response to a batch |
@@ -47,7 +47,6 @@ mod history;
 mod honour;
 mod imports;
 pub(crate) mod list;
-mod listed_metadata;
 mod metadata;
 pub(crate) mod order_json;
 mod part;
@@ -108,7 +107,7 @@ endpoints! {
     }
     /// Lists or searches orders, newest first.
     LIST_ORDERS = "listOrders" GET ORDERS => list::list_all | on api list::list_own {
-        listener: Both, may: Permission::FindOrders, query: query::<OrderSearch>(), headers: &[Header::Metadata],
+        listener: Both, may: Permission::FindOrders, query: query::<OrderSearch>(),
         answer: json::<OrderPage>(), sends: &[STAMP, LINK], problems: &[P::UnknownSku, P::NoLeader, P::Overloaded, P::Draining, P::Stale],
     }
     /// Reads an order.

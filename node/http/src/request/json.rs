@@ -165,12 +165,12 @@ fn pointer<'a>(path: impl IntoIterator<Item = &'a Segment>) -> String {
 
 #[cfg(test)]
 mod tests {
-    use holdfast_api::{CreateOrder, ProblemType};
+    use holdfast_api::{NewOrder, ProblemType};
 
     use super::*;
 
     fn pointer_of(body: &str) -> String {
-        let reply = parse::<CreateOrder<'_>>(body.as_bytes()).expect_err(body);
+        let reply = parse::<NewOrder<'_>>(body.as_bytes()).expect_err(body);
         assert_eq!(reply.kind, ProblemType::Malformed);
         reply.problem.pointer.clone().expect("a pointer")
     }
@@ -207,7 +207,7 @@ mod tests {
             (r#"{"buyer":7,"lines":[]}"#, "/buyer is not valid: it is the number 7, and must be text."),
             (r#"{"buyer":"b","lines":[],"confirm":"yes"}"#, "/confirm is not valid: it is the text \"yes\", and must be true or false."),
         ] {
-            let reply = parse::<CreateOrder<'_>>(body.as_bytes()).expect_err(body);
+            let reply = parse::<NewOrder<'_>>(body.as_bytes()).expect_err(body);
             assert_eq!(reply.problem.detail, said, "{body}");
         }
     }
@@ -236,7 +236,7 @@ mod tests {
 
     #[test]
     fn escaped_text_is_read() {
-        let order: CreateOrder<'_> = parse(br#"{"buyer":"\u0062\/\"","lines":[]}"#).unwrap();
+        let order: NewOrder<'_> = parse(br#"{"buyer":"\u0062\/\"","lines":[]}"#).unwrap();
         assert_eq!(order.buyer, "b/\"");
     }
 }

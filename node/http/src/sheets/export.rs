@@ -9,6 +9,7 @@ use holdfast_api::{
 use holdfast_node_export::orders::{Export, Zone};
 use holdfast_node_export::{Cell, csv, places, refunds, report, stock};
 use http::StatusCode;
+use serde::Deserialize as _;
 
 use crate::gate::Caller;
 use crate::port::Port;
@@ -78,7 +79,11 @@ async fn of_orders<P: Port>(caller: &Caller<P>, query: OrderExportQuery) -> Resu
     written(move || {
         let zone = time_zone.as_deref().map(Zone::named).transpose();
         let zone = zone.map_err(|way_out| Reply::malformed_at("query/time_zone", format!("This time zone is unknown: {way_out}.")))?;
-        let (export, listed) = (Export { zone, ..export }, serde_json::from_slice::<OrderPage>(&listed).map_err(|_| Reply::internal())?);
+        let export = Export { zone, ..export };
+        // Release 0.2.0 stored metadata that is nested deeper than `serde_json` reads by default. Its size bounds its depth.
+        let mut reader = serde_json::Deserializer::from_slice(&listed);
+        reader.disable_recursion_limit();
+        let listed = OrderPage::deserialize(&mut reader).map_err(|_| Reply::internal())?;
         let mut page = page(is_first.then_some(&export.headings()), export.records(&listed).flat_map(|(_, rows)| rows), separator);
         page.next = listed.next.clone().filter(|_| !export.ends_with(&listed));
         (page.gaps, page.history_begin) = (listed.gaps, listed.history_begin.filter(|begin| since.is_none_or(|since| since < begin.at)));

@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{Audit, AuditInfo, AuditPage, PageQuery, SkuUnits, SliceUnits};
+use holdfast_api::{AuditInfo, AuditPage, PageQuery, SkuUnits, SliceUnits};
 use holdfast_inventory::{Inventory, Sku, SkuId};
 use http::{HeaderValue, StatusCode};
 
@@ -63,7 +63,8 @@ async fn page<P: Port>(app: &App<P>, query: &PageQuery) -> Result<AuditPage, Rep
 }
 
 fn to_api(sku: &Sku, inventory: &Inventory) -> AuditInfo {
-    let mut audit = AuditInfo::from(Audit {
+    let under = inventory.skus_under(sku.id).into_iter().chain(inventory.retired_under(sku.id));
+    let mut audit = AuditInfo {
         sku: sku.name.as_str().to_owned(),
         stock: sku.stock,
         pool: sku.pool,
@@ -73,11 +74,12 @@ fn to_api(sku: &Sku, inventory: &Inventory) -> AuditInfo {
         conserved: sku.is_conserved(),
         index: inventory.last_index().0,
         digest: format!("{:032x}", inventory.digest()),
-    });
-    (audit.kind, audit.sale, audit.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&sku.view(None), inventory));
-    let under = inventory.skus_under(sku.id).into_iter().chain(inventory.retired_under(sku.id));
-    audit.skus = under.filter_map(|id| inventory.sku_or_removed(id)).map(|sku| units(sku, inventory)).collect();
-    audit.seating = seating::own(sku, inventory);
+        kind: kind(sku),
+        sale: sale_above(sku, inventory),
+        unlimited: is_unlimited(&sku.view(None), inventory),
+        seating: seating::own(sku, inventory),
+        skus: under.filter_map(|id| inventory.sku_or_removed(id)).map(|sku| units(sku, inventory)).collect(),
+    };
     audit.conserved &= audit.adds_up();
     audit
 }

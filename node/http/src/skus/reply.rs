@@ -68,7 +68,8 @@ fn tag(version: u64, sku: SkuId, body: &[u8]) -> String {
 /// Converts a SKU to its API type. `now` decides whether it is shown as open.
 pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuInfo {
     let (settings, own) = (&sku.settings, sku.view(None));
-    let mut shown = SkuInfo::from(holdfast_api::Sku {
+    let state = sale_state(&inventory.terms(sku.id).unwrap_or(own), now);
+    SkuInfo {
         sku: sku.name.as_str().to_owned(),
         title: settings.title.as_deref().map(str::to_owned),
         stock: sku.stock,
@@ -79,7 +80,7 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuI
             core::Mode::Sliced => Mode::Sliced,
             core::Mode::Pooled => Mode::Pooled,
         },
-        state: sale_state(&inventory.terms(sku.id).unwrap_or(own), now),
+        state,
         per_buyer_limit: settings.per_buyer_limit,
         hold_ttl_ms: settings.hold_ttl.0,
         max_hold_ttl_ms: settings.options.max_hold_ttl().map(|ttl| ttl.0),
@@ -91,16 +92,19 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuI
         },
         version: sku.version.0,
         index: inventory.last_index().0,
-    });
-    (shown.kind, shown.sale, shown.unlimited) = (kind(sku), sale_above(sku, inventory), is_unlimited(&own, inventory));
-    (shown.stopped, shown.seating) = (own.stopped, seating::own(sku, inventory));
-    shown.halt = halt::to_api(inventory, sku.id);
-    shown.overrun = moved::planned(inventory, &inventory.overrun(sku, now));
-    shown.counts_forgotten =
-        shown.state != SaleState::Open && inventory.skus_under(sku.id).into_iter().chain([sku.id]).any(|sku| inventory.forgets_counts(sku));
-    shown.picture = settings.options.picture().map(|id| id.to_string());
-    shown.presales = settings.options.presales().iter().map(presales::to_api).collect();
-    shown
+        kind: kind(sku),
+        sale: sale_above(sku, inventory),
+        unlimited: is_unlimited(&own, inventory),
+        stopped: own.stopped,
+        halt: halt::to_api(inventory, sku.id),
+        moved: Vec::new(),
+        overrun: moved::planned(inventory, &inventory.overrun(sku, now)),
+        counts_forgotten: state != SaleState::Open
+            && inventory.skus_under(sku.id).into_iter().chain([sku.id]).any(|sku| inventory.forgets_counts(sku)),
+        presales: settings.options.presales().iter().map(presales::to_api).collect(),
+        seating: seating::own(sku, inventory),
+        picture: settings.options.picture().map(|id| id.to_string()),
+    }
 }
 
 /// The SKU's kind in the API: a sale or goods.

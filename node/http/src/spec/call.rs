@@ -95,8 +95,6 @@ pub(crate) enum Header {
     IfMatchOptional,
     /// `Last-Event-ID`, optional.
     LastEventId,
-    /// `Holdfast-Metadata`, optional.
-    Metadata,
 }
 
 /// The body of a request.

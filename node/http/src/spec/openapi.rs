@@ -160,12 +160,6 @@ fn header(header: Header) -> Parameter {
             r#"^(\*|(W/)?"[!#-~]*"(, *(W/)?"[!#-~]*")*)$"#,
             "The ETag that the SKU had when the caller read it, a list of them, or `*` for any version. A change of stock leaves it true.",
         ),
-        Header::Metadata => of(
-            "Holdfast-Metadata",
-            Required::False,
-            "^[a-z]+$",
-            "With `all`, the list also has metadata that some JSON parsers cannot read. Other values have no effect.",
-        ),
         Header::LastEventId => of(
             "Last-Event-ID",
             Required::False,

@@ -105,9 +105,9 @@ async fn an_answer_reads_as_the_contracts_struct() {
     let shop = Shop::selling(3);
     shop.node.script.lock().unwrap().extend([Answer::Overloaded]);
     let reply = send(&shop, &[keyed("k1", "a\"n", "tee", 1), keyed("k2", "ann", "tee", 1)]).await;
-    let answer: holdfast_api::BatchAnswer = serde_json::from_value(reply.body).unwrap();
-    assert!(matches!(&answer.results[0], holdfast_api::BatchResult::Problem(problem) if problem.retry_after_ms.is_some()));
-    assert!(matches!(&answer.results[1], holdfast_api::BatchResult::Order(order) if order.buyer == "ann"));
+    let answer: holdfast_api::BatchResults = serde_json::from_value(reply.body).unwrap();
+    assert!(matches!(&answer.results[0], holdfast_api::OrderResult::Problem(problem) if problem.retry_after_ms.is_some()));
+    assert!(matches!(&answer.results[1], holdfast_api::OrderResult::Order(order) if order.buyer == "ann"));
 }
 
 #[tokio::test]

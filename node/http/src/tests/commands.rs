@@ -103,10 +103,8 @@ async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
     let listed = node.listed("").await;
     let texts: Vec<_> = listed.iter().rev().map(|order| serde_json::to_string(&order.metadata).unwrap()).collect();
     assert_eq!(texts, stored);
-    let plain = node.shop.get("/v1/orders").await;
-    let orders = plain.body["orders"].as_array().unwrap();
-    assert_eq!(orders.len(), stored.len());
-    assert!(orders.iter().all(|order| order.get("metadata").is_none()), "the client of 0.2.0 could read none of these");
+    let sheet = node.shop.get("/v1/exports/orders").await;
+    assert!(sheet.status == 200 && listed.iter().all(|order| sheet.body.to_string().contains(&order.id)), "{}", sheet.body);
     for order in &listed {
         node.run(&format!("order show {}", order.id)).await;
     }

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use holdfast_api::{Order, OrderList, Time};
+use holdfast_api::{OrderInfo, OrderPage, Time};
 use holdfast_inventory::{Level, MAX_ERASED_AT_ONCE, SettingsPatch};
 use http_body_util::BodyExt as _;
 use serde_json::json as value;
@@ -112,10 +112,10 @@ async fn no_answer_and_no_backup_has_an_erased_text() {
     assert_eq!(fields(&erase(&shop, false).await.body, "applied orders"), value!([true, 0]));
     let order = shop.get(&format!("/v1/orders/{id}")).await.body;
     assert_eq!(fields(&order, "buyer erased status"), value!(["", true, "confirmed"]));
-    assert_eq!(serde_json::from_value::<Order>(order).unwrap().lines[0].quantity, 2, "for the released client");
+    assert_eq!(serde_json::from_value::<OrderInfo>(order).unwrap().lines[0].quantity, 2);
     let list = shop.get("/v1/orders").await.body;
     assert_eq!(rows(&list["orders"], "buyer erased"), value!([["bob", null], ["", true]]));
-    assert_eq!(serde_json::from_value::<OrderList>(list).unwrap().orders.len(), 2);
+    assert_eq!(serde_json::from_value::<OrderPage>(list).unwrap().orders.len(), 2);
     for query in [format!("buyer={NAME}"), "reference=private-reference".to_owned()] {
         assert_eq!(shop.get(&format!("/v1/orders?{query}")).await.body["orders"], value!([]));
     }

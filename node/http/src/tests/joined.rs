@@ -257,5 +257,5 @@ async fn a_joined_order_gets_the_single_answer() {
     assert_same(&many.api(json("POST", "/v1/orders/batch", &[], &value!({ "joined": true, "orders": items }).to_string())).await, &singles);
     assert_eq!(counters(&one).await, counters(&many).await);
     let unjoined = many.api(json("POST", "/v1/orders/batch", &[], &value!({ "orders": items }).to_string())).await;
-    assert!(serde_json::from_value::<holdfast_api::BatchAnswer>(unjoined.body).is_ok(), "earlier clients read no further field");
+    assert!(serde_json::from_value::<holdfast_api::BatchResults>(unjoined.body).is_ok());
 }

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use holdfast_api::{Change, Overview};
+use holdfast_api::{FeedChange, Overview};
 use holdfast_inventory::SettingsPatch;
 
 use super::{Shop, json, one};
@@ -26,7 +26,7 @@ async fn it_shows_the_units_and_the_newest_events_and_logs_nothing() {
     let seen = overview(&shop, "").await;
     assert_eq!((seen.skus[0].stock, seen.skus[0].pool, seen.skus[0].held, seen.held), (50, 30, 20, 20));
     let buyers = seen.events.iter().map(|event| match &event.change {
-        Change::OrderHeld { order } => order.buyer.parse().unwrap(),
+        FeedChange::OrderHeld { order, .. } => order.buyer.parse().unwrap(),
         other => panic!("{other:?}"),
     });
     assert_eq!(buyers.collect::<Vec<u32>>(), (0..20).rev().take(LATEST_EVENTS).collect::<Vec<_>>());

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use axum::body::Body;
-use holdfast_api::{Audit, AuditInfo, Availability, Sku};
+use holdfast_api::{AuditInfo, AvailabilityInfo, SkuInfo};
 use holdfast_node_access::Mode;
 use http::Request;
 use serde_json::{Value, json as value};
@@ -105,7 +105,7 @@ async fn availability_is_that_of_the_whole_path_and_a_sale_has_all_under_it() {
     let adult = availability(&shop, "adult").await.body;
     assert_eq!(fields(&adult, "sale top_sale state stopped skus"), value!(["floor", "tour", "closed", true, null]));
     assert_eq!(fields(&shop.get("/v1/skus/adult").await.body, "state stopped"), value!(["closed", null]));
-    assert_eq!(serde_json::from_value::<Availability>(adult).unwrap().available, 2, "for the released client");
+    assert_eq!(serde_json::from_value::<AvailabilityInfo>(adult).unwrap().available, 2);
 }
 
 #[tokio::test]
@@ -141,7 +141,7 @@ async fn no_limit_is_marked_until_a_capacity_is_set_and_only_in_sales() {
     assert_eq!([&shop.get("/v1/skus/tee").await.body["unlimited"], &availability(&shop, "tee").await.body["unlimited"]], [&Value::Null; 2]);
     let more = shop.admin(json("POST", "/v1/skus/stream/adjustments", &[("idempotency-key", "m")], r#"{"delta":7,"reason":"more"}"#)).await;
     assert!(more.body["detail"].as_str().unwrap().starts_with("The SKU has no limit."), "{more:?}");
-    let delta = 7 - i64::try_from(serde_json::from_value::<Sku>(sale).unwrap().stock).unwrap();
+    let delta = 7 - i64::try_from(serde_json::from_value::<SkuInfo>(sale).unwrap().stock).unwrap();
     let body = value!({ "delta": delta, "reason": "a capacity" }).to_string();
     shop.admin(json("POST", "/v1/skus/stream/adjustments", &[("idempotency-key", "k")], &body)).await;
     assert_eq!(fields(&availability(&shop, "pass").await.body, "unlimited available"), value!([null, 7]));
@@ -157,7 +157,7 @@ async fn audit_and_metrics_count_each_unit_once() {
     assert_eq!(fields(&audit, "kind pool held confirmed conserved"), value!(["sale", 2, 1, 2, true]));
     assert_eq!(rows(&audit["skus"], "held confirmed unlimited"), value!([[0, 2, null], [0, 2, true], [0, 0, true], [1, 0, null]]));
     assert!(serde_json::from_value::<AuditInfo>(audit.clone()).unwrap().adds_up());
-    assert!(serde_json::from_value::<Audit>(audit).unwrap().adds_up(), "for the released client");
+    assert!(serde_json::from_value::<AuditInfo>(audit).unwrap().adds_up());
 
     let page = shop.get("/metrics").await.body;
     let series = |name: &str| page.as_str().unwrap().lines().filter_map(|line| line.strip_prefix(name)).collect::<Vec<_>>().join(" ");

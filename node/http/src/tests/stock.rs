@@ -102,7 +102,7 @@ async fn the_books_add_up() {
     let shop = Shop::selling(3);
     assert_eq!(shop.buy("k", &one("ann")).await.status, 201);
     let reply = shop.get("/v1/skus/tee/audit").await;
-    let audit: holdfast_api::Audit = serde_json::from_value(reply.body).unwrap();
+    let audit: holdfast_api::AuditInfo = serde_json::from_value(reply.body).unwrap();
     assert!(audit.conserved && audit.adds_up());
     assert_eq!((audit.stock, audit.held, audit.digest.len()), (3, 1, 32));
     *shop.node.unavailable.lock().unwrap() = Some(Unavailable::NoLeader);

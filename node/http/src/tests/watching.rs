@@ -13,7 +13,7 @@ use super::{Shop, get, json, one};
 use crate::port::Unavailable;
 
 /// Reads `count` events from a stream of the change feed, and returns each with its id.
-async fn read(stream: &mut BodyDataStream, count: usize) -> Vec<(String, holdfast_api::Event)> {
+async fn read(stream: &mut BodyDataStream, count: usize) -> Vec<(String, holdfast_api::ChangeEvent)> {
     let mut text = String::new();
     let all = async {
         while text.matches("\n\n").count() < count {
@@ -116,7 +116,9 @@ async fn a_buyers_feed_has_only_its_own_orders() {
     let mut stream = follow(&shop, "/v1/events?from=1&buyer=bob", None).await;
     shop.buy("k4", &one("bob")).await;
     let reply = read(&mut stream, 2).await;
-    assert!(reply.iter().all(|(_, event)| matches!(&event.change, holdfast_api::Change::OrderHeld { order } if order.buyer == "bob")));
+    assert!(
+        reply.iter().all(|(_, event)| matches!(&event.change, holdfast_api::FeedChange::OrderHeld { order, .. } if order.buyer == "bob"))
+    );
     assert_eq!(shop.api(get("/v1/events")).await.problem(), "malformed");
     assert_eq!(shop.api(get("/v1/events?buyer=a%20b")).await.problem(), "malformed");
 }

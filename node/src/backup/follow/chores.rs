@@ -16,26 +16,25 @@ use holdfast_storage::ClusterId;
 use tokio_util::sync::CancellationToken;
 
 use super::nodes::{Nodes, refuse_other};
-use crate::backup::download::download;
+use crate::backup::download::{download, record};
 use crate::backup::draft::{Draft, unwritable};
 use crate::backup::losses;
 use crate::limits::FOLLOW_USUAL_BASES;
 
 pub(super) async fn take_base(client: &Client, nodes: &Nodes, folder: &Folder) -> Result<(), Failure> {
     let draft = Draft::in_folder(folder.path())?.sparing(nodes.reserve().for_base());
-    let recorded = download(client, BackupQuery::default(), &draft).await?;
+    download(client, BackupQuery::default(), &draft).await?;
     let (checked, manifest) = draft.check(Manifest::of_whole).map_err(|failure| match failure {
         Failure::Unsound(why) => Failure::Unsound(format!("{why}. If that repeats, restart the nodes one by one to rebuild their state")),
         other => other,
     })?;
-    // Nodes before 0.5.0 name their cluster only in the file.
-    refuse_other(nodes.cluster().or_else(|| folder.cluster().ok()?), manifest.cluster)?;
+    refuse_other(nodes.cluster(), manifest.cluster)?;
     if nodes.contradict(manifest.index, manifest.digest).await {
         return Err(Failure::Unsound(format!("the base of node {} was discarded, because most nodes have another state", manifest.node)));
     }
     let path = folder.base(manifest.index);
     checked.keep(&path)?;
-    recorded.record(client, &manifest).await;
+    record(client, &manifest).await;
     output::line(&format!("{}: as of {}, at level {}", path.display(), Time(manifest.clock.0), manifest.level))
 }
 

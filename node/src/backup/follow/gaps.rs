@@ -19,7 +19,7 @@ pub(super) fn note_at_start(folder: &Folder) -> Result<(), Failure> {
     note(folder, gap, "the folder has a gap")
 }
 
-/// Notes the entries between the folder's end and `next`, after which the log files go on. Below level 12 a folder has only bases.
+/// Notes the entries between the folder's end and `next`, after which the log files go on. A folder that was written below level 12 has only bases.
 pub(super) fn note_skipped(folder: &Folder, next: LogIndex) -> Result<(), Failure> {
     let has_logs = |end: &LogIndex| matches!(folder.state_at(*end), Ok(Some(state)) if state.level >= Level::CONTINUOUS_BACKUPS);
     let has_base = |end: &LogIndex| folder.bases().first().is_some_and(|base| base <= end);

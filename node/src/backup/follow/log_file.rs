@@ -5,7 +5,7 @@
 
 use holdfast_api::{BackupLogQuery, BackupReceipt, BackupSource, ProblemType, Time};
 use holdfast_client::Client;
-use holdfast_inventory::{Level, LogIndex};
+use holdfast_inventory::LogIndex;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
 use holdfast_node_cli::whole_file::{folder_of, sync_folder};
@@ -62,7 +62,7 @@ pub(super) async fn copy(
         (Some(own), _) if repeated.is_some() && first_stamp()? != Some(own.clock) => return Ok(Copied::Unproven),
         _ if repeated.is_some() => {}
         (Some(own), Some(continues)) if own.digest != continues => return Ok(Copied::OtherHistory),
-        (Some(_), None) if head.level >= Level::BACKUPS_NAME_STATE => {
+        (Some(_), None) => {
             return Err(Failure::Failed(format!("node {} no longer knows its state at index {after}", head.node)));
         }
         _ if head.through == after => return Ok(Copied::Through(after, 0)),
@@ -72,12 +72,9 @@ pub(super) async fn copy(
         return Err(Failure::Unsound(format!("a log file of node {} was discarded, because most nodes have another state", head.node)));
     }
     let (span, time) = (Span { after, through: head.through }, Time(head.clock.0).to_string());
-    // A build before level 13 finds only the files at the top. The first file of that level lies there too, so that such a build refuses
-    // the folder instead of restoring a part of it.
-    let is_filed = start.state.map_or(head.level, |state| state.level) >= Level::BACKUPS_NAME_STATE;
     let path = match time.split_once('T').and_then(|(day, rest)| Some((day, rest.get(..2)?))) {
-        Some((day, hour)) if is_filed => folder.filed_log(span, day, hour),
-        _ => folder.log(span),
+        Some((day, hour)) => folder.filed_log(span, day, hour),
+        None => folder.log(span),
     };
     create_dir_durably(folder_of(&path), 0o700).map_err(|error| unwritable(&path, &error))?;
     checked.keep(&path)?;

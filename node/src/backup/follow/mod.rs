@@ -8,7 +8,7 @@
 //! * No file is deleted that a restore within `--keep` needs, unless the disk is full. Then the newest base and the log files after it stay.
 //! * A base goes only after a later one is known to load.
 //! * The disk counts as full before the reserve of a node on it is touched.
-//! * No file of another cluster is added, and from level 13 on none of another history.
+//! * No file of another cluster or of another history is added.
 //! * While only time passes in the cluster, no log file is written.
 //!
 //! | file | purpose |
@@ -56,9 +56,7 @@ pub(super) use self::options::Options;
 use self::patrol::Patrol;
 use super::draft::unwritable;
 use super::{losses, now};
-use crate::limits::{
-    FOLLOW_BASE_BACKOFF, FOLLOW_KEPT_ROUNDS, FOLLOW_LAST_FILE, FOLLOW_ONLY_BASE_EVERY, FOLLOW_READ_EVERY, FOLLOW_RETRY, FOLLOW_RUSH_BYTES,
-};
+use crate::limits::{FOLLOW_BASE_BACKOFF, FOLLOW_KEPT_ROUNDS, FOLLOW_LAST_FILE, FOLLOW_READ_EVERY, FOLLOW_RETRY, FOLLOW_RUSH_BYTES};
 
 /// In the folder: the addresses of the members.
 const MEMBERS: &str = "members.json";
@@ -209,13 +207,9 @@ impl Follower {
         let copied = self.copy(folder).await;
         let folder = list(folder.path())?;
         let named = self.nodes.cluster().map_or(Ok(()), |id| chores::name_cluster(&folder, id, self.current_at.map(|at| at.elapsed())));
-        let is_base_due = match copied {
-            Ok(true) | Err(_) => {
-                let delay = if self.is_rush { self.options.base_delay() } else { Duration::ZERO };
-                folder.reach() < folder.last_logged().max(self.begin) || is_older(&folder, self.options.base_every.saturating_add(delay))
-            }
-            Ok(false) => is_older(&folder, self.options.base_every.min(FOLLOW_ONLY_BASE_EVERY)),
-        };
+        let delay = if self.is_rush { self.options.base_delay() } else { Duration::ZERO };
+        let is_base_due =
+            folder.reach() < folder.last_logged().max(self.begin) || is_older(&folder, self.options.base_every.saturating_add(delay));
         self.is_base_refused &= is_base_due;
         // A base would only repeat the warning of a round that has reached no node.
         self.begin_chore(&folder, is_base_due && self.nodes.have_answered())?;
@@ -240,18 +234,18 @@ impl Follower {
         chores::remove(folder, &expired).and(noted)
     }
 
-    /// Brings the log files up to date. Returns false below level 12, which has none.
-    async fn copy(&mut self, folder: &Folder) -> Result<bool, Failure> {
+    /// Brings the log files up to date.
+    async fn copy(&mut self, folder: &Folder) -> Result<(), Failure> {
         let mut positions = self.positions(folder);
         while let Some(mut source) = self.nodes.source(&positions).await? {
             let (outcome, asked) = (self.copy_from(folder, &mut source).await, positions.len());
             // A node that is cut off purges nothing, and so claims entries that it cannot give.
             positions.retain(|position| *position > source.after);
             if matches!(outcome, Ok(()) | Err(Failure::Io(_))) || !source.is_lost_somewhere || positions.len() == asked {
-                return outcome.map(|()| true);
+                return outcome;
             }
         }
-        Ok(false)
+        Err(Failure::Failed("no node has entries to continue the folder".into()))
     }
 
     /// Writes the next log file, from the first node that gives it.

@@ -6,13 +6,12 @@ use std::time::Duration;
 
 use holdfast_api::{BackupReader, BackupReport, BackupSource};
 use holdfast_client::{Client, ClientConfig, ClientError};
-use holdfast_inventory::{Level, LogIndex};
+use holdfast_inventory::LogIndex;
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::whole_file::folder_of;
 use holdfast_storage::ClusterId;
 use tokio::task::JoinSet;
 
-use crate::backup::download::is_unknown_call;
 use crate::backup::reserve::Reserve;
 use crate::limits::FOLLOW_ATTEMPT;
 
@@ -26,11 +25,11 @@ pub(super) struct Nodes {
     reader: BackupReader,
     /// That of the folder's files, or else of the first node that has answered.
     cluster: Option<ClusterId>,
-    /// Those that have answered last, if the cluster has monitors.
+    /// Those that have answered last.
     monitored: Vec<Client>,
     have_answered: bool,
     reserve: Reserve,
-    /// The addresses of those whose last response named the folder's file system. Older nodes refuse a request with `growth_bytes`.
+    /// The addresses of those whose last response named the folder's file system.
     sharing: BTreeSet<String>,
     /// The room that further bases will take.
     pub(super) growth_bytes: u64,
@@ -88,13 +87,10 @@ impl Nodes {
         Ok(client)
     }
 
-    /// The first of `positions` whose next entries a node still has, or else the newest entry. None below level 12.
+    /// The first of `positions` whose next entries a node still has, or else the newest entry.
     pub(super) async fn source(&mut self, positions: &[LogIndex]) -> Result<Option<Source>, Failure> {
         for position in positions.iter().copied().map(Some).chain([None]) {
             let answers = self.hold(position).await?;
-            if answers.iter().all(|(_, source)| source.level < Level::CONTINUOUS_BACKUPS.0) {
-                break;
-            }
             let newest = answers.iter().map(|(_, source)| LogIndex(source.applied)).max().unwrap_or_default();
             let after = position.unwrap_or(newest);
             let (mut answers, purged): (Vec<_>, Vec<_>) = answers.into_iter().partition(|(_, source)| source.has_entries);
@@ -114,7 +110,7 @@ impl Nodes {
         other.len() > same.len()
     }
 
-    /// Sends the report to the first node that takes it, if the cluster has monitors.
+    /// Sends the report to the first node that takes it.
     pub(super) async fn report(&mut self, report: &BackupReport) -> Result<(), Failure> {
         let mut outcome = Ok(());
         for client in std::mem::take(&mut self.monitored) {
@@ -140,11 +136,11 @@ impl Nodes {
         outcomes
     }
 
-    /// The answers of this cluster's nodes, in the order of `clients`. Empty if only nodes before 0.5.0 have answered.
+    /// The answers of this cluster's nodes, in the order of `clients`.
     async fn hold(&mut self, after: Option<LogIndex>) -> Result<Vec<(Client, BackupSource)>, Failure> {
         self.reader.after = after.map(|after| after.0);
         let outcomes = self.ask_all(self.reader).await;
-        let (mut answers, mut has_older, mut refusal, mut silence) = (Vec::new(), false, None, None);
+        let (mut answers, mut refusal, mut silence) = (Vec::new(), None, None);
         self.sharing.clear();
         for (place, outcome) in outcomes {
             let (url, client) = self.clients[place].clone();
@@ -156,14 +152,12 @@ impl Nodes {
                     Ok(()) => answers.push((client, source)),
                     Err(other) => refusal = Some(other),
                 },
-                Err(error) if is_unknown_call(&error) => has_older = true,
                 Err(error) if error.problem().is_some() => refusal = refusal.or(Some(error.into())),
                 Err(error) => silence = silence.or(Some(error.into())),
             }
         }
-        let monitored = answers.iter().filter(|(_, source)| source.level >= Level::MONITORS.0);
-        self.monitored = monitored.map(|(client, _)| client.clone()).collect();
-        self.have_answered = has_older || !answers.is_empty();
+        self.monitored = answers.iter().map(|(client, _)| client.clone()).collect();
+        self.have_answered = !answers.is_empty();
         refusal.or(silence).filter(|_| !self.have_answered).map_or(Ok(answers), Err)
     }
 
@@ -193,7 +187,7 @@ pub(super) fn digest_of(source: &BackupSource) -> Option<u128> {
 
 /// Whether a node no longer knows its digest at `after`, as after a start from a later snapshot.
 pub(super) fn has_forgotten(source: &BackupSource, after: LogIndex) -> bool {
-    source.level >= Level::BACKUPS_NAME_STATE.0 && source.digest.is_none() && after.0 < source.applied
+    source.digest.is_none() && after.0 < source.applied
 }
 
 /// A restored cluster is another one too. Its files would displace those of the old one, which may be the only good backup.

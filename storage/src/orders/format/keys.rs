@@ -33,7 +33,7 @@
 //!
 //! Below level 11, the writer stores the items of one round (one write of many entries) in key order. So a key that points to a page must
 //! begin with a letter after `E`, or a crash could leave the key without its page. A key that contains a text of an order, or a hash of
-//! one, must end with the log position of that order, and `scrub` must drop it.
+//! one, must end with the log position of that order, and sealing must drop it if the order is erased.
 
 use holdfast_inventory::{BuyerHash, LogIndex, OrderRef, SkuId, StatusAt, codec, reference_hash};
 use serde::{Deserialize, Serialize};

@@ -36,7 +36,7 @@ impl OrderLog {
         if deleted.is_empty() {
             return Ok(());
         } else if !core.form.may_seal() {
-            return Err(io::Error::other("history can be written again only after `holdfast level raise`"));
+            return Err(io::Error::other("history can be written again only when the level has risen"));
         }
         for (_, health) in deleted {
             health.mark(&damaged("its file is gone"));

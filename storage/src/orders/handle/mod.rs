@@ -6,7 +6,6 @@
 //! | `changes`, `annotations` | statuses and options of many orders |
 //! | `erased`, `dropped` | erasures; the begin of history |
 //! | `repair`, `deleted` | filling gaps without a peer; writing deleted files again |
-//! | `scrub` | removing erased texts from the files of a stopped node |
 
 pub(crate) mod annotations;
 pub(crate) mod changes;
@@ -16,4 +15,3 @@ pub(crate) mod erased;
 pub(crate) mod order_log;
 mod refunds;
 pub(crate) mod repair;
-pub(crate) mod scrub;

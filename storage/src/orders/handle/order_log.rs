@@ -277,7 +277,7 @@ impl OrderLog {
         let remedy = if core.form.may_seal() {
             "reads of it fail until this node has that history again; `holdfast status` says what to do"
         } else {
-            "reads of it fail; run `holdfast level raise`, and this node repairs it"
+            "reads of it fail; this node repairs it when the level has risen"
         };
         let damaged = layers.health().filter_map(|(layer, health)| Some(describe(&layer.name(), health.damage()?, &health.lost())));
         let mut alarms: Vec<String> = damaged.map(|damage| format!("{damage}: {remedy}")).collect();

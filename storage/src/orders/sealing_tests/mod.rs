@@ -126,20 +126,19 @@ fn history_moves_only_once_the_identity_has_level_12_and_never_in_a_copy() {
     let data = DataDir::open(&root.path().join("data"), OpenMode::Create).unwrap();
     data.start(NodeId(1)).unwrap();
     data.raise_level(Level::L11_CHANGES).unwrap();
-    let scrub = |data: &DataDir, buyer: usize, last: u64| {
-        let log = data.orders().unwrap();
-        (1..=last).for_each(|index| story.append(&log, index));
-        log.erase(&(0..=buyer).flat_map(|buyer| story.orders_of(buyer)).collect());
-        assert!(data.scrub_orders(log, LogIndex(last), &mut |_| ()).unwrap().pages > 0);
-        assert_eq!(data.orders().unwrap().scrubbed_index(), LogIndex(last));
-        data.path().join("orders/catalog").exists()
-    };
     let log = data.orders().unwrap();
-    (1..=20).for_each(|index| story.append(&log, index));
+    (1..=ENTRIES).for_each(|index| story.append(&log, index));
+    assert!(!log.core().form.may_seal(), "an older build would overlook a volume");
     drop(log);
-    assert!(!scrub(&data, 0, 20), "an older build would overlook a volume");
+    assert!(!data.path().join("orders/catalog").exists());
     data.raise_level(Level::L12_CHAINS).unwrap();
-    assert!(scrub(&data, 1, ENTRIES) && !data.path().join("orders/db").exists());
+    let log = data.orders().unwrap();
+    log.request_scrub(&story.orders_of(0).into_iter().collect(), LogIndex(ENTRIES));
+    while log.scrubbed_index() < LogIndex(ENTRIES) {
+        assert!(log.core().seal().unwrap() || log.scrubbed_index() == LogIndex(ENTRIES));
+    }
+    drop(log);
+    assert!(data.path().join("orders/catalog").exists() && !data.path().join("orders/db").exists());
     drop(data);
     let copy = DataDir::copy(&root.path().join("data"), &root.path().join("copy")).unwrap().orders().unwrap();
     assert!(!copy.core().form.may_seal());

@@ -24,12 +24,6 @@ pub(crate) struct Sealer {
     pub(crate) patrol: Patrol,
     pub(crate) salvage: Salvage,
     pub(crate) counted: Option<CountedRoom>,
-    /// The number of pages from which the sealer has removed erased texts.
-    pub(crate) masked_pages: u64,
-    /// The total size of the volumes that the sealer has written or read, for progress reports.
-    pub(crate) handled_bytes: u64,
-    /// Whether the sealer has found damage since the log was opened.
-    pub(crate) has_met_damage: bool,
 }
 
 /// The room that sealing a closed database takes, from this begin of history on.
@@ -80,17 +74,6 @@ impl Sealer {
         let (own, last) = (catalog.named(), catalog.last_number());
         let number = own.iter().nth(usize::from(chance::random::<u16>()) % own.len()).map_or(0, |layer| layer.number());
         let patrol = Patrol { number, began_midway: true, ..Patrol::default() };
-        Self {
-            last,
-            own,
-            pauses: 0,
-            scrub: None,
-            patrol,
-            salvage: Salvage::default(),
-            counted: None,
-            masked_pages: 0,
-            handled_bytes: 0,
-            has_met_damage: false,
-        }
+        Self { last, own, pauses: 0, scrub: None, patrol, salvage: Salvage::default(), counted: None }
     }
 }

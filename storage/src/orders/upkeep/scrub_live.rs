@@ -66,7 +66,6 @@ impl Sealer {
                     core.refuse_if_closed()
                 })
             });
-            self.handled_bytes += volume.bytes;
             let is_skipped = planted::is(Planted::ScrubSkipsLaterVolumes) && volume.span.start.0.0 > 0;
             match volume.health.mark_if_damaged(read) {
                 Err(error) if !is_damage(&error) => return Err(error),

@@ -196,8 +196,6 @@ impl Sealer {
         replaced: &[(LayerId, &Health)],
     ) -> io::Result<()> {
         let new = pieces.iter().filter_map(|piece| piece.volume.clone());
-        self.handled_bytes += new.clone().map(|volume| volume.bytes).sum::<u64>();
-        self.masked_pages += pieces.iter().map(|piece| piece.masked_pages).sum::<u64>();
         if pieces.iter().any(|piece| piece.masked_pages > 0) {
             layers.masked_by = core.erased().version();
         }
@@ -215,7 +213,6 @@ impl Sealer {
         let damaged = replaced.iter().filter(|(_, health)| health.damage().is_some());
         layers.absent.extend(damaged.map(|(layer, _)| AbsentV1 { number: layer.number(), volume: None }));
         self.pauses = 0;
-        self.has_met_damage |= !lost.is_empty() || !layers.discarded.is_empty();
         let mut packer = core.packer();
         let watched = core.watchdog.watch();
         if !lost.is_empty() && !planted::is(Planted::DamageTakenForEmpty) {

@@ -96,11 +96,6 @@ impl World {
                 machine.wall_offset_ms.set(ms);
                 self.undo.push((end, Undo::WallClock(node)));
             }
-            Fault::Scrub(cut) => {
-                if self.scrub(node, cut, counts) {
-                    self.undo.push((end, Undo::Start(node)));
-                }
-            }
             Fault::Delay(ms) => {
                 counts.fired("delay");
                 self.sim.set_max_message_latency(Duration::from_millis(ms));

@@ -77,11 +77,6 @@ impl World {
                     self.wipe(node, away);
                 }
                 MachineTask::Sleep(lasts) => self.sleep(lasts),
-                MachineTask::Scrub(node, cut) => {
-                    if self.scrub(node, cut, counts) {
-                        self.start(node);
-                    }
-                }
                 MachineTask::StartTwin { twin, has_own_addresses } => self.start_twin(twin, has_own_addresses),
                 MachineTask::KillTwin(twin) => self.kill_twins(|other| other == twin),
                 MachineTask::Supersede(node, old) => self.supersede(node, old),

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{Act, ActList, Audit, GivenKey, paths};
+use holdfast_client::api::{Act, ActPage, AuditInfo, GivenKeyInfo, paths};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -16,7 +16,7 @@ const SKU: &str = "aside-audited";
 
 #[derive(Debug)]
 pub(super) struct Clerk {
-    key: GivenKey,
+    key: GivenKeyInfo,
     sku: String,
 }
 
@@ -66,7 +66,7 @@ impl Clerk {
         act(actor, close(&self.sku), closed.clone()).await?;
         let logs = try_join_all(members.iter().map(|node| acts_at(actor, *node, &closed))).await?;
         ensure!(logs.iter().all(|log| *log == logs[0]), "I14: the nodes {members:?} have different logs of acts");
-        let audit: Audit = actor.get(&audit(&self.sku)).await?;
+        let audit: AuditInfo = actor.get(&audit(&self.sku)).await?;
         self.judge(actor, &logs[0], audit.stock).context("I27: the log of acts")
     }
 
@@ -123,7 +123,7 @@ pub(crate) async fn all_acts(actor: &Actor, node: u64) -> Result<Vec<Act>> {
 async fn read_acts(actor: &Actor, node: u64, limit: u32) -> Result<Vec<Act>> {
     let (mut acts, mut before) = (Vec::new(), Some(String::new()));
     while let Some(query) = before {
-        let page: ActList = actor.get(&Request::get(format!("{}?limit={limit}{query}", paths::ACCESS_LOG)).admin().at(node)).await?;
+        let page: ActPage = actor.get(&Request::get(format!("{}?limit={limit}{query}", paths::ACCESS_LOG)).admin().at(node)).await?;
         acts.extend(page.acts);
         before = page.next.map(|next| format!("&before={next}"));
     }

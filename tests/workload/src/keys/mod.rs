@@ -10,7 +10,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use futures_util::future::{join_all, try_join_all};
 use hmac::{Hmac, KeyInit, Mac};
-use holdfast_client::api::{GivenKey, ProblemType, paths};
+use holdfast_client::api::{GivenKeyInfo, ProblemType, paths};
 use holdfast_client::oracle::{Asked, Heard, History};
 use serde_json::json;
 use sha2::Sha256;
@@ -41,7 +41,7 @@ pub(crate) struct Keys {
     number: u64,
     clerk: Clerk,
     /// Two that end during the sale.
-    doomed: [GivenKey; 2],
+    doomed: [GivenKeyInfo; 2],
 }
 
 impl Keys {
@@ -90,13 +90,13 @@ impl Keys {
     }
 }
 
-async fn create(actor: &Actor, name: String, role: &str) -> Result<GivenKey> {
+async fn create(actor: &Actor, name: String, role: &str) -> Result<GivenKeyInfo> {
     let request = Request::post(paths::ACCESS_KEYS, &json!({ "name": name, "role": role }));
     act(actor, request, format!("key create {name}: role={role}")).await?.expect(201)
 }
 
 /// Revokes or replaces a key after a while.
-async fn end(actor: &Actor, given: &GivenKey, after: Duration) -> Result<()> {
+async fn end(actor: &Actor, given: &GivenKeyInfo, after: Duration) -> Result<()> {
     let (name, ((), has_bought)) = (&given.name, tokio::try_join!(show(actor, given, VALID, after), buy(actor, given, VALID))?);
     actor.driver.cue(Cue::KeyEnds, actor);
     let (request, logged, what) = if actor.one_in(3) {
@@ -113,7 +113,7 @@ async fn end(actor: &Actor, given: &GivenKey, after: Duration) -> Result<()> {
 }
 
 /// Shows the key, or a token of it, to all nodes for a while. One that cannot prove that its keys are current answers 503.
-async fn show(actor: &Actor, given: &GivenKey, expected: u16, lasts: Duration) -> Result<()> {
+async fn show(actor: &Actor, given: &GivenKeyInfo, expected: u16, lasts: Duration) -> Result<()> {
     let (until, probes) = (Instant::now() + lasts, credentials(actor, given).map(|key| probe(&key).within(TRIED_WITHIN)));
     while Instant::now() < until {
         let (probe, nodes) = (actor.any(&probes), actor.driver.nodes());
@@ -130,7 +130,7 @@ async fn show(actor: &Actor, given: &GivenKey, expected: u16, lasts: Duration) -
 }
 
 /// Orders once with the key and once with a token of it, at all nodes at once. Returns whether both have bought.
-async fn buy(actor: &Actor, given: &GivenKey, expected: u16) -> Result<bool> {
+async fn buy(actor: &Actor, given: &GivenKeyInfo, expected: u16) -> Result<bool> {
     let everywhere = async |key: String| {
         let at = async |node| actor.attempt(node, &trial(actor, &key).within(TRIED_FOR)).await;
         let answers: Vec<_> = join_all(actor.driver.nodes().into_iter().map(at)).await.into_iter().flatten().collect();
@@ -141,7 +141,7 @@ async fn buy(actor: &Actor, given: &GivenKey, expected: u16) -> Result<bool> {
     Ok(try_join_all(credentials(actor, given).map(everywhere)).await? == [true; 2])
 }
 
-fn credentials(actor: &Actor, given: &GivenKey) -> [String; 2] {
+fn credentials(actor: &Actor, given: &GivenKeyInfo) -> [String; 2] {
     [given.key.reveal().to_owned(), actor.token_of(given.key.reveal(), TRIAL, None)]
 }
 

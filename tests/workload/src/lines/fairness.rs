@@ -1,7 +1,7 @@
 //! Judges a line of one SKU by what its buyers heard and by the change feed. The client's shuffle gives the order of a draw.
 
 use anyhow::{Context, Result, bail, ensure};
-use holdfast_client::api::{Change, Event, Order, Place};
+use holdfast_client::api::{ChangeEvent, FeedChange, OrderInfo, Place};
 
 use super::{Line, Turns};
 
@@ -44,12 +44,12 @@ struct Replay<'a> {
     free: u32,
     served: Vec<u32>,
     /// An order that the line made, until the next event names its place.
-    offer: Option<&'a Order>,
+    offer: Option<&'a OrderInfo>,
 }
 
 impl Sale {
     /// Returns the tickets that were served, in order. `rank` gives the rank of a ticket.
-    pub(super) fn judge(&self, rank: &dyn Fn(u32) -> u32, feed: &[Event]) -> Result<Vec<u32>> {
+    pub(super) fn judge(&self, rank: &dyn Fn(u32) -> u32, feed: &[ChangeEvent]) -> Result<Vec<u32>> {
         self.check_tickets()?;
         let is_serving = self.line.turns == Turns::Arrival;
         let mut replay = Replay { sale: self, rank, is_serving, free: self.units, served: Vec::new(), offer: None };
@@ -94,12 +94,14 @@ impl<'a> Replay<'a> {
         staying.filter(move |place| place.index <= index && !self.served.contains(&place.ticket))
     }
 
-    fn take(&mut self, event: &'a Event) -> Result<()> {
+    fn take(&mut self, event: &'a ChangeEvent) -> Result<()> {
         let Sale { line, returned, .. } = self.sale;
-        let units = |order: &Order| order.lines.iter().filter(|of| of.sku == line.sku).map(|of| of.quantity).sum::<u32>();
+        let units = |order: &OrderInfo| order.lines.iter().filter(|of| of.sku == line.sku).map(|of| of.quantity).sum::<u32>();
         match &event.change {
-            Change::LineDrawn { sku, .. } if *sku == line.sku => ensure!(!std::mem::replace(&mut self.is_serving, true), "a second draw"),
-            Change::OrderHeld { order } if units(order) > 0 => {
+            FeedChange::LineDrawn { sku, .. } if *sku == line.sku => {
+                ensure!(!std::mem::replace(&mut self.is_serving, true), "a second draw");
+            }
+            FeedChange::OrderHeld { order, .. } if units(order) > 0 => {
                 self.free = self.free.checked_sub(units(order)).context("I2: oversold")?;
                 if order.node == 0 {
                     ensure!(self.is_serving && self.offer.replace(order).is_none(), "I7: an offer before the draw, or without a place");
@@ -109,13 +111,15 @@ impl<'a> Replay<'a> {
                     ensure!(passed.is_none(), "I16: {} buys past {passed:?}", order.buyer);
                 }
             }
-            Change::PlaceServed { sku, place, ticket, order_id } if *sku == line.sku => {
+            FeedChange::PlaceServed { sku, place, ticket, order_id, .. } if *sku == line.sku => {
                 let order = self.offer.take().filter(|order| order.id == *order_id).context("a place is served without an order")?;
                 self.serve((place, *ticket), &order.buyer, units(order), event.index)?;
             }
-            Change::OrderExpired { order } if line.lapses => self.free += units(order),
-            Change::OrderReleased { order } if returned.contains(&order.id) => self.free += units(order),
-            Change::OrderReleased { order } | Change::OrderExpired { order } | Change::OrderConfirmed { order } if units(order) > 0 => {
+            FeedChange::OrderExpired { order, .. } if line.lapses => self.free += units(order),
+            FeedChange::OrderReleased { order, .. } if returned.contains(&order.id) => self.free += units(order),
+            FeedChange::OrderReleased { order, .. } | FeedChange::OrderExpired { order, .. } | FeedChange::OrderConfirmed { order, .. }
+                if units(order) > 0 =>
+            {
                 bail!("I7: nobody asked for this: {event:?}");
             }
             _ => {}
@@ -158,17 +162,15 @@ mod tests {
     }
 
     /// `+` serves a ticket, `-` releases its order.
-    fn feed(steps: &[(char, u32)]) -> Vec<Event> {
+    fn feed(steps: &[(char, u32)]) -> Vec<ChangeEvent> {
         let changes = steps.iter().flat_map(|&(step, ticket)| {
-            let order = json!({ "id": format!("o{ticket}"), "status": "held", "buyer": format!("b{ticket}"),
+            let status = if step == '+' { "held" } else { "released" };
+            let order = json!({ "id": format!("o{ticket}"), "status": status, "buyer": format!("b{ticket}"),
                 "lines": [{ "sku": "x", "quantity": 1 }], "created_at": Time(0), "node": 0, "index": 1 });
-            let (order, place, order_id) = (from_value(order).unwrap(), format!("p{ticket}"), format!("o{ticket}"));
-            match step {
-                '+' => vec![Change::OrderHeld { order }, Change::PlaceServed { sku: "x".into(), place, ticket, order_id }],
-                _ => vec![Change::OrderReleased { order }],
-            }
+            let served = (step == '+').then(|| FeedChange::place_served("x".into(), format!("p{ticket}"), ticket, format!("o{ticket}")));
+            [FeedChange::of_status(from_value(order).unwrap())].into_iter().chain(served)
         });
-        changes.map(|change| Event { index: 1, position: 0, at: Time(0), change }).collect()
+        changes.map(|change| ChangeEvent::new(holdfast_client::api::EventId { index: 1, position: 0 }, Time(0), change)).collect()
     }
 
     #[test]

@@ -3,7 +3,7 @@
 
 use anyhow::{Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{Board, Change, OrderStatus, Party, Place, PlaceStatus, RollPage, TicketFate};
+use holdfast_client::api::{Board, FeedChange, OrderStatus, Party, Place, PlaceStatus, RollPage, TicketFate};
 use holdfast_client::draw::{Examiner, Shuffle};
 use holdfast_client::oracle::Step;
 use serde_json::json;
@@ -76,7 +76,7 @@ impl Queue {
     fn offer(&self, feed: &Feed, of: u32) -> Option<OrderStatus> {
         let Sale { line, returned, .. } = &self.sale;
         let id = feed.aside.iter().find_map(|event| match &event.change {
-            Change::PlaceServed { sku, ticket, order_id, .. } if (sku, *ticket) == (&line.sku, of) => Some(order_id),
+            FeedChange::PlaceServed { sku, ticket, order_id, .. } if (sku, *ticket) == (&line.sku, of) => Some(order_id),
             _ => None,
         })?;
         let unreturned = if line.lapses { OrderStatus::Expired } else { OrderStatus::Held };

@@ -4,7 +4,7 @@
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{AuditInfo, Change, OrderPage, OrderStatus, Time, paths};
+use holdfast_client::api::{AuditInfo, FeedChange, OrderPage, OrderStatus, Time, paths};
 use holdfast_client::oracle::{Deed, Step, text_in};
 use memchr::memmem;
 use serde_json::json;
@@ -161,7 +161,9 @@ impl Guests {
     pub(crate) async fn check(&self, actor: &Actor, node: u64, feed: &Feed) -> Result<()> {
         for (OldOrder { accepted, .. }, left) in self.check_units(actor, node).await? {
             let cancels = feed.aside.iter().filter_map(|event| match &event.change {
-                Change::OrderConfirmed { order } | Change::OrderCancelled { order } if order.id == accepted.id => Some(order.status),
+                FeedChange::OrderConfirmed { order, .. } | FeedChange::OrderCancelled { order, .. } if order.id == accepted.id => {
+                    Some(order.status)
+                }
                 _ => None,
             });
             let (told, life): (Vec<_>, _) = (cancels.collect(), [OrderStatus::Confirmed, OrderStatus::Cancelled]);

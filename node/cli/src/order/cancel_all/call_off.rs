@@ -3,12 +3,9 @@
 //! It differs from `order cancel --sku` in two ways, as the console does. The merchant chooses which of the sale's `items` stay sold. And
 //! its list of refunds, which comes from the node, includes orders that somebody else has cancelled.
 
-use std::cell::Cell;
-
 use clap::Args;
-use holdfast_client::api::{Halt, HistoryBegin, HistoryGap, ProblemType, Refund, RefundQuery};
+use holdfast_client::api::{Halt, HistoryBegin, HistoryGap, Refund, RefundQuery};
 use holdfast_client::{Client, ClientError};
-use holdfast_inventory::Level;
 use holdfast_node_export::refunds::{HEADINGS, in_call_off, is_of_earlier_call_off, rows};
 use serde::Serialize;
 
@@ -18,9 +15,8 @@ use super::{Job, broken_off, contents, goods_of};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::history;
-use crate::level::warn_below;
 use crate::order::show::marked_lines;
-use crate::output::{self, counted, or_dash, word};
+use crate::output::{self, counted, or_dash};
 use crate::progress::Progress;
 use crate::spreadsheet::Target;
 
@@ -100,13 +96,7 @@ impl CallOffArgs {
         items.retire_spared(client, self.apply).await?;
         items.warning().filter(|_| self.apply).inspect(|warning| output::warning(&format!("warning: {warning}")));
         if self.apply {
-            client.call_off_sku(&sku.sku).await.map_err(|error| not_called_off(&sku.sku, error))?;
-            warn_below(
-                client,
-                Level::CALL_OFFS_ARE_REMEMBERED,
-                "reopening the sale, or moving or retiring its goods, loses the list of refunds",
-            )
-            .await;
+            client.call_off_sku(&sku.sku).await.map_err(|error| Failure::of_change(error, "Repeat the command: it does nothing twice"))?;
         }
         let failed = |failure: Failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure };
         // Goods may have entered the sale during the question.
@@ -114,8 +104,7 @@ impl CallOffArgs {
         let mut goods = goods_of(&sku, under);
         goods.retain(|goods| !items.spares(&goods.sku, false));
         retired.retain(|goods| !items.spares(&goods.sku, true));
-        let (whole_orders, met_old_order) = (self.whole_orders, Cell::new(false));
-        let job = Job { client, sku: &sku.sku, goods: &goods, retired: &retired, whole_orders, met_old_order };
+        let job = Job { client, sku: &sku.sku, goods: &goods, retired: &retired, whole_orders: self.whole_orders };
         let mut report = job.plan().await.map_err(failed)?;
         let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
         // List no refunds yet if a failure has left orders to cancel or release: the next run will list them all. Orders whose cancel
@@ -186,7 +175,7 @@ impl Summary<'_> {
     async fn read(&mut self, client: &Client, mut take: impl FnMut(Refund) -> Result<(), Failure>) -> Result<(), Failure> {
         let mut query = RefundQuery::default();
         loop {
-            let page = client.refund_page(self.sku, &query).await.map_err(Failure::of_newer_call)?;
+            let page = client.refund_page(self.sku, &query).await?;
             if query.cursor.is_none() {
                 (self.call_off, self.units_left) = (page.call_off, page.units_left);
             }
@@ -243,18 +232,4 @@ fn row(refund: &Refund) -> [String; 7] {
     let (buyer, reference, units) =
         (output::buyer(&refund.buyer), or_dash(refund.reference.as_ref()), marked_lines(&refund.lines, &refund.retired));
     [refund.order.clone(), in_call_off(refund).into(), buyer, reference, payments, units, refund.note.clone()]
-}
-
-/// Whether `error` means that the cluster's level is too low for call-offs, and cannot be raised now.
-pub(super) fn is_below_level(error: &ClientError) -> bool {
-    matches!(error, ClientError::Refused(problem) if matches!(problem.kind(), Some(ProblemType::OlderMember | ProblemType::NotFound)))
-}
-
-fn not_called_off(sku: &str, error: ClientError) -> Failure {
-    if !is_below_level(&error) {
-        return Failure::of_newer_change(error, "Repeat the command: it does nothing twice");
-    }
-    let cause = Failure::of_newer_call(error).detail();
-    let other_way = format!("`holdfast order cancel --sku {}` works without that, but lists only the refunds of its own run", word(sku));
-    Failure::Failed(format!("{}. {other_way}", cause.trim_end_matches('.')))
 }

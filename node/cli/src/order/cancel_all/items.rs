@@ -227,7 +227,7 @@ impl Item {
 }
 
 fn not_spared(name: &str, error: ClientError) -> Failure {
-    let cause = Failure::of_newer_call(error).detail();
+    let cause = Failure::from(error).detail();
     let other_way = "No order was cancelled. You can also call off each of the other items by its own name";
     Failure::Failed(format!("{} stays sold only if it can be retired: {}. {other_way}", word(name), cause.trim_end_matches('.')))
 }

@@ -4,8 +4,7 @@
 //! The command keeps no state: what is left to do is what the cluster lists as held or confirmed. So it can be repeated at any time, also by
 //! two people at once.
 //!
-//! It cancels orders of any age. It sends `any_age` only after a cancel was refused as too old, because the first use of that option raises
-//! the cluster's level.
+//! It cancels orders of any age.
 
 pub(crate) mod call_off;
 mod items;
@@ -14,14 +13,10 @@ mod report;
 #[cfg(test)]
 mod tests;
 
-use std::cell::Cell;
-
 use clap::Args;
 use futures_util::{StreamExt as _, future, stream};
 use holdfast_client::api::limits::MAX_PAGE;
-use holdfast_client::api::{
-    LateConfirm, LineInfo, OrderInfo, OrderQuery, OrderStatus, Problem, ProblemKind, ProblemType, SkuInfo, SkuKind, SkuPatch, SkuUnits,
-};
+use holdfast_client::api::{LineInfo, OrderInfo, OrderSearch, OrderStatus, Problem, ProblemKind, ProblemType, SkuInfo, SkuKind, SkuUnits};
 use holdfast_client::{Client, ClientError};
 use holdfast_node_process::stop;
 use tokio_util::sync::CancellationToken;
@@ -64,16 +59,9 @@ impl AllOrders {
         let goods = goods_of(&sku, under);
         if self.apply {
             // End the sale first, or the returned units would be sold again.
-            end_sale(client, &sku.sku, &goods).await?;
+            client.call_off_sku(&sku.sku).await?;
         }
-        let job = Job {
-            client,
-            sku: &sku.sku,
-            goods: &goods,
-            retired: &retired,
-            whole_orders: self.whole_orders,
-            met_old_order: Cell::new(false),
-        };
+        let job = Job { client, sku: &sku.sku, goods: &goods, retired: &retired, whole_orders: self.whole_orders };
         let mut report = job.plan().await.map_err(|failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure })?;
         let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
         report.is_applied = self.apply;
@@ -96,21 +84,6 @@ fn goods_of(sku: &SkuInfo, under: Vec<SkuInfo>) -> Vec<SkuInfo> {
     under.into_iter().chain([sku.clone()]).filter(|sku| sku.kind == SkuKind::Goods).collect()
 }
 
-/// Calls the sale off. If the cluster's level is too low for that, it closes the sale and turns late confirms off instead. Closing alone
-/// would still let a late confirm take units.
-async fn end_sale(client: &Client, name: &str, goods: &[SkuInfo]) -> Result<(), Failure> {
-    match client.call_off_sku(name).await {
-        Err(error) if call_off::is_below_level(&error) => client.stop_sku(name).await?,
-        called_off => return Ok(called_off.map(drop)?),
-    };
-    let mut changes = SkuPatch::default();
-    changes.late_confirm = Some(LateConfirm::Refuse);
-    for sku in goods.iter().filter(|sku| sku.late_confirm != LateConfirm::Refuse) {
-        sku::patch(client, &sku.sku, &changes).await.map_err(|failure| broken_off(name, &failure))?;
-    }
-    Ok(())
-}
-
 /// Rewords a failure that came after the sale was closed. Its usual message might wrongly say that nothing was done.
 fn broken_off(sku: &str, failure: &Failure) -> Failure {
     Failure::Failed(format!("{}. The sale of {sku} is closed. {GO_ON}", failure.detail().trim_end_matches('.')))
@@ -124,9 +97,6 @@ struct Job<'a> {
     /// The sale's retired goods whose orders are cancelled too. Their names may have been reused by other SKUs.
     retired: &'a [SkuUnits],
     whole_orders: bool,
-    /// Set once a cancel was refused because its order was too old. Later cancels then send `any_age` at once, because orders are processed
-    /// from newest to oldest.
-    met_old_order: Cell<bool>,
 }
 
 impl Job<'_> {
@@ -134,10 +104,11 @@ impl Job<'_> {
     /// confirmed between the two reads could be missing from both.
     async fn plan(&self) -> Result<Report, Failure> {
         let progress = Progress::of_items("reading orders", None);
-        let mut query = OrderQuery { sku: Some(self.sku.to_owned()), limit: Some(MAX_PAGE), ..OrderQuery::default() };
+        let mut query = OrderSearch::default();
+        (query.sku, query.limit) = (Some(self.sku.to_owned()), Some(MAX_PAGE));
         let mut report = Report { sku: self.sku.to_owned(), ..Report::default() };
         loop {
-            let page = self.client.order_page(&query).await?;
+            let page = self.client.search_orders(&query).await?;
             progress.add(page.orders.len());
             report.orders.extend(self.entries(&page.orders).await?);
             let unknown = page.unknown.into_iter().map(|order| Entry::new(order.id, order.buyer, order.reference));
@@ -294,7 +265,7 @@ impl Job<'_> {
             let part = Return::of(units.collect());
             let (outcome, done) = match entry.action {
                 Action::Release => (part.release(self.client, &entry.order).await, Action::Released),
-                Action::Cancel => (self.cancel(&part, &entry.order).await, Action::Cancelled),
+                Action::Cancel => (part.cancel(self.client, &entry.order, true).await, Action::Cancelled),
                 _ => return Ok(()),
             };
             let problem = match outcome {
@@ -315,11 +286,7 @@ impl Job<'_> {
                 }
             };
             entry.note = problem.detail.to_string();
-            if problem.kind() == Some(ProblemType::UnknownOrder) {
-                entry.note = "it is older than the cancel window, and the node's build cannot cancel it: upgrade every node".into();
-                break;
-            }
-            if problem.any_kind() == Some(ProblemKind::OrderDropped) {
+            if problem.kind() == Some(ProblemType::UnknownOrder) || problem.any_kind() == Some(ProblemKind::OrderDropped) {
                 break;
             }
             let order = self.client.order_info(&entry.order).await?;
@@ -336,16 +303,6 @@ impl Job<'_> {
         }
         entry.action = Action::Refused;
         Ok(())
-    }
-
-    async fn cancel(&self, part: &Return, id: &str) -> Result<OrderInfo, ClientError> {
-        if !self.met_old_order.get() {
-            match part.cancel(self.client, id, false).await {
-                Err(error) if error.is_too_old() => self.met_old_order.set(true),
-                outcome => return outcome,
-            }
-        }
-        part.cancel(self.client, id, true).await
     }
 }
 

@@ -43,7 +43,7 @@ async fn units_of_orders_that_no_list_had_are_a_failure_unless_they_were_dropped
         let audit = json!({ "sku": "gig", "stock": 8, "pool": 6 - held, "slices": [], "held": held, "confirmed": 2, "conserved": true,
                             "index": 9, "digest": "0" });
         let client = client_of(Router::new().route(paths::AUDIT, get(Json(audit))).route(paths::ORDERS, get(Json(page)))).await;
-        let job = Job { client: &client, sku: "gig", goods: &[], retired: &[], whole_orders: false, met_old_order: Cell::new(false) };
+        let job = Job { client: &client, sku: "gig", goods: &[], retired: &[], whole_orders: false };
         let said = job.check_nothing_is_left().await.err().map(|failure| failure.to_string());
         assert_eq!(said.as_deref().and_then(|said| said.split(['.', ',']).next()), failure);
     }
@@ -80,7 +80,7 @@ async fn an_order_that_is_replaced_during_the_run_gets_no_refund_and_its_success
     )
     .await;
     let goods = [serde_json::from_str(SKU).unwrap()];
-    let job = Job { client: &client, sku: "gig", goods: &goods, retired: &[], whole_orders: false, met_old_order: Cell::new(false) };
+    let job = Job { client: &client, sku: "gig", goods: &goods, retired: &[], whole_orders: false };
     // A lagging node may list both a replaced order and its replacement.
     for ids in [&["kept", "moved", "held"][..], &["kept", "moved", "held", "kept-3"]] {
         let listed = ids.iter().map(|id| {

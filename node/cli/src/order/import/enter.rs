@@ -89,9 +89,7 @@ impl Job<'_> {
             return Ok(());
         }
         match error {
-            ClientError::Refused(problem)
-                if matches!(problem.status, 400 | 404 | 409 | 410 | 422) && problem.kind() != Some(ProblemType::OlderMember) =>
-            {
+            ClientError::Refused(problem) if matches!(problem.status, 400 | 404 | 409 | 410 | 422) => {
                 entry.settle(Action::Refused, problem.detail);
                 Ok(())
             }

@@ -118,7 +118,7 @@ impl<'a> Judge<'a> {
             }
         }
         self.settle_strangers(doubtful, has_known).await?;
-        self.plan.remarks.extend(self.places.remarks());
+        self.plan.remarks.extend(self.places.remark());
         self.check_source().map(|()| self.plan)
     }
 
@@ -176,7 +176,7 @@ impl<'a> Judge<'a> {
         let ids =
             entries.iter().flat_map(|it| [&it.id].into_iter().chain(&it.other_id).chain(it.earlier.iter().map(|earlier| &earlier.id)));
         let ids: Vec<String> = ids.filter(|id| looks_up && !id.is_empty()).cloned().collect();
-        let known = known(self.client, self.source, &ids).await.map_err(Failure::of_newer_call)?;
+        let known = known(self.client, self.source, &ids).await?;
         for entry in entries.iter_mut().filter(|_| looks_up) {
             entry.order = known.get(&entry.id).or_else(|| known.get(entry.other_id.as_ref()?)).cloned();
         }

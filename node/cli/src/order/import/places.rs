@@ -6,7 +6,6 @@ use clap::ValueEnum;
 use holdfast_api::limits::MAX_PAGE;
 use holdfast_api::{LineInfo, PlaceStatus, PlacesQuery, Problem, ProblemType};
 use holdfast_client::{Client, ClientError};
-use holdfast_inventory::Level;
 use serde::{Deserialize, Serialize};
 
 use super::entry::Entry;
@@ -33,12 +32,9 @@ pub(super) struct Change {
 
 pub(super) struct Places {
     share: Share,
-    /// The cluster's level. `None` if no line was read yet, or the node does not tell it.
-    level: Option<Level>,
     /// The waiting places of each top sale that was read, by buyer.
     lines: HashMap<String, HashMap<String, Waiting>>,
     has_lowered: bool,
-    has_changed: bool,
 }
 
 struct Waiting {
@@ -50,7 +46,7 @@ struct Waiting {
 
 impl Places {
     pub(super) fn new(share: Share) -> Self {
-        Self { share, level: None, lines: HashMap::new(), has_lowered: false, has_changed: false }
+        Self { share, lines: HashMap::new(), has_lowered: false }
     }
 
     /// Records in a new order which places it changes.
@@ -68,35 +64,23 @@ impl Places {
         let [lowers, ends] = [false, true].map(|ends| entry.places.iter().any(|change| (change.units[1] == 0) == ends));
         let notes = [(lowers, "it lowers its buyer's waiting place"), (ends, "it ends its buyer's waiting place")];
         notes.into_iter().filter(|(applies, _)| *applies).for_each(|(_, note)| entry.add_note(note));
-        // The field would raise the level, and below it an import ends the place anyway.
-        entry.settles_place = ends && self.share == Share::End && self.level.is_some_and(|level| level >= Level::ENTERED_LOWERS_PLACE);
-        (self.has_lowered, self.has_changed) = (self.has_lowered || lowers, self.has_changed || lowers || ends);
+        entry.settles_place = ends && self.share == Share::End;
+        self.has_lowered |= lowers;
         Ok(())
     }
 
     /// What the merchant can do about the changed places.
-    pub(super) fn remarks(&self) -> impl Iterator<Item = String> {
-        let level = Level::ENTERED_LOWERS_PLACE;
-        let older =
-            format!("Below level {level}, an order ends its buyer's whole place. An operator can run `holdfast level raise` first.");
-        let may_be_older = self.has_changed && self.share == Share::Lower && self.level.is_none_or(|known| known < level);
-        let other_way = self.has_lowered.then(|| "If these orders stand for their buyers' whole places, add --places end.".to_owned());
-        other_way.into_iter().chain(may_be_older.then_some(older))
-    }
-
-    fn reaches(&self, rule: Level) -> bool {
-        self.level.is_none_or(|level| level >= rule)
+    pub(super) fn remark(&self) -> Option<String> {
+        self.has_lowered.then(|| "If these orders stand for their buyers' whole places, add --places end.".to_owned())
     }
 
     fn change(&mut self, sale: &str, buyer: &str, lines: &[&LineInfo]) -> Option<Change> {
-        let (settles, lowers) = (self.reaches(Level::ENTERED_SETTLES_PLACE), self.reaches(Level::ENTERED_LOWERS_PLACE));
-        let place = self.lines.get_mut(sale)?.get_mut(buyer).filter(|place| settles && place.units > 0)?;
+        let place = self.lines.get_mut(sale)?.get_mut(buyer).filter(|place| place.units > 0)?;
         let chosen = lines.iter().filter(|line| place.choices.is_empty() || place.choices.contains(&line.sku));
         let left = match chosen.map(|line| line.quantity).sum() {
-            _ if lowers && self.share == Share::End => 0,
+            _ if self.share == Share::End => 0,
             0 => return None,
-            units if lowers => place.units.saturating_sub(units),
-            _ => 0,
+            units => place.units.saturating_sub(units),
         };
         Some(Change { sku: sale.to_owned(), ticket: place.ticket, units: [std::mem::replace(&mut place.units, left), left] })
     }
@@ -115,22 +99,7 @@ impl Places {
             }
             query.from = page.next;
         }
-        if self.level.is_none() && !waiting.is_empty() {
-            self.level = read_level(client).await?;
-        }
         self.lines.insert(sale.to_owned(), waiting);
         Ok(())
     }
-}
-
-/// A merchant may read the settings, but not the cluster. The settings of an older build have no level.
-async fn read_level(client: &Client) -> Result<Option<Level>, ClientError> {
-    let level = match client.settings().await {
-        Err(ClientError::Refused(_)) => None,
-        settings => settings?.level,
-    };
-    if let Some(level) = level {
-        return Ok(Some(Level(level)));
-    }
-    Ok(client.cluster().await.ok().map(|cluster| Level(cluster.level)))
 }

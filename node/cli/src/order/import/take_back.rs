@@ -6,7 +6,7 @@
 use clap::{ArgGroup, Args};
 use futures_util::{StreamExt as _, stream};
 use holdfast_api::limits::MAX_PAGE;
-use holdfast_api::{Channel, OrderInfo, OrderSearch, OrderStatus, ProblemType, TakeBack, TakenBack, Time};
+use holdfast_api::{Channel, OrderInfo, OrderSearch, OrderStatus, TakeBack, TakenBack, Time};
 use holdfast_client::{Client, ClientError};
 use serde_json::json;
 
@@ -171,14 +171,12 @@ impl Pass<'_> {
                     tally.orders += 1;
                     tally.first.extend((tally.first.len() < SHOWN_PLAIN).then_some(order));
                 }
-                Err(ClientError::Refused(problem))
-                    if matches!(problem.status, 409 | 410) && problem.kind() != Some(ProblemType::OlderMember) =>
-                {
+                Err(ClientError::Refused(problem)) if matches!(problem.status, 409 | 410) => {
                     let reason = if problem.pointer.as_deref() == Some("/cancelled_too") { CANCELLED } else { &*problem.detail };
                     tally.staying += 1;
                     tally.reasons.extend((tally.reasons.len() < SHOWN_NOTED).then(|| (id.clone(), reason.to_owned())));
                 }
-                Err(error) => return Err(Failure::of_newer_call(error)),
+                Err(error) => return Err(error.into()),
             }
         }
         Ok(())

@@ -39,7 +39,6 @@ use holdfast_client::Client;
 
 use self::hints::Hints;
 use self::into_sale::Target;
-use self::plan::Action;
 use super::create::Terms;
 use super::stock::Setter;
 use crate::endpoints::Endpoints;
@@ -100,8 +99,7 @@ impl ImportArgs {
         let outcome = match plan.fault().or_else(|| target.as_ref()?.fault(&plan)) {
             Some(fault) => Err(Failure::Failed(format!("{} {fault}", self.file.display()))),
             None if self.apply => {
-                let has_updates = plan.count(Action::Update) > 0;
-                let setter = if has_updates { Setter::choose(client, self.close_if_short, false).await } else { Setter::default() };
+                let setter = Setter { close_if_short: self.close_if_short, is_strict: false };
                 apply::all(client, &mut plan, &self.terms, self.sale.as_deref(), setter).await
             }
             None => Ok(()),

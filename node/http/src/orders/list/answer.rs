@@ -3,13 +3,12 @@
 use axum::response::Response;
 use bytes::{BufMut, BytesMut};
 use holdfast_api::{OrderFacts, OrderSearch, Time, paths};
-use holdfast_inventory::{OrderOption, SkuId};
+use holdfast_inventory::SkuId;
 use http::header::LINK;
 use http::{HeaderValue, StatusCode};
 
 use super::{CurrentPage, Row};
 use crate::app::App;
-use crate::orders::listed_metadata::Listed;
 use crate::orders::order_json::OrderView;
 use crate::orders::reply;
 use crate::orders::search::Searched;
@@ -17,13 +16,7 @@ use crate::port::Port;
 use crate::reply::{Reply, json_bytes};
 
 /// Writes an [`OrderPage`](holdfast_api::OrderPage) without serde, so that stored metadata can be copied into it unparsed.
-pub(super) fn answer<P: Port>(
-    app: &App<P>,
-    asked: &OrderSearch,
-    page: &CurrentPage,
-    facts: &[OrderFacts],
-    listed: Listed,
-) -> Result<Response, Reply> {
+pub(super) fn answer<P: Port>(app: &App<P>, asked: &OrderSearch, page: &CurrentPage, facts: &[OrderFacts]) -> Result<Response, Reply> {
     let id_codec = app.id_codec()?;
     let mut body = BytesMut::with_capacity(page.orders.len() * OrderView::USUAL_BYTES);
     body.put_slice(b"{\"orders\":[");
@@ -34,14 +27,7 @@ pub(super) fn answer<P: Port>(
     for (place, (Row { order, options, status, index, .. }, retired)) in page.orders.iter().zip(&retired).enumerate() {
         body.put_slice(if place == 0 { b"" } else { b"," });
         let (id, names) = (id_codec.order_id(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
-        let is_left_out = options.metadata().is_some_and(|metadata| !listed.shows(metadata));
-        let shorter = is_left_out.then(|| options.only(|option| !matches!(option, OrderOption::Metadata(_))));
-        OrderView {
-            options: shorter.as_ref().unwrap_or(options),
-            retired,
-            ..reply::view(app, &id, order, options.seats(), *status, *index)
-        }
-        .write(&mut body, &names);
+        OrderView { options, retired, ..reply::view(app, &id, order, options.seats(), *status, *index) }.write(&mut body, &names);
     }
     for (place, Row { order, options, status, index, .. }) in page.unknown.iter().enumerate() {
         body.put_slice(if place == 0 { b"],\"unknown\":[" } else { b"," });
