@@ -162,22 +162,22 @@ async fn a_node_that_alone_serves_a_shop_stays_until_the_shop_calls_another_or_t
 async fn without_a_majority_the_commands_say_so_and_name_the_ways_out() -> Result<()> {
     let turn = Turn::share().await?;
     let mut shop = Shop::open(&turn).await?;
-    let last = shop.enter(1, "member list --json").await?.json()?["leader"].as_u64().context("a leader")?;
-    let dead: Vec<u64> = (1..=3).filter(|id| *id != last).collect();
+    let survivor = shop.enter(1, "member list --json").await?.json()?["leader"].as_u64().context("a leader")?;
+    let dead: Vec<u64> = (1..=3).filter(|id| *id != survivor).collect();
     for id in &dead {
         shop.cluster.kill(*id).await?;
     }
-    let lack = format!("node {last} reaches 1 of 3 voters and needs 2");
+    let lack = format!("node {survivor} reaches 1 of 3 voters and needs 2");
     let list =
-        wait::until("the list", READY_WITHIN, async || shop.done(last, "member list").await.ok().filter(|list| list.contains(&lack)));
+        wait::until("the list", READY_WITHIN, async || shop.done(survivor, "member list").await.ok().filter(|list| list.contains(&lack)));
     let list = list.await?;
     ensure!(!list.contains(" leader ") && !list.contains(" yes ") && list.matches("silent").count() == 2, "{list}");
-    let said = shop.enter(last, &format!("member remove {} --no-spare", dead[0])).await?;
+    let said = shop.enter(survivor, &format!("member remove {} --no-spare", dead[0])).await?;
     let ways = [lack, format!("Start or reconnect node {} or node {}", dead[0], dead[1]), "restore".into()];
     ensure!(said.code == Some(1) && ways.iter().all(|way| said.stderr.contains(way)), "{said:?}");
     shop.cluster.spawn(dead[1])?;
     shop.cluster.ready(dead[1]).await?;
-    shop.done(last, &format!("member remove {} --no-spare", dead[0])).await?;
+    shop.done(survivor, &format!("member remove {} --no-spare", dead[0])).await?;
     shop.cluster.end().await
 }
 
