@@ -1,4 +1,4 @@
-//! HAProxy's configuration for the nodes of one cluster.
+//! The configuration of `haproxy` for the nodes of one cluster.
 
 use holdfast_node_server::config::Member;
 
@@ -7,10 +7,10 @@ use crate::init::authority::SHARED_NAME;
 const SHIPPED: &str = include_str!("shipped/haproxy.cfg");
 /// How the one `server` line of each backend begins in the shipped file.
 const SERVER: &str = "    server node-1 10.0.0.1:7110 weight 1";
-/// The largest weight that HAProxy accepts.
+/// The largest weight that `haproxy` accepts.
 const MAX_WEIGHT: u32 = 256;
 
-/// Lists drained members too, because HAProxy finds out by itself which ones sell. All certificates must list `shared_name`.
+/// Lists drained members too, because `haproxy` finds out by itself which ones sell. All certificates must list `shared_name`.
 pub(super) fn configuration(members: &[Member], shared_name: &str) -> String {
     let heaviest = members.iter().map(|member| member.weight).fold(MAX_WEIGHT, u32::max);
     let server = |member: &Member, options: &str| {

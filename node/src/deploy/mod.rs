@@ -40,7 +40,7 @@ pub(crate) struct DeployArgs {
 
 #[derive(Debug, Subcommand)]
 enum DeployCommand {
-    /// Write the files of HAProxy, keepalived, Prometheus, Alertmanager, the continuous backup and the webhook sender for a running cluster of
+    /// Write the files of `haproxy`, keepalived, Prometheus, Alertmanager, the continuous backup and the webhook sender for a running cluster of
     /// `holdfast init`, with authority and keys. It also does `holdfast enroll --sync`. Run it again when members have changed.
     All(AllArgs),
     Nginx(NginxArgs),
@@ -48,7 +48,7 @@ enum DeployCommand {
 
 #[derive(Debug, Args)]
 struct AllArgs {
-    /// The name or IPv4 address by which shops call HAProxy. It gets a certificate of the cluster's authority.
+    /// The name or IPv4 address by which shops call the load balancer. It gets a certificate of the cluster's authority.
     #[arg(long, value_name = "NAME", value_parser = host::further_name)]
     server_name: String,
     /// The folder that `holdfast init` wrote. It names the cluster to ask, and gets the files in `deploy`.
