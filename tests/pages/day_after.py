@@ -7,7 +7,7 @@ import re
 from typing import Any
 
 from harness import call, until
-from office import act, confirm_call_off, downloaded, enter, exported, field, follow, heads, lose_the_answer, says, tick, visit
+from office import act, confirm_call_off, downloaded, enter, exported, field, follow, heads, lose_the_answer, says, tick
 from playwright.sync_api import Page, Route, expect
 from stage import Stage, press, staged
 from trade import key_of, merchant, sell
@@ -69,7 +69,6 @@ def set_up(stage: Stage) -> None:
     stage.run("order", "release", sell(stage, "flo", {"hamlet-Back-Adult": 1}))
     unpaid = {"buyer": "gus", "lines": [seats("Front-Adult", "C-1", "C-2")]}
     ORDERS["gus"] = call(f"{stage.url(1)}/v1/orders", unpaid, credential=key_of(stage, "shop"))["id"]
-    stage.run("level", "raise")
     stage.kill(3)
     until("a leader", lambda: stage.call("GET", "/v1/cluster")["leader"] in (1, 2) and stage.call("GET", "/v1/skus/shoe/audit"))
 
@@ -264,20 +263,6 @@ def two_tabs_change_one_order_and_neither_undoes_the_other(stage: Stage) -> None
     assert newest(stage, ORDERS["eve"])["lines"] == [seats("Back-Adult", "F-5", "F-2")]
 
 
-def below_the_level_the_page_names_the_operators_step(stage: Stage) -> None:
-    def at_level_eleven(route: Route) -> None:
-        overview = route.fetch().json()
-        overview["cluster"]["level"] = 11
-        route.fulfill(json=overview)
-
-    page = merchant(stage)
-    page.route("**/v1/overview?*", at_level_eleven)
-    visit(page, "sales", "shoe", "sell")
-    says(page, "run “holdfast level raise”")
-    expect(page.get_by_role("button", name="Review the sale")).to_be_hidden()
-    page.unroute_all(behavior="wait")
-
-
 def chart_ends_with(page: Page, units: int) -> None:
     """If the earlier scenes took over a minute, the chart leaves them out, and a sentence below it has the units."""
     whole = page.get_by_role("img", name=re.compile(f"Units sold from .*: {units} in the end"))
@@ -356,7 +341,6 @@ if __name__ == "__main__":
             a_passenger_travels_further_in_her_seat,
             a_house_seat_is_sold_once,
             two_tabs_change_one_order_and_neither_undoes_the_other,
-            below_the_level_the_page_names_the_operators_step,
             the_report_is_read_and_exported,
             the_show_is_called_off_and_that_goes_on_after_an_interruption,
         )

@@ -97,17 +97,16 @@ def a_change_after_the_draw_raises_no_warning(stage: Stage) -> None:
     never_says(ann, "typed in")
 
 
-def an_older_proxy_leaves_her_the_old_way(stage: Stage) -> None:
+def a_failing_proxy_leaves_her_in_doubt(stage: Stage) -> None:
     set_up_shop(stage, **SHOP)
     url = sell_sizes(stage, "old", {"41": 0, "42": 1})
     stage.run("line", "set", "old")
     join(stage, "old", "ann", "41")
     ann = device(stage, url, "ann")
     expect(ann.locator("#head")).to_have_text("Your choice is sold out")
-    for status, text in ((404, "To take 42, leave the line and join again."), (502, "That may not have worked.")):
-        ann.route("**/choices", lambda route, _, status=status: route.fulfill(status=status, body="nginx"), times=1)
-        agree_to(ann, "Add 42")
-        says(ann, text)
+    ann.route("**/choices", lambda route: route.fulfill(status=502, body="nginx"), times=1)
+    agree_to(ann, "Add 42")
+    says(ann, "That may not have worked.")
 
 
 def a_party_of_three_takes_a_pair(stage: Stage) -> None:
@@ -292,7 +291,7 @@ if __name__ == "__main__":
             goods_that_are_too_few_are_a_last_resort,
             held_units_are_no_reason_to_ask_for_fewer,
             she_changes_her_choices_during_a_pause,
-            an_older_proxy_leaves_her_the_old_way,
+            a_failing_proxy_leaves_her_in_doubt,
             the_tap_on_join_keeps_the_screen_on_later,
             neither_an_older_answer_nor_a_503_closes_a_sale,
             only_the_cluster_ends_a_hold,

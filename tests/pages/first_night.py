@@ -205,7 +205,7 @@ def a_sale_whose_picture_is_refused_is_made_without_it(stage: Stage) -> None:
             return route.fallback()
         route.fulfill(status=409, json={"type": f"urn:holdfast:problem:{problem}", "detail": "Refused."})
 
-    for problem in ("older-member", "capacity"):
+    for problem in ("capacity",):
         page = begin(stage, problem, b"row,seats,category\nY,1..4,front\nZ,1..4,rear\n")
         page.route("**/v1/plans", refuse_the_picture)
         act(page, "Create the sale")

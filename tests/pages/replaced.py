@@ -5,7 +5,7 @@ import re
 
 from harness import call
 from office import act, agrees_with_command, enter, exported, follow, heads, lose_the_answer, says, visit
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Page, expect
 from stage import Stage, staged
 from trade import key_of, merchant, sell
 
@@ -105,29 +105,10 @@ def a_stock_is_set_once_and_only_if_it_is_unchanged(stage: Stage) -> None:
     says(page, "Orders have more units than this")
 
 
-def below_the_level_a_stock_is_set_by_its_difference(stage: Stage) -> None:
-    def at_level_ten(route: Route) -> None:
-        overview = route.fetch().json()
-        overview["cluster"]["level"] = 10
-        route.fulfill(json=overview)
-
-    page = merchant(stage)
-    page.route("**/v1/overview?*", at_level_ten)
-    page.reload()
-    limit_is_entered(stage, page, "hall")
-    with page.expect_request("**/adjustments") as sent:
-        act(page, "Change the capacity")
-    assert sent.value.post_data_json == {"delta": 30 - 10**12, "reason": "The room"}
-    says(page, "is changed")
-    page.unroute_all(behavior="wait")
-    assert stage.call("GET", "/v1/skus/hall")["stock"] == 30
-
-
 if __name__ == "__main__":
     with staged(__doc__) as running:
         running.ask_for_keys()
         running.play(
             replaced_orders_are_linked_and_a_refund_finds_the_payment,
             a_stock_is_set_once_and_only_if_it_is_unchanged,
-            below_the_level_a_stock_is_set_by_its_difference,
         )

@@ -131,7 +131,7 @@ def a_shop_sets_its_look_and_its_language(stage: Stage) -> None:
     expect(page.get_by_role("img", name="Shop")).to_be_visible()
     expect(page.locator("h1")).to_have_css("font-size", "30px")
 
-    # An older node has no translations.
+    # The translations cannot be loaded at first.
     page.route("**/shop/page/*.js*", lambda route: route.fulfill(status=404))
     page.goto(f"{url}&lang=de")
     says(page, "Hold for me")

@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
 """With a node down, a merchant sells at the door: to walk-ins, the best seats, and past the rules of a sale. Needs chromium and axe-core."""
 
-import shutil
 from typing import Any
 
-from harness import NODES, call, until
-from office import act, enter, field, follow, heads, lose_the_answer, says, stop, tick, visit
+from harness import call, until
+from office import act, enter, field, follow, heads, lose_the_answer, says, tick, visit
 from playwright.sync_api import Page, expect
 from stage import Stage, staged
 from trade import merchant, sell
@@ -48,38 +47,17 @@ def is_refused(page: Page, why: str) -> None:
     act(page, "Back")
 
 
-def found_at_level_12(stage: Stage) -> None:
-    """`dev` begins at the newest level, so only its configuration is used."""
-    dev = stage.dev()
-    dev.terminate()
-    dev.wait()
-    for node in NODES:
-        shutil.rmtree(stage.data / f"node-{node}")
-    stage.revive(*NODES, flags=("--bootstrap", "--founding-level=12"))
-
-
 def stop_a_node(stage: Stage) -> None:
     stage.kill(3)
     until("a leader", lambda: stage.call("GET", "/v1/skus/x-1/availability?consistency=linearizable"))
 
 
-def below_level_13_an_ordinary_sale_works_and_a_rule_is_not_passed(stage: Stage) -> None:
+def each_walk_in_is_a_buyer_of_her_own(stage: Stage) -> None:
     page = box_office(stage, "x-1")
     for _ in range(2):
         act(page, "Add")
         sells(page, "Sold to a walk-in:\n1 × Gala")
     assert len({order["buyer"] for order in orders(stage, "x-1")}) == 2
-    act(page, "Add", "Add")
-    tick(page, LIMIT)
-    act(page, "Review the sale")
-    says(page, "This raises the cluster to level 13")
-    act(page, "Sell")
-    says(page, "run “holdfast level raise” while all are up")
-    act(page, "Back")
-    stop(page, "x-1", "Pause")
-    says(page, "Until then you can close the sale")
-    stage.look(page, "door-level")
-    assert stage.call("GET", "/v1/overview")["cluster"]["level"] == 12
 
 
 def the_door_sells_the_best_seats_after_the_closing_time(stage: Stage) -> None:
@@ -196,16 +174,12 @@ def a_change_passes_rules_and_an_imported_order_shows_its_time(stage: Stage) -> 
 
 
 if __name__ == "__main__":
-    with staged(__doc__, has_dev=False) as running:
-        found_at_level_12(running)
+    with staged(__doc__) as running:
         running.ask_for_keys()
         create(running, "x-1", stock=9, per_buyer_limit=1)
         stop_a_node(running)
-        running.play(below_level_13_an_ordinary_sale_works_and_a_rule_is_not_passed)
-        running.revive(3)
-        running.run("level", "raise")
-        stop_a_node(running)
         running.play(
+            each_walk_in_is_a_buyer_of_her_own,
             the_door_sells_the_best_seats_after_the_closing_time,
             a_speaker_passes_the_presale_the_line_and_the_limit,
             a_passenger_gets_the_best_seat_of_her_journey,

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use holdfast_api::{AccessInfo, KeyInfo, Time};
-use holdfast_inventory::{Level, MAX_NAME_BYTES, MAX_POLICY_BYTES};
+use holdfast_inventory::MAX_POLICY_BYTES;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use thiserror::Error;
@@ -90,26 +90,6 @@ impl PolicyDoc {
     pub fn write(&self) -> Result<Vec<u8>, PolicyError> {
         let bytes = serde_json::to_vec(self).map_err(PolicyError::Unreadable)?;
         if bytes.len() > MAX_POLICY_BYTES { Err(PolicyError::TooLarge { bytes: bytes.len() }) } else { Ok(bytes) }
-    }
-
-    /// The policy as a cluster of `level` keeps it. Below [`Level::L6_SAFEGUARDS`] it remembers no replaced secret.
-    #[must_use]
-    pub fn at_level(self, level: Level) -> Self {
-        if level < Level::REPLACED_SECRETS { Self { replaced_checks: Vec::new(), ..self } } else { self }
-    }
-
-    /// The level that the roles and the ids of the refused buyers need. An older build would take a key of a later role for no key.
-    pub fn level(&self) -> Level {
-        if self.keys.iter().any(|key| key.role.known() == Some(Role::Door)) {
-            return Level::DOOR_KEYS;
-        }
-        if self.keys.iter().any(|key| key.role.known() == Some(Role::Backup)) {
-            return Level::BACKUP_KEYS;
-        }
-        if self.keys.iter().any(|key| key.role.known() == Some(Role::Merchant)) {
-            return Level::MERCHANT_KEYS;
-        }
-        if self.refused_buyers.iter().any(|buyer| buyer.len() > MAX_NAME_BYTES) { Level::LONG_BUYER_NAMES } else { Level::ACCESS_POLICY }
     }
 
     /// Whether callers need a key.
@@ -207,12 +187,10 @@ mod tests {
     }
 
     #[test]
-    fn a_merchant_is_written_as_a_word_and_needs_its_level() {
+    fn a_merchant_is_written_as_a_word() {
         let written = WRITTEN.replace(r#""role":"shop""#, r#""role":"merchant""#);
         let policy = PolicyDoc::read(written.as_bytes()).unwrap();
         assert_eq!((policy.keys[0].role.known(), policy.write().unwrap()), (Some(Role::Merchant), written.into_bytes()));
-        assert_eq!((policy.level(), PolicyDoc::read(WRITTEN.as_bytes()).unwrap().level()), (Level(8), Level::L3_ACCESS));
-        assert_eq!(PolicyDoc::read(WRITTEN.replace(r#""role":"shop""#, r#""role":"backup""#).as_bytes()).unwrap().level(), Level(9));
     }
 
     #[test]

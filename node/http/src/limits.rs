@@ -194,10 +194,6 @@ pub const TICKETS_PER_LOCK: usize = 65_536;
 pub(crate) const COUNTED_TAGS: usize = 65_536;
 /// How many of those groups a response has.
 pub(crate) const LISTED_TAGS: usize = 20;
-/// Longest wait for a higher level of the cluster, in a request that can do without it.
-pub(crate) const OPTIONAL_RAISE_WITHIN: Duration = Duration::from_millis(500);
-/// After such a raise has failed, no such request tries again for this long.
-pub(crate) const OPTIONAL_RAISE_BACKOFF: Duration = Duration::from_secs(5);
 /// Most overdue draws that get their own alarm. One further alarm counts the rest.
 pub const MAX_DRAW_ALARMS: usize = 10;
 /// Most paused SKUs that get their own alarm. One further alarm counts the rest.

@@ -12,8 +12,7 @@ use std::time::Duration;
 use holdfast_api::{BackupDisk, NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, BuyerRequest, ClusterTime};
 use holdfast_inventory::{
-    Applied, Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Seats, SessionId, Stamp,
-    Standing, Who,
+    Applied, Command, CommandOutcome, Inventory, LogIndex, MemberDone, Millis, NodeId, RecordChange, Seats, SessionId, Stamp, Standing, Who,
 };
 use holdfast_raft::backup::LogSource;
 use holdfast_raft::{Cleanliness, Comparison, MemberError, RecordList};
@@ -131,9 +130,6 @@ pub trait Port: Send + Sync + 'static {
 
     /// The cluster as this node sees it.
     fn cluster(&self) -> impl Future<Output = ClusterView> + Send;
-
-    /// Raises the cluster to `level` if it is lower, and returns the resulting level. `by` is the author for the audit log.
-    fn raise_level(&self, level: Level, by: Option<Who>) -> impl Future<Output = Result<Level, RaiseError>> + Send;
 
     /// The path of the `holdfast` executable, which is run as a child process to parse uploads.
     fn program(&self) -> std::io::Result<std::path::PathBuf>;
@@ -281,21 +277,6 @@ pub enum Unavailable {
     Draining,
     /// This node's state is not known to be fresh.
     Stale,
-}
-
-/// Why the level of the cluster was not raised.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum RaiseError {
-    /// The cluster gave no answer.
-    Unavailable(Unavailable),
-    /// These members are down, or run an older build.
-    OlderMembers(Vec<NodeId>),
-}
-
-impl From<Unavailable> for RaiseError {
-    fn from(unavailable: Unavailable) -> Self {
-        Self::Unavailable(unavailable)
-    }
 }
 
 /// The cluster as one node sees it.

@@ -39,8 +39,7 @@ impl Keys {
         let old = PolicyDoc::read(&state.policy().bytes).map_err(|error| failed(&error))?;
         let new = old
             .restored(root.as_ref(), rand::random())
-            .map_err(|refusal| failed(if refusal == PolicyRefusal::ReplacedSecret { &REPLACED_SECRET } else { &NEEDS_SECRET }))?
-            .at_level(state.level());
+            .map_err(|refusal| failed(if refusal == PolicyRefusal::ReplacedSecret { &REPLACED_SECRET } else { &NEEDS_SECRET }))?;
         let new = match &root {
             Some(root) if config.access.required => new.with_keys_required(root),
             _ => new,

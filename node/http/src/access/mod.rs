@@ -9,7 +9,7 @@ use holdfast_api::{AccessInfo, ActPage, ActQuery, GivenKeyInfo, Limits, NewKey, 
 use crate::gate::endpoints;
 use crate::spec::{Body, Guard, Permission, Schema, json, query, takes};
 
-const PROBLEMS: &[P] = &[P::UnknownKey, P::NoAccessSecret, P::KeyExists, P::Capacity, P::Stale, P::OlderMember];
+const PROBLEMS: &[P] = &[P::UnknownKey, P::NoAccessSecret, P::KeyExists, P::Capacity, P::Stale];
 
 endpoints! {
     /// Shows whether callers need keys, and which keys there are.
@@ -37,6 +37,6 @@ endpoints! {
     /// Sets limits on new orders, or switches them off.
     PATCH_LIMITS = "patchLimits" PATCH LIMITS => order_limits::patch {
         guard: Guard::ChangesPolicy, body: takes::<PatchLimits>(), answer: json::<Limits>(),
-        problems: &[P::UnknownSku, P::Capacity, P::OlderMember],
+        problems: &[P::UnknownSku, P::Capacity],
     }
 }

@@ -6,7 +6,6 @@
 pub(crate) mod builds;
 mod feeds;
 pub(crate) mod lane;
-pub(crate) mod level;
 mod missing_history;
 mod plan_bodies;
 mod refusals;
@@ -29,7 +28,6 @@ use tokio::sync::{Mutex, Semaphore};
 use self::builds::Builds;
 use self::feeds::Feeds;
 use self::lane::Lane;
-use self::level::FailedRaise;
 use self::plan_bodies::PlanBodies;
 use self::refusals::Refusals;
 use self::reports::Reports;
@@ -115,10 +113,6 @@ pub(crate) struct App<P> {
     pub(crate) uploads: Mutex<()>,
     /// A permit for each long poll on a place in a waiting line.
     pub(crate) polls: Arc<Semaphore>,
-    /// The latest failed attempt to raise the cluster's level, if any. The lock lets only one request at a time make an attempt.
-    level_raise: Mutex<Option<FailedRaise>>,
-    /// When [`try_level`](Self::try_level) last gave up.
-    optional_raise_failed: std::sync::Mutex<Option<tokio::time::Instant>>,
     id_codec: OnceLock<IdCodec>,
     failures: FailureLog,
 }
@@ -196,8 +190,6 @@ impl<P: Port> App<P> {
             backup_logs: Arc::new(Semaphore::new(MAX_BACKUP_LOGS)),
             uploads: Mutex::default(),
             polls: Arc::new(Semaphore::new(MAX_PLACE_POLLS)),
-            level_raise: Mutex::default(),
-            optional_raise_failed: None.into(),
             id_codec: OnceLock::new(),
             failures: FailureLog::default(),
         })

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use holdfast_inventory::{LogIndex, OrderRef, Settings, SkuId, Stamp};
+use holdfast_inventory::{LogIndex, OrderRef, SkuId, Stamp};
 use holdfast_node_export::report::Tally;
 use holdfast_storage::{LogPosition, Missing};
 use tokio::sync::Mutex;
@@ -22,9 +22,6 @@ pub(crate) struct Subject {
     pub(crate) paths: Vec<Vec<SkuId>>,
     /// For each entry of `paths`, whether its first SKU has a stock of zero.
     pub(crate) is_unstocked: Vec<bool>,
-    /// The top sale's settings, whose presale hours are used to infer an order's presale from its creation time. `None` if the sale has no
-    /// presales, or if history records the presale of each order.
-    pub(crate) presales: Option<Arc<Settings>>,
     pub(crate) lost: Vec<Missing>,
     /// The log index at which history begins. All earlier history was dropped.
     pub(crate) begin: LogIndex,

@@ -5,7 +5,7 @@
 //!
 //! The cluster records each complete backup, so that `doctor` can tell at any node that backups are missing. A backup counts as complete
 //! even if it has gaps that an operator has accepted. Only the caller knows whether the file was stored, so a backup from `/base` is
-//! recorded when the caller confirms storing it. A backup from `/backup`, which older clients use, is recorded after its last byte.
+//! recorded when the caller confirms storing it. A backup from `/backup` is recorded after its last byte.
 
 use std::io;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use axum::body::Body;
 use axum::response::{IntoResponse, Response};
 use futures_util::{FutureExt, Stream, TryStreamExt, stream};
 use holdfast_api::{BackupQuery, ProblemType, headers};
-use holdfast_inventory::{Command, Level, LogIndex, OperatorCommand};
+use holdfast_inventory::{Command, LogIndex, OperatorCommand};
 use holdfast_raft::backup::BackupChunks;
 use holdfast_storage::ClusterId;
 use http::HeaderMap;
@@ -62,10 +62,10 @@ pub(super) fn send<P: Port>(
     ([(CONTENT_TYPE, headers::BACKUP), (CACHE_CONTROL, NO_STORE)], Body::from_stream(bytes(chunks, turn, broken_off, sent))).into_response()
 }
 
-/// Records in the cluster that a backup was taken at the log index `whole`. Does nothing if `whole` is `None` (an incomplete backup), or if
-/// the cluster's level is too low. A failure is only logged.
+/// Records in the cluster that a backup was taken at the log index `whole`. Does nothing if `whole` is `None` (an incomplete backup). A
+/// failure is only logged.
 async fn note<P: Port>(caller: Caller<P>, whole: Option<LogIndex>) {
-    let Some(index) = whole.filter(|_| caller.port.inventory().level() >= Level::BACKUPS_ARE_NOTED) else { return };
+    let Some(index) = whole else { return };
     let command = Command::Operate(Box::new(OperatorCommand::NoteBackup { index })).by(caller.author());
     if !matches!(timeout(BACKUP_NOTED_WITHIN, caller.port.operate(command)).await, Ok(Ok(_))) {
         tracing::warn!(index = index.0, "a backup was sent, but the cluster may not have recorded it");

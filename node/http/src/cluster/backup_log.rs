@@ -1,5 +1,4 @@
 //! The endpoints through which a continuous backup reports its log position, downloads the later entries, and confirms what it has stored.
-//! None of these calls raises the cluster's level.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +6,7 @@ use std::time::Duration;
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::{BackupLogQuery, BackupReader, BackupReceipt, BackupRecorded, BackupSource, HistoryGap, ProblemType};
-use holdfast_inventory::{Command, Gap, Level, LogIndex, OperatorCommand, Who};
+use holdfast_inventory::{Command, Gap, LogIndex, OperatorCommand, Who};
 use holdfast_storage::ClusterId;
 use http::{HeaderMap, StatusCode};
 
@@ -38,16 +37,12 @@ async fn hold<P: Port>(caller: &Caller<P>, request: Request) -> Result<BackupSou
         (state.level(), state.last_index())
     };
     let after = reader.after.map_or(applied, LogIndex);
-    if level >= Level::CONTINUOUS_BACKUPS {
-        port.log_source().hold(reader.id, after, Duration::from_millis(reader.keep_for_ms));
-    }
     let log = port.log_source();
+    log.hold(reader.id, after, Duration::from_millis(reader.keep_for_ms));
     let mut source = BackupSource::new(ClusterId(port.cluster_id()).to_string(), level.0, applied.0, log.has_after(after));
     source.disk = port.share_disk(reader.growth_bytes);
-    if level >= Level::BACKUPS_NAME_STATE {
-        source.digest = log.digest_at(after).map(|digest| format!("{digest:032x}"));
-        source.is_idle = port.has_recent_read_index() && log.is_idle_after(after);
-    }
+    source.digest = log.digest_at(after).map(|digest| format!("{digest:032x}"));
+    source.is_idle = port.has_recent_read_index() && log.is_idle_after(after);
     Ok(source)
 }
 
@@ -97,7 +92,7 @@ async fn record<P: Port>(caller: &Caller<P>, request: Request) -> Result<bool, R
             |gap: &HistoryGap| state.accepted_gaps().since(Gap { from: LogIndex(gap.from), through: LogIndex(gap.through) }).is_some();
         if index > state.last_index() {
             return Err(Reply::malformed_at("/index", FUTURE));
-        } else if state.level() < Level::BACKUPS_ARE_NOTED || !receipt.gaps.iter().all(is_accepted) {
+        } else if !receipt.gaps.iter().all(is_accepted) {
             return Ok(false);
         }
     }

@@ -34,7 +34,6 @@ async fn run<P: Port>(caller: &Caller<P>) -> Result<GapList, Reply> {
         // Set an author in every access mode, so that the audit log always records the loss of history.
         let who = caller.author().unwrap_or_else(Who::anyone);
         let command = Command::By { who, command: Box::new(OperatorCommand::AcceptGaps(gaps)) };
-        caller.ensure_level(command.level()).await?;
         caller.port.operate(command).await.map_err(of_unavailable)?;
     }
     let accepted = caller.port.inventory().accepted_gaps().clone();

@@ -43,9 +43,7 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     }
     (health.monitors, health.now) = (super::monitors::read(app), Some(Time(app.port.time().now.0)));
     health.last_erasure = app.port.inventory().last_erasure().map(|last| LastErasure::new(last.index.0, Time(last.stamp.0)));
-    // A node that has applied nothing does not know the level.
-    let level = Some(app.port.inventory()).filter(|state| state.is_bootstrapped()).map(|state| state.level());
-    health.warnings = level.map_or_default(|level| super::warnings::of(&health, level));
+    health.warnings = super::warnings::of(&health);
     health
 }
 

@@ -7,7 +7,6 @@ mod backup_log;
 mod fill;
 mod gaps;
 mod health;
-mod level;
 mod members;
 mod monitors;
 mod outage;
@@ -27,10 +26,10 @@ pub use alarm_log::run_alarm_log;
 pub use settings::params_by_name;
 
 use holdfast_api::{
-    BackupLogQuery, BackupQuery, BackupReader, BackupReceipt, BackupRecorded, BackupReport, BackupSource, ClusterHealth, ClusterLevel,
-    ClusterSettings, ClusterStatus, DropHistory, FillHistory, GapList, Health, HistoryDrop, HistoryFilled, Leader, MemberChanged,
-    MemberList, MonitorQuery, MonitorsChanged, OverviewQuery, OverviewWithHealth, PatchMember, PatchSettings, ProblemKind as K,
-    ProblemType as P, RemovalQuery, ServerTime, SkuTable, SkuTableQuery, TransferLeader, WebhookReport,
+    BackupLogQuery, BackupQuery, BackupReader, BackupReceipt, BackupRecorded, BackupReport, BackupSource, ClusterHealth, ClusterSettings,
+    ClusterStatus, DropHistory, FillHistory, GapList, Health, HistoryDrop, HistoryFilled, Leader, MemberChanged, MemberList, MonitorQuery,
+    MonitorsChanged, OverviewQuery, OverviewWithHealth, PatchMember, PatchSettings, ProblemKind as K, ProblemType as P, RemovalQuery,
+    ServerTime, SkuTable, SkuTableQuery, TransferLeader, WebhookReport,
 };
 
 use crate::gate::endpoints;
@@ -74,17 +73,15 @@ endpoints! {
     }
     /// Drops the history before a time for good, and frees its space.
     DROP_HISTORY = "dropHistory" POST HISTORY_DROP => retention::drop_history {
-        body: takes::<DropHistory>(), answer: json::<HistoryDrop>(), problems: &[P::UnknownSku, P::Stale, P::OlderMember],
+        body: takes::<DropHistory>(), answer: json::<HistoryDrop>(), problems: &[P::UnknownSku, P::Stale],
         newer_problems: &[K::HistoryInUse],
     }
     /// Shows the replicated settings.
     READ_SETTINGS = "readSettings" GET SETTINGS => settings::read { may: ReadSales, answer: json::<ClusterSettings>(), problems: &[P::NoLeader] }
     /// Changes replicated settings while the cluster sells.
     PATCH_SETTINGS = "patchSettings" PATCH SETTINGS => settings::patch {
-        body: takes::<PatchSettings>(), answer: json::<ClusterSettings>(), problems: &[P::OlderMember],
+        body: takes::<PatchSettings>(), answer: json::<ClusterSettings>(),
     }
-    /// Raises the cluster to the newest level that the node's build knows.
-    RAISE_LEVEL = "raiseLevel" POST LEVEL => level::raise { answer: json::<ClusterLevel>(), problems: &[P::OlderMember] }
     /// Lists the members, and what each pending membership change waits for.
     LIST_MEMBERS = "listMembers" GET MEMBERS => members::list { may: Read, guard: AboutTheNode, answer: json::<MemberList>() }
     /// Drains or resumes a member, or changes its vote or its weight.

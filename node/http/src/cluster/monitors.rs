@@ -1,5 +1,4 @@
-//! `/v1/monitors`: backups and webhook senders report their progress, and operators remove obsolete monitors. None of these calls raises
-//! the cluster's level.
+//! `/v1/monitors`: backups and webhook senders report their progress, and operators remove obsolete monitors.
 //!
 //! Reports contain ages instead of timestamps, so the reporting machine's clock does not matter.
 
@@ -9,7 +8,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::{self as api, BackupReport, EventId, MonitorQuery, MonitorsChanged, ProblemType, Time, WebhookReport, WorkReport};
 use holdfast_inventory::{
-    Command, CommandOutcome, Level, LogIndex, MAX_MONITORS_OF_KIND, Millis, Monitor, MonitorKind, OperatorCommand, Stamp, check_visible,
+    Command, CommandOutcome, LogIndex, MAX_MONITORS_OF_KIND, Millis, Monitor, MonitorKind, OperatorCommand, Stamp, check_visible,
 };
 use holdfast_storage::ClusterId;
 use http::StatusCode;
@@ -59,7 +58,8 @@ pub(crate) async fn remove<P: Port>(caller: Caller<P>, query: QueryOf<MonitorQue
     let outcome = async {
         let name = query.get()?.name;
         check_name("query/name", &name)?;
-        Ok(has_monitors(&caller).await? && caller.upkeep(OperatorCommand::RemoveMonitors(name.into())).await?.changed)
+        caller.port.linearize().await.map_err(of_unavailable)?;
+        Ok(caller.upkeep(OperatorCommand::RemoveMonitors(name.into())).await?.changed)
     };
     answer(&caller, outcome.await)
 }
@@ -81,9 +81,7 @@ async fn take_backup<P: Port>(caller: &Caller<P>, request: Request) -> Result<bo
         check_within(&format!("/monitors/{place}/within_ms"), work.within_ms)?;
         reported.push((kind, work));
     }
-    if !has_monitors(caller).await? {
-        return Ok(false);
-    }
+    caller.port.linearize().await.map_err(of_unavailable)?;
     let now = caller.port.time().now;
     let monitor = |(kind, work): (MonitorKind, WorkReport)| {
         let known = caller.port.inventory().monitors().iter().find(|known| known.key() == (kind, name.as_str())).cloned();
@@ -109,9 +107,7 @@ async fn take_webhook<P: Port>(caller: &Caller<P>, request: Request) -> Result<b
         return Err(Reply::malformed_at("/cluster_id", "The sender follows another cluster."));
     }
     let (now, next) = (caller.port.time().now, (LogIndex(next.index), next.position));
-    if !has_monitors(caller).await? {
-        return Ok(false);
-    }
+    caller.port.linearize().await.map_err(of_unavailable)?;
     feed::refuse_future(caller, next, "/next")?;
     let done = feed::first_stamp(Arc::clone(caller), next, &report).await?.map_or(now, |waiting| waiting.min(now));
     set(
@@ -119,12 +115,6 @@ async fn take_webhook<P: Port>(caller: &Caller<P>, request: Request) -> Result<b
         vec![Monitor { kind: MonitorKind::Webhook, name: report.name.into(), done: Some(done), due: done + Millis(report.within_ms) }],
     )
     .await
-}
-
-/// Catches up with the cluster, and returns whether the cluster's level is high enough to store monitors.
-async fn has_monitors<P: Port>(caller: &Caller<P>) -> Result<bool, Reply> {
-    caller.port.linearize().await.map_err(of_unavailable)?;
-    Ok(caller.port.inventory().level() >= Level::MONITORS)
 }
 
 /// Stores the monitors in the replicated state. The command has no author, so that the frequent reports do not flood the audit log.

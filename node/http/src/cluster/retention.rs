@@ -13,7 +13,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::limits::{MAX_CHAIN_ORDERS, MAX_PAGE};
 use holdfast_api::{DropHistory, HistoryBegin, HistoryDrop, ProblemKind, Time};
-use holdfast_inventory::{Level, LogIndex, OperatorCommand, OrderRef, SkuId, Stamp, Status};
+use holdfast_inventory::{LogIndex, OperatorCommand, OrderRef, SkuId, Stamp, Status};
 use holdfast_storage::{OrderLog, Query, StoredOrder};
 use http::StatusCode;
 
@@ -55,11 +55,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<HistoryDro
     if let Some(HistoryBegin { index, at, .. }) = answer.history_begin.filter(|_| answer.applied) {
         refuse_if_blocked(&answer.blocking_skus)?;
         let (index, at) = (LogIndex(index), Stamp(at.0));
-        let command = if caller.port.inventory().level() >= Level::DROP_NAMES_SKUS {
-            OperatorCommand::DropHistoryWith { index, at, agreed: (!asked.all_skus).then_some(agreed) }
-        } else {
-            OperatorCommand::DropHistory { index, at }
-        };
+        let command = OperatorCommand::DropHistoryWith { index, at, agreed: (!asked.all_skus).then_some(agreed) };
         answer.changed = caller.upkeep(command).await?.changed;
         answer.history_begin = None;
     }

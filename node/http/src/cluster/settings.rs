@@ -19,7 +19,7 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>) -> Response {
     caller.respond(answer(&caller))
 }
 
-/// Changes the settings. A patch that changes nothing writes no log entry, and does not raise the cluster's level.
+/// Changes the settings. A patch that changes nothing writes no log entry.
 pub(crate) async fn patch<P: Port>(caller: Caller<P>, request: Request) -> Response {
     let outcome = change(&caller, request).await;
     caller.respond(outcome)
@@ -37,9 +37,7 @@ async fn change<P: Port>(caller: &Caller<P>, request: Request) -> Result<Respons
     let refused = |refusal| caller.upkeep_refused(refusal);
     let next = (now.0.patched(&patch).map_err(refused)?, now.1.patched(&more).map_err(refused)?);
     if next != now {
-        // Prefer `SetParams` if it is enough, because it needs a lower cluster level.
-        let is_older = next.1 == now.1;
-        caller.upkeep(if is_older { OperatorCommand::SetParams(patch) } else { OperatorCommand::SetParamsWith { patch, more } }).await?;
+        caller.upkeep(OperatorCommand::SetParamsWith { patch, more }).await?;
     }
     answer(caller)
 }

@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use futures_util::{FutureExt, Stream, StreamExt, stream};
 use holdfast_api::headers::{HOLDFAST_CLUSTER, LAST_EVENT_ID};
 use holdfast_api::{EventId, FeedQuery, ProblemType};
-use holdfast_inventory::{Level, LogIndex, check_visible};
+use holdfast_inventory::{LogIndex, check_visible};
 use holdfast_storage::LogPosition;
 use http::header::{AUTHORIZATION, CACHE_CONTROL};
 use http::{HeaderMap, HeaderName, HeaderValue};
@@ -83,10 +83,6 @@ async fn open<P: Port>(
         return Err(problem::of_unavailable(Unavailable::Draining));
     }
     caller.require_bootstrapped()?;
-    if refunds != Refunds::No {
-        // Below this level the reader would wait in vain while refunds fall due.
-        caller.ensure_level(Level::REFUND_RECORDS).await?;
-    }
     let now = *caller.port.applied().borrow();
     let next = start(headers, query.from, now)?;
     let counted = caller.take_share(Share::Stream)?;

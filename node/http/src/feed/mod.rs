@@ -60,6 +60,6 @@ endpoints! {
     FOLLOW_EVENTS = "followEvents" GET EVENTS => events::events_all | on api events::events_own {
         listener: Listener::Both, may: Permission::ReadOrders, query: query::<FeedQuery>(), headers: &[Header::LastEventId],
         answer: Answer::Events(Schema::of::<FeedEvent>()), sends: &[CLUSTER],
-        problems: &[P::NoLeader, P::Overloaded, P::Draining, P::Stale, P::OlderMember],
+        problems: &[P::NoLeader, P::Overloaded, P::Draining, P::Stale],
     }
 }

@@ -9,9 +9,7 @@ use axum::Router;
 use axum::body::{Body, BodyDataStream};
 use futures_util::{FutureExt as _, StreamExt as _};
 use holdfast_api::{ChangeEvent, EventId, FeedChange, FeedEvent, OrderInfo, OrderStatus};
-use holdfast_inventory::{
-    self as core, BuyerRequest, Content, LogIndex, NodeId, OrderLine, OrderRef, SettingsPatch, SkuId, Stamp, Transition,
-};
+use holdfast_inventory::{self as core, Content, LogIndex, NodeId, OrderLine, OrderRef, SettingsPatch, SkuId, Stamp};
 use http::{Request, Response};
 use tower::ServiceExt as _;
 
@@ -54,6 +52,12 @@ impl Node {
         let part = r#"{"lines":[{"sku":"cap","quantity":1}]}"#;
         let reply = self.shop.api(json("POST", &format!("/v1/orders/{id}/{step}"), &[("idempotency-key", key)], part)).await;
         assert_eq!(reply.status, 200, "{reply:?}");
+    }
+
+    /// Cancels one unit in a gap of history. The response would have the record of the refund, which is in that gap.
+    async fn return_one_without_page(&self, id: &str) {
+        let cancel = crate::tests::any_age::cancel(&self.shop, id, "r1", r#"{"lines":[{"sku":"cap","quantity":1}]}"#);
+        assert_eq!(self.shop.node.without_pages(cancel).await.problem(), "outcome-unknown");
     }
 
     fn now(&self) -> u64 {
@@ -292,13 +296,12 @@ async fn an_event_waits_for_an_earlier_return_on_a_missing_page() {
     let (created, id) = (Stamp(node.now()), node.buy("k1", "ann").await);
     node.step(&id, "confirm").await;
     let accepted = node.follow("?buyer=ann&from=1", None).await.next().await;
-    node.shop.node.without_pages(node.step_with_one(&id, "cancel", "r1")).await;
+    node.return_one_without_page(&id).await;
 
     let lines = [OrderLine { sku: SkuId(1), units: 2 }].into_iter().collect();
     let content = Some(Content { buyer: "ann".into(), lines, created, node: NodeId(1) });
     let order = OrderRef { index: LogIndex(accepted.index), position: accepted.position };
-    let cancel = core::Request::Cancel(Transition { order, content, apply_before: Stamp(u64::MAX) });
-    let answer = node.shop.node.judge(BuyerRequest { request: cancel, key: None, fingerprint: None, buyer: None }).answer;
+    let answer = node.shop.node.cancel_unpaid(order, content);
     let core::Answer::Transitioned { index, .. } = answer else { panic!("{answer:?}") };
 
     let mut stream = node.follow(&format!("?buyer=ann&from={}", index.0), None).await;

@@ -90,8 +90,7 @@ impl<P: Port> Caller<P> {
         }
     }
 
-    /// Adds the caller to `request` as its author. If the cluster's level is too low to store authors, leaves the request unchanged. It
-    /// does not raise the level, because that fails while a member is down, and releases and cancels must still work then.
+    /// Adds the caller to `request` as its author.
     pub(crate) fn signed<'a>(&self, request: core::Request<'a>) -> core::Request<'a> {
         let Who::Known(known) = &self.who else { return request };
         let author = match &known.identity {
@@ -99,18 +98,15 @@ impl<P: Port> Caller<P> {
             Identity::Key { name, role: Role::Operator | Role::Merchant | Role::Door } => core::Author::Operator(core::Who::new(name)),
             Identity::Key { .. } | Identity::Nobody => return request,
         };
-        if self.port.inventory().level() < core::Level::REQUEST_AUTHORS {
-            return request;
-        }
         let mut options = request.options().clone();
         options.set(core::OrderOption::By(author));
         request.with(options)
     }
 
-    /// The order option that makes the audit log record a sale of house seats or a write-off. `None` if `options` asks for neither, if the
-    /// request has no author, or if the cluster's level is too low.
+    /// The order option that makes the audit log record a sale of house seats or a write-off. `None` if `options` asks for neither, or if
+    /// the request has no author.
     pub(crate) fn audit_option(&self, options: &core::OrderOptions) -> Option<core::OrderOption> {
-        let is_recorded = (options.is_house() || options.writes_off()) && self.port.inventory().level() >= core::Level::AUDITED_REQUESTS;
+        let is_recorded = options.is_house() || options.writes_off();
         is_recorded.then(|| self.author().map(core::OrderOption::Audited)).flatten()
     }
 

@@ -62,7 +62,6 @@ impl<P: Port> Caller<P> {
             if !self.gate.policy.allows(&next) {
                 return Err(of_policy(&PolicyRefusal::KeysRequired));
             }
-            let next = next.at_level(self.port.inventory().level());
             if next == document {
                 return Ok(Changed { access: self.described(version, &document), given });
             }
@@ -95,7 +94,6 @@ impl<P: Port> Caller<P> {
         })?;
         let set = SetPolicy { if_version, bytes, action: action.clone() };
         let command = set.by(self.author().unwrap_or_else(core::Who::anyone));
-        self.ensure_level(command.level().max(next.level())).await?;
         let (_, _, outcome) = self.port.operate(command).await.map_err(of_unavailable)?;
         match outcome {
             CommandOutcome::Policy(Ok(set)) => Ok(Some(set.version)),

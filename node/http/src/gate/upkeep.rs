@@ -17,10 +17,9 @@ impl<P: Port> Caller<P> {
         Command::By { who: self.author().unwrap_or_else(Who::anyone), command: Box::new(command) }
     }
 
-    /// Proposes a maintenance command, and waits until this node has applied it. First raises the cluster's level if necessary.
+    /// Proposes a maintenance command, and waits until this node has applied it.
     pub(crate) async fn upkeep(&self, command: OperatorCommand) -> Result<UpkeepDone, Reply> {
         let command = self.audited(command);
-        self.ensure_level(command.level()).await?;
         match self.port.operate(command).await.map_err(of_unavailable)? {
             (index, stamp, CommandOutcome::Upkeep(done)) => done.map_err(|refusal| self.upkeep_refused(refusal).at(index, stamp)),
             (_, _, other) => {

@@ -20,8 +20,8 @@ pub(crate) fn of_draws<P: Port>(app: &App<P>) -> Vec<String> {
     alarms
 }
 
-/// The SKU's closing time if it is not after `draw_at`, in which case the draw can serve nobody. Cluster levels from 6 on
-/// refuse such settings.
+/// The SKU's closing time if it is not after `draw_at`, in which case the draw can serve nobody. Such settings are refused, but
+/// data from before level 6 may have them.
 fn closes_first(sku: &Sku, draw_at: Stamp) -> Option<Stamp> {
     sku.settings.closes_at.filter(|closes_at| *closes_at <= draw_at)
 }

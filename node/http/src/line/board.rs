@@ -52,8 +52,7 @@ pub(crate) async fn roll<P: Port>(caller: Caller<P>, name: PathParam, query: Que
     caller.respond(roll.await.map(SharedResponse::into_response))
 }
 
-/// Finds the SKU called `name`, and fails if it never had a waiting line. Every call about an existing line checks this first. Commands
-/// about lines need a higher cluster level, and a mistaken call must not raise the level of a cluster that uses no lines.
+/// Finds the SKU called `name`, and fails if it never had a waiting line. Every call about an existing line checks this first.
 pub(super) async fn with_line<P: Port>(app: &App<P>, name: &str) -> Result<SkuId, Reply> {
     let sku = known_sku(app, name, "path").await?;
     let find = || {

@@ -59,7 +59,7 @@ pub(crate) async fn choose<P: Port>(caller: Caller<P>, id: PathParam, request: H
             return Err(Reply::malformed_at("/choices", "A place needs at least one choice. To give it up, leave the line."));
         }
         let place = PlaceView::named(&caller, id.text()?).await?.place;
-        let goods = choices::find(&caller, place.at.sku, &names).await?;
+        let goods = choices::find(&caller, &names).await?;
         caller.admit_choices(caller.limited_by(&headers).as_deref(), &goods)?;
         let request = change(&place, PlaceChange::Choose, deadline.apply_before).with(OrderOption::Choices(goods).into());
         submit(&caller, &place, deadline, request).await
@@ -96,7 +96,6 @@ async fn submit<P: Port>(
     deadline: Deadline,
     request: Request<'static>,
 ) -> Result<Response, Reply> {
-    caller.ensure_level(request.level()).await?;
     match caller.port.submit(BuyerRequest::new(caller.signed(request), &caller.id_codec()?.hashes)).await.answer {
         Answer::Placed { place, .. } => PlaceView::read(caller, place)?.answer(caller, StatusCode::OK).await,
         answer => Err(deadline.explain(refused(caller, &answer, &place.buyer))),

@@ -2,12 +2,12 @@
 
 use holdfast_api::ChoiceBoard;
 use holdfast_api::limits::{MAX_CHOICES, MAX_LINE_SKUS};
-use holdfast_inventory::{self as core, Choices, Inventory, SkuId};
+use holdfast_inventory::{self as core, Choices, Inventory};
 
 use crate::app::App;
 use crate::port::Port;
-use crate::reply::{Reply, sale_problems};
-use crate::skus::{is_unlimited, known_sku, name_of};
+use crate::reply::Reply;
+use crate::skus::{is_unlimited, known_sku};
 
 const _: () = assert!(MAX_CHOICES == core::MAX_CHOICES && MAX_LINE_SKUS == core::MAX_LINE_SKUS as usize);
 
@@ -19,12 +19,8 @@ pub(super) fn check_count(names: &[String]) -> Result<(), Reply> {
     Err(Reply::malformed_at("/choices", detail).with(|problem| problem.limit = Some(MAX_CHOICES as u64)))
 }
 
-/// Resolves the names of the goods that a buyer chose to SKU ids. `line` is the SKU that has the waiting line. The state machine checks
-/// later that the goods belong to it.
-///
-/// If `line` is not a sale, any choice is refused here already, because proposing a join with choices could raise the cluster's level for
-/// nothing. Stale state cannot make that refusal wrong, because goods never become a sale.
-pub(super) async fn find<P: Port>(app: &App<P>, line: SkuId, names: &[String]) -> Result<Choices, Reply> {
+/// Resolves the names of the goods that a buyer chose to SKU ids. The state machine checks later that they belong to the line.
+pub(super) async fn find<P: Port>(app: &App<P>, names: &[String]) -> Result<Choices, Reply> {
     let mut choices = Choices::new();
     for (place, name) in names.iter().enumerate() {
         let pointer = format!("/choices/{place}");
@@ -34,13 +30,7 @@ pub(super) async fn find<P: Port>(app: &App<P>, line: SkuId, names: &[String]) -
         }
         choices.push(choice);
     }
-    let Some(first) = choices.first() else { return Ok(choices) };
-    let inventory = app.port.inventory();
-    if inventory.sku_or_removed(line).is_some_and(core::Sku::is_sale) {
-        return Ok(choices);
-    }
-    let refusal = sale_problems::not_a_choice(&name_of(&inventory, *first), &name_of(&inventory, line));
-    Err(refusal.at(inventory.last_index(), inventory.clock()))
+    Ok(choices)
 }
 
 /// Converts the board's figures for one choice of goods to the API's type. `None` if that SKU no longer exists.

@@ -6,7 +6,7 @@ use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::NewPlace;
 use holdfast_api::limits::MAX_PLACE_QUANTITY;
-use holdfast_inventory::{Answer, BuyerRequest, Join, Level, OrderOption, OrderOptions, PlaceRef, Refusal, Request, SkuId, check_visible};
+use holdfast_inventory::{Answer, BuyerRequest, Join, OrderOption, OrderOptions, PlaceRef, Refusal, Request, SkuId, check_visible};
 use http::StatusCode;
 
 use super::board::with_line;
@@ -39,17 +39,11 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let NewPlace { ref buyer, quantity, confirm, .. } = asked;
     caller.may_place(buyer, confirm, false)?;
     let tag = caller.vouched_tag(asked.tag.as_deref())?;
-    let choices = Box::pin(choices::find(caller, sku, &asked.choices)).await?;
+    let choices = Box::pin(choices::find(caller, &asked.choices)).await?;
     let join = Request::Join(Join { sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: deadline.apply_before });
     let mut options: OrderOptions = (!choices.is_empty()).then(|| OrderOption::Choices(choices.clone())).into_iter().collect();
-    // The level cannot rise while a node is down. The buyer's turn matters more than her tag.
-    if let Some(tag) = tag
-        && caller.try_level(Level::JOIN_TAGS).await
-    {
-        options.set(OrderOption::Tag(tag));
-    }
+    options.extend(tag.map(OrderOption::Tag));
     let join = join.with(options);
-    caller.ensure_level(join.level()).await?;
     let admitted = async {
         let mut pass = caller.admit_join(limited.as_deref(), deadline, buyer, sku, &choices)?;
         let permit = caller.wait_for_permit(Arrival::Single, deadline).await;

@@ -32,7 +32,7 @@ endpoints! {
     SET_LINE = "setLine" PUT LINE => operate::set {
         may: Permission::Manage, headers: &[Header::IfMatchOptional],
         body: takes::<LineSettings>(), answer: json::<LineBoard>(), sends: &[STAMP],
-        problems: &[P::UnknownSku, P::LineFixed, P::OlderMember], newer_problems: &[K::SaleRule],
+        problems: &[P::UnknownSku, P::LineFixed], newer_problems: &[K::SaleRule],
     }
     /// Draws a line with the public number that its beacon names.
     DRAW_LINE = "drawLine" POST DRAW => operate::draw {
@@ -60,7 +60,7 @@ endpoints! {
         status: 202, answer: json::<LinePlace>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION],
         problems: &[
             P::UnknownSku, P::NoLine, P::LineFull, P::PlaceState, P::Closed, P::BuyerLimit, P::KeyInProgress, P::RateLimited, P::OneAtATime,
-            P::Capacity, P::OlderMember,
+            P::Capacity,
         ],
         newer_problems: &[K::NotGoods, K::NotAChoice], counter: Some(|metrics| &metrics.joins),
     }
@@ -77,12 +77,12 @@ endpoints! {
     /// Lowers the quantity of a waiting place, which keeps its turn.
     LOWER_PLACE = "lowerPlace" PATCH PLACE => change::lower {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], body: takes::<LowerPlace>(), answer: json::<LinePlace>(),
-        sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState, P::OlderMember],
+        sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState],
     }
     /// Lets a waiting place of a sale's line take other goods too. It keeps its turn.
     CHANGE_CHOICES = "changeChoices" POST PLACE_CHOICES => change::choose {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], body: takes::<holdfast_api::ChangeChoices>(),
-        answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState, P::UnknownSku, P::BuyerLimit, P::OlderMember],
+        answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState, P::UnknownSku, P::BuyerLimit],
         newer_problems: &[K::NotGoods],
     }
     /// Lists the places of a line by ticket, or finds that of a buyer.
@@ -93,12 +93,12 @@ endpoints! {
     /// Removes the place of a buyer for good. The public record shows it.
     REMOVE_PLACE = "removePlace" DELETE PLACES => change::remove {
         listener: Both, may: Permission::Cancel, query: query::<RemovePlaceQuery>(), headers: &[Header::ApplyBefore],
-        answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::UnknownPlace, P::PlaceState, P::OlderMember],
+        answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::UnknownPlace, P::PlaceState],
     }
     /// Removes up to 1,000 buyers from a line, so that they cannot join it again, or takes that back. The public record shows it.
     REMOVE_BUYERS = "removeBuyers" POST REMOVALS => removals::remove {
         may: Permission::Manage, body: takes::<RemoveBuyers>(), answer: json::<Removals>(),
-        problems: &[P::UnknownSku, P::NoLine, P::Stale, P::OlderMember],
+        problems: &[P::UnknownSku, P::NoLine, P::Stale],
     }
     /// Lists the largest groups of places in a line that share a tag.
     READ_TAGS = "readTags" GET TAGS => tags::groups {
@@ -108,7 +108,7 @@ endpoints! {
     /// Posts a notice on the public board of a line, in place of any earlier one.
     SET_NOTICE = "setNotice" PUT NOTICE => notice::set {
         may: Permission::Manage, body: takes::<SetNotice>(), answer: json::<LineBoard>(), sends: &[STAMP],
-        problems: &[P::UnknownSku, P::NoLine, P::Stale, P::OlderMember],
+        problems: &[P::UnknownSku, P::NoLine, P::Stale],
     }
     /// Takes the notice off the board of a line.
     CLEAR_NOTICE = "clearNotice" DELETE NOTICE => notice::clear {

@@ -42,7 +42,7 @@ pub(crate) async fn clear<P: Port>(caller: Caller<P>, name: PathParam) -> Respon
 async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, text: Option<Box<str>>) -> Result<Response, Reply> {
     let sku = with_line(caller, name.text()?).await?;
     caller.port.linearize().await.map_err(of_unavailable)?;
-    // Clearing nothing must not raise the cluster's level.
+    // Clearing nothing writes no audit entry.
     if text.is_some() || board::read(caller, sku)?.notice.is_some() {
         command::run(caller, name.text()?, caller.audited(OperatorCommand::SetNotice { sku, text })).await?;
     }

@@ -1,14 +1,12 @@
 //! `PUT` and `DELETE /v1/skus/{sku}/line`, and `POST /line/draw`: what operators do with a line.
 
-use std::sync::Arc;
-
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::limits::{
     DEFAULT_PLACES, MAX_BEACON_BYTES, MAX_BUYER_BYTES, MAX_FORMAT_NUMBERS, MAX_PLACE_QUANTITY, MAX_PLACES, RECEIPT_BYTES,
 };
 use holdfast_api::{BeaconFormat, DrawLine, LineOrder, LineSettings};
-use holdfast_inventory::{self as core, Command, Inventory, Level, LineCommand, LineTerms, Millis, SkuId, Stamp};
+use holdfast_inventory::{self as core, Command, Inventory, LineCommand, LineTerms, Millis, SkuId, Stamp};
 use holdfast_node_access::Mode;
 use http::HeaderMap;
 
@@ -20,7 +18,7 @@ use crate::port::Port;
 use crate::reply::Reply;
 use crate::request::params::PathParam;
 use crate::request::{body, json};
-use crate::skus::{if_match, known_sku, presales, run_adding};
+use crate::skus::{if_match, known_sku, run_adding};
 
 const _: () = assert!(MAX_PLACES == core::MAX_PLACES && MAX_PLACE_QUANTITY == core::MAX_PLACE_UNITS);
 const _: () = assert!(MAX_BEACON_BYTES == core::MAX_BEACON_BYTES && RECEIPT_BYTES == size_of::<core::Receipt>());
@@ -39,10 +37,6 @@ pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Re
         drand::check_round(&terms.order, &caller.port.inventory(), sku)?;
         if let Some(at) = asked.draw_at {
             check_new_draw(&caller, sku, Stamp(at.0), asked.any_name)?;
-        }
-        let settings = caller.port.inventory().sku(sku).map(|sku| Arc::clone(&sku.settings));
-        if settings.is_some_and(|settings| presales::any_to_end(&caller, settings.options.presales(), settings.opens_at)) {
-            caller.ensure_level(Level::PRESALES_BESIDE_LINES).await?;
         }
         run(&caller, &name, &headers, LineCommand::Set { sku, terms, secret: holdfast_raft::draw_secret() }).await
     };
@@ -77,7 +71,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, headers: &HeaderMap,
 }
 
 /// Checks that a new draw is in the future, and that buyers are authenticated unless `any_name` waives that. The state machine checks the
-/// time again, but a refusal here can say which field is invalid, and avoids raising the cluster's level.
+/// time again, but a refusal here can say which field is invalid.
 fn check_new_draw<P: Port>(caller: &Caller<P>, sku: SkuId, at: Stamp, any_name: bool) -> Result<(), Reply> {
     if caller.port.inventory().board(sku).is_some_and(|board| board.commitment.is_some()) {
         return Ok(());

@@ -5,7 +5,7 @@
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::{RemovalResult, Removals, RemoveBuyers};
-use holdfast_inventory::{Barring, Inventory, Level, OperatorCommand, PlaceRef, SkuId, check_visible};
+use holdfast_inventory::{Barring, Inventory, OperatorCommand, PlaceRef, SkuId, check_visible};
 use http::StatusCode;
 
 use super::board::with_line;
@@ -31,7 +31,6 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let sku = with_line(caller, name.text()?).await?;
     // Catch up first: a buyer may just have joined at another node.
     caller.port.linearize().await.map_err(of_unavailable)?;
-    let keeps_served_out = caller.port.inventory().level() >= Level::WINNERS_CAN_BE_BARRED;
     let mut planned = plan(&caller.port.inventory(), sku, &buyers, undo)?;
     let changes = |(_, barring): &(PlaceRef, Barring)| !matches!(barring, Barring::Unchanged | Barring::Served);
     let tickets: Vec<_> = planned.iter().flatten().filter(|it| changes(it)).map(|(place, _)| place.ticket).collect();
@@ -42,7 +41,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     }
     let mut removals = Removals::default();
     (removals.applied, removals.results) = (!dry_run, planned.into_iter().map(|it| to_api(it.map(|(_, barring)| barring))).collect());
-    removals.keeps_served_out = keeps_served_out;
+    removals.keeps_served_out = true;
     Ok(removals)
 }
 

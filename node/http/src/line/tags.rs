@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use axum::response::Response;
 use holdfast_api::limits::MAX_TAG_BYTES;
 use holdfast_api::{TagGroup, TagGroups, is_line_tag};
-use holdfast_inventory::{Level, PlaceStatus};
+use holdfast_inventory::PlaceStatus;
 use http::StatusCode;
 
 use super::board::with_line;
@@ -39,13 +39,13 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<TagGroups,
     caller.admit_list()?;
     caller.require_fresh().await?;
     let sku = with_line(caller, name.text()?).await?;
-    let (line, level) = {
+    let line = {
         let inventory = caller.port.inventory();
-        (inventory.tagged_places(sku).ok_or_else(|| no_line_in(&inventory, sku))?, inventory.level())
+        inventory.tagged_places(sku).ok_or_else(|| no_line_in(&inventory, sku))?
     };
     let counted = holdfast_raft::blocking_for_request(move || largest(line.iter(), COUNTED_TAGS)).await;
     let mut found = counted.map_err(|_| Reply::internal())?;
-    found.keeps_tags = level >= Level::JOIN_TAGS;
+    found.keeps_tags = true;
     Ok(found)
 }
 

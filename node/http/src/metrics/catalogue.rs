@@ -186,7 +186,7 @@ metrics! {
     UNSCRUBBED = "holdfast_unscrubbed_seconds", Gauge, "part",
         "Age of the oldest erasure whose texts may still be in this node's files, else 0. The running node cleans the parts `log` and `orders`.";
     LAST_BACKUP = "holdfast_last_backup_timestamp_seconds", Gauge, "",
-        "When the cluster last recorded a backup or a log file of one, in seconds since 1970. 0 if none is recorded, as below level 9.";
+        "When the cluster last recorded a backup or a log file of one, in seconds since 1970. 0 if none is recorded.";
     MONITOR_DONE = "holdfast_monitor_done_timestamp_seconds", Gauge, "kind, name",
         "Up to when a backup or a webhook sender has done its work, in seconds since 1970. Absent until its first success.";
     MONITOR_DUE = "holdfast_monitor_due_timestamp_seconds", Gauge, "kind, name",

@@ -6,7 +6,7 @@
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::limits::MAX_BATCH_ORDERS;
-use holdfast_inventory::{Answer, BuyerRequest, Level};
+use holdfast_inventory::{Answer, BuyerRequest};
 use std::sync::Arc;
 
 use super::batch_body::{self, Drafts};
@@ -39,7 +39,6 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let (mut drafts, postponed) = batch_body::read(caller, bytes, deadline).await?;
     permit.correct(drafts.len());
     authorize(caller, &mut drafts);
-    ensure_level(caller, &mut drafts).await;
     let limited =
         caller.limited_by(&headers).map(|limited| if postponed.form == Form::Joined { *limited } else { limited.without_puzzle() });
     let admitted = admit(caller, limited.as_ref(), &mut drafts);
@@ -106,15 +105,6 @@ async fn submit<P: Port>(app: &App<P>, mut requests: Vec<BuyerRequest>, admitted
         }
     });
     (answers.collect(), charged)
-}
-
-/// Raises the cluster's level if an order needs that. If raising fails, only the orders that need a higher level are refused.
-async fn ensure_level<P: Port>(app: &App<P>, drafts: &mut Drafts) {
-    let level = |draft: &Result<Prepared, Reply>| draft.as_ref().map_or(Level::L0_FIRST_RELEASE, |draft| draft.submitted.request.level());
-    if let Err(reply) = app.ensure_level(drafts.iter().map(level).max().unwrap_or_default()).await {
-        let reached = app.port.inventory().level();
-        drafts.iter_mut().filter(|draft| level(draft) > reached).for_each(|draft| *draft = Err(reply.clone()));
-    }
 }
 
 fn split(drafts: Drafts) -> (Vec<BuyerRequest>, Vec<Result<Content, Reply>>) {

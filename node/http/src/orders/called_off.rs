@@ -1,4 +1,4 @@
-//! The notice of a payment whose order a call-off has cancelled, from level 14 on.
+//! The notice of a payment whose order a call-off has cancelled.
 //!
 //! The list of refunds has that order, also if it was confirmed without a payment id. So the first payment that arrives for such a row joins
 //! the row, and its confirm asks for no second refund.
@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use holdfast_api::OrderStatus;
 use holdfast_inventory::history::Ending;
-use holdfast_inventory::{Inventory, Level, LogIndex, OrderLine, OrderRef, Status};
+use holdfast_inventory::{Inventory, LogIndex, OrderLine, OrderRef, Status};
 use holdfast_storage::OrderChange;
 
 use super::chain::Chain;
@@ -18,10 +18,7 @@ use crate::reply::Reply;
 
 /// Whether the list of a call-off refunds the payment of this refused confirm, although the list does not name it.
 pub(super) async fn is_listed<P: Port>(caller: &Caller<P>, order: OrderRef, payment: Option<&str>, refusal: &Reply) -> Result<bool, Reply> {
-    let is_ruled_out = {
-        let inventory = caller.port.inventory();
-        inventory.level() < Level::CALL_OFFS_ARE_REMEMBERED || payment.is_some() && inventory.has_payment(order)
-    };
+    let is_ruled_out = payment.is_some() && caller.port.inventory().has_payment(order);
     if is_ruled_out || refusal.problem.order_status != Some(OrderStatus::Cancelled) {
         return Ok(false);
     }

@@ -1,7 +1,7 @@
 //! What a confirm does beyond the other steps: it checks the units that were paid for, and finds the refund that its payment makes due.
 
 use holdfast_api::ProblemKind;
-use holdfast_inventory::{Level, OrderOption, OrderRef, RefundReason, Status};
+use holdfast_inventory::{OrderOption, OrderRef, RefundReason, Status};
 
 use super::find::{self, Found};
 use super::refunds::{self, Books, Settled};
@@ -16,27 +16,10 @@ use crate::request::deadline::Deadline;
 
 /// Confirms one order.
 pub(super) async fn take<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, body: &StepBody) -> Result<Stepped, Reply> {
-    let plain;
-    let body = if is_newer(body) && !caller.try_level(Level::REFUND_RECORDS).await {
-        plain = for_older_level(body);
-        &plain
-    } else {
-        body
-    };
     match submit(caller, order, deadline, Step::Confirm, body).await {
         Ok(stepped) if stepped.changed => Ok(stepped),
         outcome => Box::pin(conclude(caller, order, deadline, body, outcome)).await,
     }
-}
-
-/// Whether the confirm has a field of 0.8.0. Its shop may rely on records of refunds, so it raises the level if it can.
-pub(super) fn is_newer(body: &StepBody) -> bool {
-    body.if_units.is_some() || body.options.has(&OrderOption::Reseat)
-}
-
-/// The confirm for a cluster that cannot reach level 15 yet. A payment must not fail for that.
-pub(super) fn for_older_level(body: &StepBody) -> StepBody {
-    StepBody { options: body.options.only(|option| *option != OrderOption::Reseat), if_units: body.if_units, ..StepBody::default() }
 }
 
 /// Completes the response to a confirm that has not changed its order's status. History has its refund before the response does.

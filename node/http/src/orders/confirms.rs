@@ -7,9 +7,9 @@ use axum::extract::Request;
 use axum::response::Response;
 use futures_util::future::{join, join_all};
 use holdfast_api::KeyedConfirm;
-use holdfast_inventory::{Answer, Level, OrderRef, Refusal, Status};
+use holdfast_inventory::{Answer, OrderRef, Refusal, Status};
 
-use super::confirm::{self, conclude, has_other_units};
+use super::confirm::{conclude, has_other_units};
 use super::find::{self, Found};
 use super::results::Results;
 use super::transition::{self, Step, StepBody, Stepped};
@@ -49,11 +49,6 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
             Err(reply) => faulty.push((index, Err(reply))),
         }
     }
-    if confirms.iter().any(|one| confirm::is_newer(&one.body)) && !caller.try_level(Level::REFUND_RECORDS).await {
-        for one in &mut *confirms {
-            one.body = confirm::for_older_level(&one.body);
-        }
-    }
     let orders: Vec<OrderRef> = confirms.iter().map(|confirm| confirm.order).collect();
     let (mut holds, mut others) = (Vec::with_capacity(confirms.len()), Vec::new());
     for (confirm, hold) in confirms.iter().zip(find::find_holds(caller, &orders).await) {
@@ -85,15 +80,15 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
 }
 
 async fn together<P: Port>(caller: &Caller<P>, holds: Vec<(&Confirm, Found)>, deadline: Deadline) -> Vec<Outcome> {
-    let (level, count) = (caller.port.inventory().level(), holds.len());
+    let count = holds.len();
     let (mut requests, mut asked, mut left) = (Vec::with_capacity(count), Vec::with_capacity(count), Vec::new());
     for (confirm, hold) in holds {
         match transition::prepare(caller, (confirm.order, Some(hold)), deadline, Step::Confirm, &confirm.body).await {
-            Ok((submitted, found, _, body)) if submitted.request.level() <= level => {
+            Ok((submitted, found, _, body)) => {
                 requests.push(submitted);
                 asked.push((confirm, found, body));
             }
-            _ => left.push(confirm),
+            Err(_) => left.push(confirm),
         }
     }
     let (mut answers, mut outcomes) = (caller.port.submit_many(requests).await.into_iter(), Vec::with_capacity(count));

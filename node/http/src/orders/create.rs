@@ -122,7 +122,6 @@ pub(crate) struct Accepted {
 /// Submits a checked request if the caller may place it, and returns its order.
 pub(crate) async fn place<P: Port>(caller: &Caller<P>, mut prepared: Prepared, limited: Option<&Limited>) -> Result<Placed, Reply> {
     prepared.authorize(caller)?;
-    caller.ensure_level(prepared.submitted.request.level()).await?;
     let terms = prepared.content.terms();
     let arrival = if terms.options.replaces().is_some() { Arrival::Replacement } else { Arrival::Single };
     let mut is_offer = false;

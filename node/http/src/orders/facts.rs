@@ -14,7 +14,6 @@ use super::order_json::lines_to_api;
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::status_word;
-use crate::skus::presales;
 
 /// Returns the stored status and its time, if they alone tell when the order was paid or ended. `None` if the order's events must be read
 /// instead: it was cancelled or partly returned, or the stored status differs from `now`, the current status.
@@ -34,10 +33,7 @@ pub(super) fn of<P: Port>(
 ) -> io::Result<OrderFacts> {
     let mut facts = OrderFacts::default();
     facts.id = id;
-    facts.presale = presale.map(Into::into).or_else(|| {
-        let inventory = app.port.inventory();
-        order.lines.iter().find_map(|line| presales::running_at(presales::hours_to_guess_by(&inventory, line.sku)?, order.created))
-    });
+    facts.presale = presale.map(Into::into);
     if let Some(StatusAt { status, since }) = sufficient {
         note(&mut facts, status, Time(since.0));
         return Ok(facts);

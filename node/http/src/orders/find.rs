@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{
-    HoldNotes, Inventory, Level, LiveHold, LogIndex, Millis, MissingNotes, Order, OrderLine, OrderLines, OrderOption, OrderOptions,
-    OrderRef, Seated, Seats, SkuId, Stamp, Status,
+    HoldNotes, Inventory, LiveHold, LogIndex, Millis, MissingNotes, Order, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef,
+    Seated, Seats, SkuId, Stamp, Status,
 };
 use holdfast_storage::{LogPosition, Missing, StoredOrder};
 
@@ -181,10 +181,6 @@ fn holds_in(inventory: &Inventory, orders: &[OrderRef]) -> (Vec<Option<Found>>, 
 /// Like [`find`], but also reads what only the order log has: all of the order's options, and its lines before any partial return.
 pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
     let found = find(caller, order).await?;
-    // Below this level, orders have neither options nor partial returns, so `found` is already complete.
-    if caller.port.inventory().level() < Level::ORDER_OPTIONS {
-        return Ok(found);
-    }
     let mut found = if found.history.is_some() { found } else { in_log(caller, order, Some(found.status)).await?.ok_or_else(behind)? };
     for _ in 0..MAX_LOG_READS {
         let lacks = MissingHistory::of(caller);

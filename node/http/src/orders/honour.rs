@@ -10,7 +10,7 @@ use axum::response::Response;
 use holdfast_api::{HonourOrder, ProblemKind, ProblemType, Rule};
 use holdfast_inventory::history::Ending;
 use holdfast_inventory::{
-    Answer, BuyerRequest, Entered, Level, OrderOption, OrderOptions, OrderRef, Passes, Refusal, Request, SeatRefusal, Status, Transition,
+    Answer, BuyerRequest, Entered, OrderOption, OrderOptions, OrderRef, Passes, Refusal, Request, SeatRefusal, Status, Transition,
 };
 use holdfast_storage::{OrderEvent, StoredOrderHistory};
 
@@ -57,7 +57,6 @@ async fn run<P: Port>(caller: &Caller<P>, listener: Listener, id: &PathParam, re
     let (order, passes) = (reply::named(caller, id.text()?)?, entered::passes(&asked.pass));
     let mut options = payment::step_body(Some(&asked.payment), None, asked.reseat)?.options;
     options.extend([OrderOption::Honour(passes)].into_iter().chain(caller.author().map(OrderOption::Audited)));
-    caller.ensure_level(Level::HONOURING).await?;
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
     for _ in 0..MAX_ANY_AGE_TRIES {
         let books = Books::read(caller, order).await?;

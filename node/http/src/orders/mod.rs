@@ -90,7 +90,7 @@ endpoints! {
         status: 201, answer: json::<OrderInfo>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION, REPLAYED],
         problems: &[
             P::IdempotencyKeyRequired, P::UnknownSku, P::IdempotencyKeyReused, P::KeyInProgress, P::RateLimited, P::OneAtATime, P::NotOpen,
-            P::Closed, P::InLine, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Capacity, P::Refilling, P::Stale, P::OlderMember,
+            P::Closed, P::InLine, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Capacity, P::Refilling, P::Stale,
             P::UnknownOrder, P::OrderState, P::HoldExpired,
         ],
         newer_problems: &[
@@ -158,14 +158,14 @@ endpoints! {
         sends: &[STAMP],
         problems: &[
             P::UnknownOrder, P::OrderState, P::UnknownSku, P::Closed, P::InLine, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Capacity,
-            P::Refilling, P::Stale, P::OlderMember,
+            P::Refilling, P::Stale,
         ],
         newer_problems: &[K::PresaleFull, K::SeatTaken, K::NotTogether, K::OrderErased, K::OrderDropped],
     }
     /// Lists the refunds that are due, newest first (linearizable). Refund each once, by its id.
     LIST_REFUND_RECORDS = "listRefundRecords" GET REFUND_RECORDS => refunds::list::at_admin | on api refunds::list::at_api {
         listener: Both, may: Permission::ReadRefunds, query: query::<RefundSearch>(), answer: json::<RefundRecords>(),
-        problems: &[P::UnknownSku, P::UnknownOrder, P::NoLeader, P::Stale, P::Overloaded, P::Draining, P::OlderMember],
+        problems: &[P::UnknownSku, P::UnknownOrder, P::NoLeader, P::Stale, P::Overloaded, P::Draining],
         newer_problems: &[K::OrderDropped],
     }
     /// Finds which of up to 1,000 ids were imported already, or are ids of this cluster's orders (linearizable).
@@ -175,7 +175,7 @@ endpoints! {
     /// Undoes the import of an order: it ends without a refund, the stock that it brought leaves, and its id can be imported again.
     TAKE_BACK_ORDER = "takeBackOrder" POST TAKE_BACK => take_back::take_back {
         may: Permission::Manage, headers: &[Header::ApplyBefore], body: takes::<TakeBack>(), answer: json::<TakenBack>(),
-        problems: &[P::UnknownOrder, P::OrderState, P::Stale, P::OlderMember], newer_problems: &[K::OrderReplaced, K::OrderDropped],
+        problems: &[P::UnknownOrder, P::OrderState, P::Stale], newer_problems: &[K::OrderReplaced, K::OrderDropped],
     }
     /// Lists the cancels of paid units of a SKU or a sale, with their payments, and marks those of its call-off (linearizable).
     LIST_REFUNDS = "listRefunds" GET REFUNDS => list::refunds::list {
@@ -184,18 +184,17 @@ endpoints! {
     }
     /// Erases a buyer from all orders and lines, for good. The units stay sold.
     ERASE_BUYER = "eraseBuyer" POST ERASURES => erase::erase {
-        body: takes::<EraseBuyer>(), answer: json::<Erasure>(), problems: &[P::Capacity, P::OlderMember], newer_problems: &[K::BuyerActive],
+        body: takes::<EraseBuyer>(), answer: json::<Erasure>(), problems: &[P::Capacity], newer_problems: &[K::BuyerActive],
     }
 }
 
 #[rustfmt::skip]
 const PART_PROBLEMS: &[P] = &[
     P::UnknownOrder, P::OrderState, P::UnknownSku, P::MoreThanLeft, P::IdempotencyKeyRequired, P::IdempotencyKeyReused, P::KeyInProgress,
-    P::Capacity, P::Stale, P::OlderMember,
+    P::Capacity, P::Stale,
 ];
 
 #[rustfmt::skip]
 const CONFIRM_PROBLEMS: &[P] = &[
     P::UnknownOrder, P::OrderState, P::HoldExpired, P::UnknownSku, P::BuyerLimit, P::InsufficientStock, P::SoldOut, P::Refilling, P::Stale,
-    P::OlderMember,
 ];

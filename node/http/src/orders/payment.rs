@@ -10,7 +10,7 @@ use axum::body::Body;
 use holdfast_api::limits::MAX_PAYMENT_BYTES;
 use holdfast_api::{ConfirmOrder, OrderStatus, ProblemType};
 use holdfast_inventory::history::{Ending, Origin};
-use holdfast_inventory::{Level, OrderOption, OrderOptions, OrderRef, Status};
+use holdfast_inventory::{OrderOption, OrderOptions, OrderRef, Status};
 use http::HeaderMap;
 
 use super::chain::{Chain, HasPayment};
@@ -81,13 +81,10 @@ pub(super) fn needs_chain<P: Port>(app: &App<P>, found: &Found, payment: &str) -
     }
 }
 
-/// Whether a confirm can still record a payment id for `order` although it was replaced. That needs level 12, and no earlier payment id.
+/// Whether a confirm can still record a payment id for `order` although it was replaced. It records only the first.
 pub(super) fn takes_late_payment<P: Port>(app: &App<P>, order: OrderRef) -> bool {
     let inventory = app.port.inventory();
-    inventory.level() >= Level::REPLACED_TAKES_PAYMENT
-        && inventory.is_replaced(order)
-        && !inventory.has_payment(order)
-        && !planted::is(Planted::ReplacedDropsPayment)
+    inventory.is_replaced(order) && !inventory.has_payment(order) && !planted::is(Planted::ReplacedDropsPayment)
 }
 
 /// Looks for the payment in the order's chain. This node first catches up, because another node may just have acknowledged the payment.

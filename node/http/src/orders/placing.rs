@@ -1,12 +1,12 @@
 //! The rules of a new order. Single and batched orders take the same steps, so that they get the same answers.
 //!
-//! The steps are [`Prepared::new`], [`Prepared::authorize`], raising the cluster's level, [`Content::admit`], the Desk, and
+//! The steps are [`Prepared::new`], [`Prepared::authorize`], [`Content::admit`], the Desk, and
 //! [`Content::settle`]. `create.rs` and `batch.rs` only parse, call these steps, and write the response. A new rule belongs here.
 
 use bytes::Bytes;
 use holdfast_api::{NewLine, ProblemKind, ProblemType};
 use holdfast_inventory::{
-    Answer, BY_THE_LINE, BuyerRequest, Entered, Level, LogIndex, OrderLines, OrderOption, OrderRef, Refusal, Seats, Stamp, Status,
+    Answer, BY_THE_LINE, BuyerRequest, Entered, LogIndex, OrderLines, OrderOption, OrderRef, Refusal, Seats, Stamp, Status,
 };
 
 use super::find::{Found, find_whole};
@@ -68,7 +68,11 @@ impl Prepared {
         mut terms: Terms,
         deadline: Deadline,
     ) -> Result<Self, Reply> {
-        terms.entitlement.settle(caller, caller.presale_of_token(lines.iter().map(|line| line.sku)), &mut terms.options);
+        if !terms.names_presale
+            && let Some(name) = caller.presale_of_token(lines.iter().map(|line| line.sku))
+        {
+            terms.options.set(OrderOption::Presale(name.clone()));
+        }
         let (purchase, submitted) = Purchase::read(caller, (key, text(&buyer)), (asked, &lines), terms, deadline.apply_before)?;
         Ok(Self { submitted, content: Content { buyer, lines, purchase, deadline } })
     }
@@ -81,15 +85,13 @@ impl Prepared {
         if terms.options.is_change() && (terms.confirm || terms.any_age) {
             caller.may_change()?;
         }
-        if terms.entitlement.is_from_body() {
+        if terms.names_presale {
             caller.may_name_presale()?;
         }
         caller.may_sell(&terms.options, &self.content.lines)?;
         let is_entered = terms.options.entered().is_some();
-        if caller.at_box_office(terms.confirm, terms.entitlement.is_from_body())? || is_entered {
-            // Mark the order as entered only if the cluster's level already supports that. Raising the level fails while a member is down,
-            // and the box office must still work then.
-            if !is_entered && terms.options.replaces().is_none() && caller.port.inventory().level() >= Level::ENTERED_ORDERS {
+        if caller.at_box_office(terms.confirm, terms.names_presale)? || is_entered {
+            if !is_entered && terms.options.replaces().is_none() {
                 self.content.purchase.terms.options.set(Entered::default().into());
             }
             let mut options = self.submitted.request.options().clone();
@@ -136,7 +138,7 @@ impl Content {
 
     fn refused<P: Port>(&self, app: &App<P>, answer: &Answer) -> Reply {
         match &self.purchase.named {
-            Ok(named) => seat_preferences::explain(named, answer, self.terms().entitlement.explain(app, create::refused(app, answer))),
+            Ok(named) => seat_preferences::explain(named, answer, create::refused(app, answer)),
             Err(unfit) => Reply::clone(unfit),
         }
     }

@@ -9,7 +9,7 @@
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{
-    Answer, BY_THE_LINE, BuyerRequest, Former, Level, OrderLine, OrderOption, OrderOptions, OrderRef, Refusal, Request, Status, mask_order,
+    Answer, BY_THE_LINE, BuyerRequest, Former, OrderLine, OrderOption, OrderOptions, OrderRef, Refusal, Request, Status, mask_order,
 };
 
 use super::chain::Side;
@@ -97,10 +97,6 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
                     "A buyer who is earlier in the line waits for that. The offer is unchanged: keep it, or choose something else.";
                 return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
             }
-            Answer::Refused { refusal: Refusal::Offered, .. } if caller.port.inventory().level() < Level::OFFERS_CHANGE => {
-                let detail = "An offer can be changed only after `holdfast level raise`. Confirm it first, and then replace it.";
-                return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
-            }
             _ => return Ok(Changed { answered, is_offer }),
         }
     }
@@ -131,15 +127,13 @@ async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[OrderL
     }
     let at = |refusal: Reply| refusal.at(found.index, found.stamp);
     check_units(&found, terms.if_units.map(Into::into)).and_then(|()| check_names(caller, &found, lines)).map_err(at)?;
-    if caller.port.inventory().level() >= Level::CARTS_HOLD_LONGER {
-        let earlier = Side::before(caller, &found).await?;
-        if earlier.orders.len() + 1 >= MAX_CHAIN_ORDERS {
-            let advice = if found.order.node == BY_THE_LINE { "Keep this order as it is" } else { "End this order, and place a new one" };
-            let detail = format!("A chain of replacements has at most {MAX_CHAIN_ORDERS} orders. {advice}.");
-            return Err(at(Reply::new(ProblemKind::ChainTooLong, detail).with(|problem| problem.limit = Some(MAX_CHAIN_ORDERS as u64))));
-        }
-        options.extend(terms.hold_ttl().map(|_| OrderOption::CartBegan(earlier.began(&found))));
+    let earlier = Side::before(caller, &found).await?;
+    if earlier.orders.len() + 1 >= MAX_CHAIN_ORDERS {
+        let advice = if found.order.node == BY_THE_LINE { "Keep this order as it is" } else { "End this order, and place a new one" };
+        let detail = format!("A chain of replacements has at most {MAX_CHAIN_ORDERS} orders. {advice}.");
+        return Err(at(Reply::new(ProblemKind::ChainTooLong, detail).with(|problem| problem.limit = Some(MAX_CHAIN_ORDERS as u64))));
     }
+    options.extend(terms.hold_ttl().map(|_| OrderOption::CartBegan(earlier.began(&found))));
     Ok(options)
 }
 

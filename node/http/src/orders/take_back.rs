@@ -59,7 +59,6 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam, request: HttpRequest) 
         options.extend(caller.author().map(OrderOption::Audited));
         let step = Transition { order, content: Some(transition::content(&found.order)), apply_before: deadline.apply_before };
         let submitted = BuyerRequest::new(caller.signed(Request::Cancel(step).with(options)), &caller.id_codec()?.hashes);
-        caller.ensure_level(submitted.request.level()).await?;
         match caller.port.submit(submitted).await.answer {
             Answer::Refused { refusal: Refusal::OrderChanged | Refusal::Replaced, .. } => {}
             Answer::Refused { refusal: Refusal::MoreThanLeft { .. } | Refusal::Seats { .. }, .. } => return Err(sold_again(&found)),

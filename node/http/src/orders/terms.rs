@@ -2,12 +2,12 @@
 
 use std::borrow::Cow;
 
+use holdfast_api::is_presale_name;
 use holdfast_api::limits::MAX_TEXT_CHARS;
 use holdfast_inventory::{Fingerprint, Hashes, Millis, OrderLine, OrderOption, OrderOptions, OrderRequest, Request, SeatPreference};
 
-use super::presale::Entitlement;
 use super::received::ReceivedOrder;
-use crate::reply::Reply;
+use crate::reply::{Reply, sale_problems};
 use crate::request::text::normalized;
 
 /// The terms of an order.
@@ -16,7 +16,8 @@ pub(super) struct Terms {
     pub(super) confirm: bool,
     /// The order's optional fields, such as its hold time, reference and metadata.
     pub(super) options: OrderOptions,
-    pub(super) entitlement: Entitlement,
+    /// Whether the body names the presale, which only a shop may do. Otherwise a buyer's token may name it.
+    pub(super) names_presale: bool,
     /// Whether the order may replace an order whose cancel window has ended.
     pub(super) any_age: bool,
     /// The number of units that the caller expects the replaced order to have.
@@ -45,8 +46,13 @@ impl Terms {
         let too_many =
             |_| Reply::malformed_at(format!("{at}/if_units"), "No order has so many units. Send the sum of its lines' quantities.");
         let if_units = order.if_units.map(u16::try_from).transpose().map_err(too_many)?;
-        let entitlement = Entitlement::of_body(at, order.presale.as_deref(), &mut options)?;
-        Ok(Self { confirm: order.confirm, options, entitlement, any_age: order.any_age, if_units })
+        if let Some(name) = order.presale.as_deref() {
+            if !is_presale_name(name) {
+                return Err(sale_problems::bad_presale_name(format!("{at}/presale")));
+            }
+            options.set(OrderOption::Presale(name.into()));
+        }
+        Ok(Self { confirm: order.confirm, options, names_presale: order.presale.is_some(), any_age: order.any_age, if_units })
     }
 
     /// The Desk's request for `order` on these terms.

@@ -10,8 +10,8 @@ use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::RefundRecord;
 use holdfast_inventory::{
-    Answer, BuyerRequest, Content, Level, LogIndex, Order, OrderOption, OrderOptions, OrderRef, Refusal, Seated, SkuId, Stamp, Status,
-    Transition, mask_order,
+    Answer, BuyerRequest, Content, LogIndex, Order, OrderOption, OrderOptions, OrderRef, Refusal, Seated, SkuId, Stamp, Status, Transition,
+    mask_order,
 };
 use holdfast_node_access::Identity;
 use http::HeaderMap;
@@ -131,18 +131,13 @@ pub(super) async fn submit<P: Port>(
     body: &StepBody,
 ) -> Result<Stepped, Reply> {
     for _ in 0..if body.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
-        let had_chains = caller.port.inventory().level() >= Level::REPLACED_TAKES_PAYMENT;
         let (submitted, found, returned, body) = prepare(caller, (order, None), deadline, step, body).await?;
-        caller.ensure_level(submitted.request.level()).await?;
         match caller.port.submit(submitted).await.answer {
             // A partial return or an erasure changed the order after the read. Retry, within the deadline.
             Answer::Refused { refusal: Refusal::OrderChanged, .. } => {}
-            // The order was replaced, or the level was raised, after this node had read it. Retry, so that the payment is checked against
-            // the order's chain and recorded.
+            // The order was replaced after this node had read it. Retry, so that the payment is checked against its chain and recorded.
             Answer::Refused { refusal: Refusal::OrderState { status: Status::Cancelled }, .. }
-                if (found.status != Status::Cancelled || !had_chains)
-                    && body.options.payment().is_some()
-                    && payment::takes_late_payment(caller, order) => {}
+                if found.status != Status::Cancelled && body.options.payment().is_some() && payment::takes_late_payment(caller, order) => {}
             answer => return settled(caller, found, answer, deadline, step, returned, body).await,
         }
     }
@@ -374,7 +369,7 @@ fn may_be_replaced<P: Port>(app: &App<P>, found: &Found, answer: &Answer) -> boo
     };
     has_ended && {
         let inventory = app.port.inventory();
-        inventory.is_replaced(found.order.at) || inventory.level() >= Level::REPLACEMENTS && inventory.order(found.order.at).is_none()
+        inventory.is_replaced(found.order.at) || inventory.order(found.order.at).is_none()
     }
 }
 

@@ -1,7 +1,4 @@
 //! Bodies that never change, and so are compressed once for all callers.
-//!
-//! A request with `X-Forwarded-For` gets the plain form. The `shop.conf` of 0.7.0 and earlier sends that header, ignores `Vary`, and would
-//! serve a cached gzip body to callers that cannot read it. Today's file caches both forms, and omits the header for these paths.
 
 use std::io::Write as _;
 
@@ -30,7 +27,7 @@ impl Compressed {
 
     /// Calls `respond` with the form that suits the headers of a request, and names that form in the response.
     pub(crate) fn response(&self, request: &HeaderMap, respond: impl FnOnce(Bytes) -> Response) -> Response {
-        let gzip = self.gzip.as_ref().filter(|_| accepts_gzip(request) && !request.contains_key("x-forwarded-for"));
+        let gzip = self.gzip.as_ref().filter(|_| accepts_gzip(request));
         let mut response = respond(gzip.unwrap_or(&self.plain).clone());
         response.headers_mut().append(VARY, HeaderValue::from_static("Accept-Encoding"));
         if gzip.is_some() {
@@ -83,7 +80,6 @@ mod tests {
             assert!(!gets_gzip(&text, &[("accept-encoding", other)]), "{other}");
         }
         assert!(!gets_gzip(&text, &[]));
-        assert!(!gets_gzip(&text, &[("accept-encoding", "gzip"), ("x-forwarded-for", "192.0.2.1")]), "an older shop.conf");
         assert!(!gets_gzip("{}", &[("accept-encoding", "gzip")]), "it would grow");
     }
 }

@@ -76,7 +76,7 @@ pub(crate) fn presale_without_opening(name: &str) -> Reply {
     broken("presale-without-opening", name, format!("With presales, {name} needs an opens_at that is later than the start of each."))
 }
 
-pub(crate) fn presale_with_line(name: &str) -> Reply {
+fn presale_with_line(name: &str) -> Reply {
     broken(
         "presale-with-line",
         name,

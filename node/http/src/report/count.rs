@@ -12,7 +12,6 @@ use crate::app::App;
 use crate::app::reports::Job;
 use crate::limits::REPORT_READ_BYTES;
 use crate::port::Port;
-use crate::skus::presales;
 
 /// Reads the next chunk of history, and adds its events to the report. Even after an error, `job.next` is the first uncounted event.
 pub(super) fn read_on<P: Port>(app: &App<P>, job: &mut Job) -> io::Result<()> {
@@ -108,7 +107,7 @@ impl Job {
             }
             Beginning::New(Origin::Import(_)) => Some(Channel::Import),
             Beginning::New(Origin::BoxOffice) => Some(Channel::BoxOffice),
-            Beginning::New(Origin::Shop) => (status == Status::Confirmed).then(|| self.channel(order, noted.presale())),
+            Beginning::New(Origin::Shop) => (status == Status::Confirmed).then(|| Self::channel(order, noted.presale())),
             Beginning::Replacement(old, _) => (Some(old) != self.recent.cancelled).then_some(Channel::Moved),
         };
         if status == Status::Confirmed {
@@ -140,7 +139,7 @@ impl Job {
         }
         if status == Status::Confirmed {
             self.tally.pay_hold(stamp.0.saturating_sub(order.created.0), was_not_held, is_offer);
-            return self.tally.sell(at, &units, Some(self.channel(order, presale)));
+            return self.tally.sell(at, &units, Some(Self::channel(order, presale)));
         }
         if status == Status::Cancelled {
             self.recent.cancelled = Some(order.at);
@@ -185,12 +184,11 @@ impl Job {
         lines.iter().filter_map(item).collect()
     }
 
-    fn channel(&self, order: &Order, presale: Option<&str>) -> Channel {
+    fn channel(order: &Order, presale: Option<&str>) -> Channel {
         if order.node == BY_THE_LINE {
             return Channel::Line;
         }
-        let hours = self.subject.presales.as_ref();
-        presale.map(Into::into).or_else(|| presales::running_at(hours?, order.created)).map_or(Channel::Public, Channel::Presale)
+        presale.map_or(Channel::Public, |name| Channel::Presale(name.into()))
     }
 }
 

@@ -28,7 +28,7 @@ use crate::port::Port;
 use crate::reply::{Reply, json_answer};
 use crate::request::params::PathParam;
 use crate::request::text::normalized;
-use crate::skus::{known_sku, presales, upwards};
+use crate::skus::{known_sku, upwards};
 use crate::spec::{Permission, json};
 
 endpoints! {
@@ -78,7 +78,7 @@ fn subject(inventory: &Inventory, sku: SkuId, lost: Vec<Missing>, begin: LogInde
     let goods = skus.iter().filter(|sku| inventory.sku_or_removed(**sku).is_some_and(|sku| !sku.is_sale()));
     let paths: Vec<Vec<SkuId>> = goods.map(|goods| upwards(inventory, *goods).map(|sku| sku.id).collect()).collect();
     let is_unstocked = paths.iter().map(|path| inventory.sku_or_removed(path[0]).is_some_and(|sku| sku.stock == 0)).collect();
-    Subject { sku, skus, paths, is_unstocked, presales: presales::hours_to_guess_by(inventory, sku).cloned(), lost, begin }
+    Subject { sku, skus, paths, is_unstocked, lost, begin }
 }
 
 /// Finds or creates the job that computes the report of `subject`. Moves it to the end of `jobs`, because `work` continues the last job.

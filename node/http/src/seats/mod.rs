@@ -23,7 +23,7 @@ const _: () = assert!(MAX_STOPS == core::MAX_LEGS + 1 && MAX_BLOCK_SEATS == core
 endpoints! {
     /// Adds a seating plan. The same plan again gets the same id.
     ADD_PLAN = "addPlan" POST PLANS => add_plan::add {
-        may: Permission::Manage, body: takes::<NewPlan>(), answer: json::<PlanSummary>(), problems: &[P::Capacity, P::OlderMember],
+        may: Permission::Manage, body: takes::<NewPlan>(), answer: json::<PlanSummary>(), problems: &[P::Capacity],
     }
     /// Reads a seating plan. Caches may keep it for ever.
     READ_PLAN = "readPlan" GET PLAN => read_plan::read {
@@ -31,7 +31,7 @@ endpoints! {
     }
     /// Removes a plan that no live SKU has.
     REMOVE_PLAN = "removePlan" DELETE PLAN => remove_plan::remove {
-        query: query::<RemovePlanQuery>(), status: 204, problems: &[P::Stale, P::OlderMember], newer_problems: &[K::UnknownPlan, K::PlanInUse],
+        query: query::<RemovePlanQuery>(), status: 204, problems: &[P::Stale], newer_problems: &[K::UnknownPlan, K::PlanInUse],
     }
     /// Reads which seats are free for a journey. Caches may keep the answer for a second, unless no seat is free.
     READ_MAP = "readMap" GET MAP => map::read {

@@ -34,7 +34,7 @@ endpoints! {
     /// Exports the records of refunds as CSV, a page at a time.
     EXPORT_REFUND_RECORDS = "exportRefundRecords" GET REFUND_RECORDS_EXPORT => export::refund_records {
         may: ReadSales, query: query::<RefundRecordExportQuery>(), answer: json::<ExportPage>(),
-        problems: &[P::UnknownSku, P::NoLeader, P::Stale, P::Overloaded, P::Draining, P::OlderMember],
+        problems: &[P::UnknownSku, P::NoLeader, P::Stale, P::Overloaded, P::Draining],
     }
     /// Exports the refunds of a SKU or a sale as CSV, a page at a time.
     EXPORT_REFUNDS = "exportRefunds" GET REFUNDS_EXPORT => export::refunds {

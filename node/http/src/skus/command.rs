@@ -10,8 +10,7 @@ use crate::port::Port;
 use crate::reply::{Reply, capacity_problems, problem};
 use crate::request::text::normal;
 
-/// Runs a command on the SKU called `name`. Raises the cluster's level if necessary, sends the command to the leader, and waits until this
-/// node has applied it.
+/// Runs a command on the SKU called `name`. Sends the command to the leader, and waits until this node has applied it.
 pub(crate) async fn run<P: Port>(caller: &Caller<P>, name: &str, command: Command<'static>) -> Result<SkuDone, Reply> {
     let (index, stamp, done) = send(caller, command).await?;
     done.map_err(|refusal| refused(caller, name, refusal, index, stamp))
@@ -43,7 +42,6 @@ pub(super) async fn send<P: Port>(
     caller: &Caller<P>,
     command: Command<'static>,
 ) -> Result<(LogIndex, Stamp, Result<SkuDone, SkuRefusal>), Reply> {
-    caller.ensure_level(command.level()).await?;
     let (index, stamp, outcome) = caller.port.operate(command.by(caller.author())).await.map_err(problem::of_unavailable)?;
     let CommandOutcome::Sku(done) = outcome else {
         tracing::error!(?outcome, "the outcome does not fit a SKU command");

@@ -36,7 +36,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     more.extend(in_sale::of_new(caller, &body).await?);
     more.extend(seating::of_new(caller, &body).await?);
     if let Some(id) = &body.picture {
-        more.extend(seating::of_picture(caller, Some(id)).await?);
+        more.set(seating::of_picture(caller, Some(id)).await?);
     }
     caller.drop_standing(name.as_str()).await?;
     let sale = more.sale();

@@ -17,8 +17,7 @@ use crate::reply::Reply;
 use crate::reply::problem::of_unavailable;
 
 /// Checks the optional `If-Match` of a write that does not change the SKU's settings, such as an adjustment. This node catches up and
-/// checks the version itself, which works at every cluster level. A change of settings just after the check is harmless, because such a
-/// write cannot overwrite it.
+/// checks the version itself. A change of settings just after the check is harmless, because such a write cannot overwrite it.
 ///
 /// Returns the current version, or `None` if the header is absent or `*`. The retry of an adjustment, identified by `adjustment_key`,
 /// passes even if the version has changed.

@@ -1,13 +1,10 @@
 //! Validates the SKU settings that concern sales: kind, parent sale and presales.
-//!
-//! Apply validates these settings too, but sending them first raises the cluster to level 7, which introduced sales. So below that level,
-//! this module refuses invalid settings and drops those without effect. Only a request that really uses sales then raises the level.
 
 use std::sync::Arc;
 
 use holdfast_api::limits::{MAX_PATH, MAX_SALE_SKUS};
 use holdfast_api::{NewSku, ProblemType, SkuPatch, Time};
-use holdfast_inventory::{self as core, Level, Presale, SkuId, SkuOption, Stamp};
+use holdfast_inventory::{self as core, Presale, SkuId, SkuOption};
 
 use super::{command, is_unlimited, presales};
 use crate::app::App;
@@ -54,30 +51,15 @@ pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId
         None => None,
     };
     sale.map_or(Ok(()), |sale| caller.may_move(sku, sale))?;
-    let (level, settings, joined) = {
+    let settings = {
         let inventory = caller.port.inventory();
         let found = inventory.sku(sku).ok_or_else(|| command::removed(&inventory, sku))?;
         if sale == Some(None) && !found.is_sale() && !found.has_plan() && is_unlimited(&found.view(None), &inventory) {
             return Err(sale_problems::no_limit(name).at(inventory.last_index(), inventory.clock()));
         }
-        (inventory.level(), Arc::clone(&found.settings), inventory.board(sku).filter(|board| !board.ended).map(|board| board.joined))
+        Arc::clone(&found.settings)
     };
-    let wanted = presales.as_deref().unwrap_or_default();
-    let opens_at = body.opens_at.unwrap_or(settings.opens_at.map(|stamp| Time(stamp.0)));
-    let is_beside_line = joined == Some(0) && presales::any_to_end(caller, wanted, opens_at.map(|time| Stamp(time.0)));
-    if level < Level::PRESALES && wanted.is_empty() {
-        return Ok(Vec::new());
-    }
-    if level < Level::PRESALES || is_beside_line {
-        check_opening(name, wanted, opens_at)?;
-        if joined.is_some() && !is_beside_line {
-            return Err(sale_problems::presale_with_line(name));
-        }
-    }
-    presales::check_mode(caller, wanted, settings.options.presales(), body.any_name)?;
-    if is_beside_line {
-        caller.ensure_level(Level::PRESALES_BESIDE_LINES).await?;
-    }
+    presales::check_mode(caller, presales.as_deref().unwrap_or_default(), settings.options.presales(), body.any_name)?;
     Ok(sale.map(SkuOption::InSale).into_iter().chain(presales.map(SkuOption::Presales)).collect())
 }
 

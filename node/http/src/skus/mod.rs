@@ -40,7 +40,7 @@ endpoints! {
     /// Creates a SKU: goods, or a sale over other SKUs.
     CREATE_SKU = "createSku" POST SKUS => create::create {
         may: Permission::Manage, body: takes::<NewSku>(), status: 201, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, LOCATION],
-        problems: &[P::SkuExists, P::UnknownSku, P::Capacity, P::OlderMember], newer_problems: &[K::SaleRule, K::UnknownPlan],
+        problems: &[P::SkuExists, P::UnknownSku, P::Capacity], newer_problems: &[K::SaleRule, K::UnknownPlan],
     }
     /// Lists SKUs in the order of their creation.
     LIST_SKUS = "listSkus" GET SKUS => read::list {
@@ -55,26 +55,26 @@ endpoints! {
     PATCH_SKU = "patchSku" PATCH SKU => patch::patch {
         may: Permission::Manage,
         headers: &[Header::IfMatch], body: takes::<SkuPatch>(), answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
-        problems: &[P::UnknownSku, P::Stale, P::IfMatchRequired, P::VersionStale, P::LineFixed, P::SkuInUse, P::OlderMember],
+        problems: &[P::UnknownSku, P::Stale, P::IfMatchRequired, P::VersionStale, P::LineFixed, P::SkuInUse],
         newer_problems: &[K::SaleRule, K::UnknownPlan],
     }
     /// Removes a SKU of which no order has units, and for which nobody waits in line. Its name is free again.
     REMOVE_SKU = "removeSku" DELETE SKU => remove::remove {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], status: 204, sends: &[STAMP],
-        problems: &[P::UnknownSku, P::Stale, P::SkuInUse, P::OlderMember], newer_problems: &[K::SaleRule],
+        problems: &[P::UnknownSku, P::Stale, P::SkuInUse], newer_problems: &[K::SaleRule],
     }
     /// Retires a closed SKU without holds, for good. Its name is free again, and its orders can still be cancelled.
     RETIRE_SKU = "retireSku" POST RETIRE => retire::retire {
         may: Permission::Manage, headers: &[Header::IfMatchOptional],
         body: Body::Optional(Schema::of::<RetireSku>()), answer: json::<Retirement>(),
-        problems: &[P::UnknownSku, P::Stale, P::OlderMember], newer_problems: &[K::SkuActive],
+        problems: &[P::UnknownSku, P::Stale], newer_problems: &[K::SkuActive],
     }
     /// Adds, removes or sets stock, or blocks or unblocks seats, once per idempotency key.
     ADJUST_STOCK = "adjustStock" POST ADJUSTMENTS => adjust::adjust {
         may: Permission::Manage,
         headers: &[Header::Key, Header::IfMatchOptional], body: takes::<NewAdjustment>(), answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, REPLAYED],
         problems: &[
-            P::IdempotencyKeyRequired, P::UnknownSku, P::Stale, P::IdempotencyKeyReused, P::AdjustmentRefused, P::Capacity, P::OlderMember,
+            P::IdempotencyKeyRequired, P::UnknownSku, P::Stale, P::IdempotencyKeyReused, P::AdjustmentRefused, P::Capacity,
             P::Refilling,
         ],
         newer_problems: &[K::SeatTaken, K::UnknownSeat, K::NoPlan, K::StockStale],
@@ -87,28 +87,28 @@ endpoints! {
     OPEN_SKU = "openSku" POST OPEN => sale::open {
         may: Permission::Manage, headers: &[Header::IfMatchOptional, Header::KeyOfOpening], answer: json::<SkuInfo>(),
         body: Body::Optional(Schema::of::<holdfast_api::OpenSku>()), sends: &[STAMP, ETAG],
-        problems: &[P::UnknownSku, P::Stale, P::OlderMember],
+        problems: &[P::UnknownSku, P::Stale],
     }
     /// Pauses a sale: it takes no order and makes no offer. Its holds can be paid, and do not expire.
     PAUSE_SKU = "pauseSku" POST PAUSE => halt::pause {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
-        problems: &[P::UnknownSku, P::Stale, P::OlderMember], newer_problems: &[K::SaleRule],
+        problems: &[P::UnknownSku, P::Stale], newer_problems: &[K::SaleRule],
     }
     /// Ends a pause. Each hold gets the pause's length added.
     RESUME_SKU = "resumeSku" POST RESUME => halt::resume {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
-        problems: &[P::UnknownSku, P::Stale, P::OlderMember], newer_problems: &[K::SaleRule],
+        problems: &[P::UnknownSku, P::Stale], newer_problems: &[K::SaleRule],
     }
     /// Puts a sale off: its opening, closing and presales move together, and its line keeps every place.
     POSTPONE_SKU = "postponeSku" POST POSTPONE => halt::postpone {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], body: takes::<Postpone>(),
         answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
-        problems: &[P::UnknownSku, P::Stale, P::OlderMember],
+        problems: &[P::UnknownSku, P::Stale],
     }
     /// Calls a sale off: nobody can order, join or pay any more. It cancels no order.
     CALL_OFF_SKU = "callOffSku" POST CALL_OFF => halt::call_off {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
-        problems: &[P::UnknownSku, P::Stale, P::OlderMember],
+        problems: &[P::UnknownSku, P::Stale],
     }
     /// Shows where every unit of a SKU is (linearizable).
     AUDIT_SKU = "auditSku" GET AUDIT => audit::audit {

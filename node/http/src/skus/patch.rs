@@ -32,7 +32,7 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let if_match = IfMatch::read(&headers, Some(sku))?;
     more.extend(in_sale::of_patch(caller, name, sku, &body).await?);
     if let Some(id) = &body.picture {
-        more.extend(seating::of_picture(caller, id.as_deref()).await?);
+        more.set(seating::of_picture(caller, id.as_deref()).await?);
     }
     if let Some(now) = caller.port.inventory().sku(sku) {
         let longest = now.settings.options.changed(&more).max_hold_ttl();

@@ -1,7 +1,5 @@
 //! Validates the presales in a SKU's settings, and converts them for responses.
 
-use std::sync::Arc;
-
 use holdfast_api::limits::{MAX_PRESALE_NAME_BYTES, MAX_PRESALES, MAX_STOCK};
 use holdfast_api::{Presale, PresaleInfo, Time, is_presale_name};
 use holdfast_inventory::{self as core, Stamp};
@@ -58,29 +56,6 @@ pub(super) fn check_mode<P: Port>(
     }
     let detail = "Outside mode keys, anybody can order in a presale. Change the mode, or accept that with any_name (--any-name).";
     Err(Reply::malformed_at("/any_name", detail))
-}
-
-/// Whether any of these presales has not ended yet. `opening` is their SKU's opening time.
-pub(crate) fn any_to_end<P: Port>(caller: &Caller<P>, presales: &[core::Presale], opening: Option<Stamp>) -> bool {
-    let clock = caller.port.inventory().clock();
-    presales.iter().any(|presale| clock < presale.ends_at(opening))
-}
-
-/// Returns the settings of the top sale of `sku`, so that an order's presale can be guessed from the order's time. That is needed below
-/// level 12, where history does not record the presale.
-///
-/// `None` if there are no presales, or from level 12 on. From that level on, an order without a recorded presale may really have had none,
-/// and cannot be told from an older order. The presales' times may also have changed since.
-pub(crate) fn hours_to_guess_by(inventory: &core::Inventory, sku: core::SkuId) -> Option<&Arc<core::Settings>> {
-    let settings = &super::upwards(inventory, sku).last()?.settings;
-    (inventory.level() < core::Level::HISTORY_NAMES_PRESALE && !settings.options.presales().is_empty()).then_some(settings)
-}
-
-/// The names of the presales that run at `stamp`, joined by "or".
-pub(crate) fn running_at(settings: &core::Settings, stamp: Stamp) -> Option<String> {
-    let runs = |presale: &&core::Presale| (presale.opens_at..presale.ends_at(settings.opens_at)).contains(&stamp);
-    let names: Vec<&str> = settings.options.presales().iter().filter(runs).map(|presale| &*presale.name).collect();
-    (!names.is_empty()).then(|| names.join(" or "))
 }
 
 /// Converts a presale to its API type.

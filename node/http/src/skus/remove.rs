@@ -2,7 +2,7 @@
 
 use axum::response::{IntoResponse, Response};
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_inventory::{Command, Level, SkuId};
+use holdfast_inventory::Command;
 use http::header::{CACHE_CONTROL, IF_MATCH};
 use http::{HeaderMap, HeaderValue, StatusCode};
 
@@ -10,7 +10,7 @@ use super::if_match::IfMatch;
 use super::{command, patch};
 use crate::gate::Caller;
 use crate::port::Port;
-use crate::reply::{NO_STORE, Reply, line_problems};
+use crate::reply::{NO_STORE, Reply};
 use crate::request::params::PathParam;
 use crate::request::text::normalized;
 
@@ -26,7 +26,6 @@ async fn run<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap) ->
     let if_match = |sku| headers.contains_key(IF_MATCH).then(|| IfMatch::read(headers, sku)).transpose();
     if_match(None)?;
     let sku = command::named(app, name).await?;
-    spare_line(app, name, sku).await?;
     match if_match(Some(sku))? {
         None | Some(IfMatch::Any) => command::run(app, name, Command::RemoveSku { sku, if_version: None }).await?,
         Some(versions) => {
@@ -39,18 +38,4 @@ async fn run<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap) ->
     let mut response = (StatusCode::NO_CONTENT, [(CACHE_CONTROL, NO_STORE)]).into_response();
     response.headers_mut().insert(HOLDFAST_STAMP, HeaderValue::from(stamp.0));
     Ok(response)
-}
-
-/// Below cluster level 6, refuses to remove a SKU for which buyers wait in line. This check can miss a buyer who joins at the same moment.
-/// From level 6 on it is skipped, because applying the command makes the same check atomically.
-async fn spare_line<P: Port>(app: &Caller<P>, name: &str, sku: SkuId) -> Result<(), Reply> {
-    if app.port.inventory().level() >= Level::LINE_GUARDS_REMOVAL {
-        return Ok(());
-    }
-    app.wait_for_read_index().await?;
-    let inventory = app.port.inventory();
-    match inventory.sku(sku).filter(|sku| sku.held + sku.confirmed == 0).and_then(|sku| sku.waiting) {
-        Some(waiting @ 1..) => Err(line_problems::buyers_wait(name, waiting).at(inventory.last_index(), inventory.clock())),
-        _ => Ok(()),
-    }
 }

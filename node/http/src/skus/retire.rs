@@ -34,7 +34,6 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     // Catch up first. A node that is behind could see a just closed SKU as open and refuse to retire it, or find an older SKU of this name.
     caller.port.linearize().await.map_err(of_unavailable)?;
     let sku = command::named(caller, name.text()?).await?;
-    // Validate even without `dry_run`, so that a refused request does not raise the cluster's level.
     let planned = plan(&caller.port.inventory(), sku)?;
     if retire.dry_run {
         return Ok(planned);

@@ -4,7 +4,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::OpenSku;
 use holdfast_api::headers::IDEMPOTENCY_KEY;
-use holdfast_inventory::{Command, Level, OperatorCommand, SkuId};
+use holdfast_inventory::{Command, OperatorCommand, SkuId};
 use http::{HeaderMap, StatusCode};
 
 use super::{command, if_match, reply};
@@ -35,7 +35,7 @@ async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, op
     if_match::require(app, name, headers, None).await?;
     let sku = command::named(app, name).await?;
     let command = match open {
-        Some(asked) if asked.only_close => end_of_close(app, sku, headers).await?,
+        Some(asked) if asked.only_close => Command::Operate(Box::new(OperatorCommand::EndClose { sku })),
         Some(_) => opening(app, sku, headers).await?,
         None => Command::SetSale { sku, open: false },
     };
@@ -43,27 +43,14 @@ async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, op
     reply::current(app, done.sku, StatusCode::OK)
 }
 
-/// A cluster that cannot reach the level yet still opens a SKU that has no halt.
-async fn end_of_close<P: Port>(caller: &Caller<P>, sku: SkuId, headers: &HeaderMap) -> Result<Command<'static>, Reply> {
-    if !caller.try_level(Level::END_CLOSE).await
-        && let plain @ Command::SetSale { .. } = opening(caller, sku, headers).await?
-    {
-        return Ok(plain);
-    }
-    Ok(Command::Operate(Box::new(OperatorCommand::EndClose { sku })))
-}
-
 /// The opening of a halted SKU is audited in every access mode, like the halt: the feed reports both from the audit log.
 async fn opening<P: Port>(caller: &Caller<P>, sku: SkuId, headers: &HeaderMap) -> Result<Command<'static>, Reply> {
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
-    let (is_halted, level) = {
-        let inventory = caller.port.inventory();
-        (inventory.sku(sku).is_some_and(|sku| sku.halt.is_some()), inventory.level())
-    };
+    let is_halted = caller.port.inventory().sku(sku).is_some_and(|sku| sku.halt.is_some());
     if !is_halted {
         return Ok(Command::SetSale { sku, open: true });
     }
-    Ok(caller.audited(if level >= Level::OPEN_KEEPS_HALT && headers.contains_key(IDEMPOTENCY_KEY) {
+    Ok(caller.audited(if headers.contains_key(IDEMPOTENCY_KEY) {
         OperatorCommand::Open { sku, key: caller.id_codec()?.hashes.payment(&body::require_key(headers)?) }
     } else {
         OperatorCommand::SetSale { sku, open: true }

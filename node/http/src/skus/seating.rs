@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use holdfast_api::NewSku;
-use holdfast_inventory::{Inventory, Level, MapRefusal, Plan, PlanId, Seating, Sku, SkuOption, Stops, check_seat_name};
+use holdfast_inventory::{Inventory, MapRefusal, Plan, PlanId, Seating, Sku, SkuOption, Stops, check_seat_name};
 
 use super::name_of;
 use crate::app::App;
@@ -11,8 +11,7 @@ use crate::port::Port;
 use crate::reply::{Reply, seat_problems};
 use crate::request::text::normalized;
 
-/// Validates the seating plan and stops of a new SKU, and returns them as options. Apply checks them too, but by then an invalid request
-/// would have raised the cluster's level.
+/// Validates the seating plan and stops of a new SKU, and returns them as options.
 pub(super) async fn of_new<P: Port>(app: &App<P>, body: &NewSku) -> Result<Vec<SkuOption>, Reply> {
     let stops = stops(&body.stops)?.map(SkuOption::Stops);
     match &body.plan {
@@ -22,13 +21,11 @@ pub(super) async fn of_new<P: Port>(app: &App<P>, body: &NewSku) -> Result<Vec<S
     }
 }
 
-/// Builds the option that sets the venue's picture to the plan `id`, or removes the picture if `id` is `None`. Below level 11 there is no
-/// picture to remove, so a removal gives no option, which avoids raising the cluster's level.
-pub(super) async fn of_picture<P: Port>(app: &App<P>, id: Option<&str>) -> Result<Option<SkuOption>, Reply> {
+/// Builds the option that sets the venue's picture to the plan `id`, or removes the picture if `id` is `None`.
+pub(super) async fn of_picture<P: Port>(app: &App<P>, id: Option<&str>) -> Result<SkuOption, Reply> {
     match id {
-        Some(id) => Ok(Some(SkuOption::Picture(Some(known_plan(app, id, "/picture").await?.id())))),
-        None if app.port.inventory().level() >= Level::PLAN_UPKEEP => Ok(Some(SkuOption::Picture(None))),
-        None => Ok(None),
+        Some(id) => Ok(SkuOption::Picture(Some(known_plan(app, id, "/picture").await?.id()))),
+        None => Ok(SkuOption::Picture(None)),
     }
 }
 

@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use axum::body::Body;
 use futures_util::StreamExt as _;
-use holdfast_inventory::Level;
 use holdfast_node_access::{KeyName, Mode};
 use holdfast_node_listen::{FastPath as _, Parsed};
 use http::Request;
@@ -314,10 +313,9 @@ async fn a_key_is_given_to_operators_only_whatever_the_mode() {
 }
 
 #[tokio::test]
-async fn the_first_policy_raises_the_level_and_the_secret_file_opens_every_door() {
+async fn the_secret_file_opens_every_door() {
     let guarded = Guarded::new(Mode::Open);
     let shop = Shop::with_secret(9, HttpLimits::default(), Some(guarded.root.clone()));
-    assert_eq!(shop.get("/v1/cluster").await.body["level"], 0);
     let patched = shop.admin(json("PATCH", "/v1/access", &[], r#"{"mode":"keys"}"#)).await;
     assert_eq!(
         (patched.status.as_u16(), &patched.body["mode"], &patched.body["secret"]),
@@ -327,7 +325,7 @@ async fn the_first_policy_raises_the_level_and_the_secret_file_opens_every_door(
     assert_eq!(shop.get("/v1/cluster").await.problem(), "unauthorized");
     let root = guarded.root.key(&KeyName::root(START / 1_000 + 60));
     let cluster = shop.admin(signed(get("/v1/cluster"), root.reveal())).await;
-    assert_eq!(cluster.body["level"], Level::L3_ACCESS.0, "{cluster:?}");
+    assert_eq!(cluster.status, 200, "{cluster:?}");
 
     let without = shop.neighbour();
     let health = without.api(get("/readyz")).await;

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::{Answer, Level, LogIndex, Refusal, Stamp};
+use holdfast_inventory::{Answer, LogIndex, Refusal, Stamp};
 use holdfast_node_access::Mode;
 use serde_json::{Value, json as value};
 
@@ -23,7 +23,7 @@ pub(super) async fn bought(shop: &Shop, buyer: &str, sku: &str, units: u32) -> S
     reply.body["id"].as_str().unwrap_or_else(|| panic!("{reply:?}")).to_owned()
 }
 
-pub(super) async fn cancel(shop: &Shop, id: &str, key: &str, body: &str) -> Reply {
+pub(crate) async fn cancel(shop: &Shop, id: &str, key: &str, body: &str) -> Reply {
     let headers = [("idempotency-key", key)];
     shop.api(json("POST", &format!("/v1/orders/{id}/cancel"), &headers[..usize::from(!key.is_empty())], body)).await
 }
@@ -43,7 +43,6 @@ async fn confirmed(shop: &Shop) -> Value {
 /// Sets up a shop where Ann and Bob bought two units each, and both orders are forgotten. Also returns the id of Ann's order.
 async fn old_order() -> (Shop, String) {
     let shop = Shop::selling(9);
-    shop.node.raise(Level::L9_YEARS, None);
     let id = bought(&shop, "ann", "tee", 2).await;
     bought(&shop, "bob", "tee", 2).await;
     age(&shop);
@@ -60,9 +59,6 @@ async fn an_old_order_needs_the_field_and_a_repeated_cancel_gets_the_same_answer
         assert_eq!((refused.problem(), fields(&refused.body, "pointer limit")), ("unknown-order", value!(["/any_age", 30 * DAY])));
         assert!(refused.body["detail"].as_str().unwrap().contains("its cancel window has ended"), "{refused:?}");
     }
-    shop.node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!(cancel(&shop, &id, "", WHOLE).await.problem(), "older-member");
-    shop.node.has_older_member.store(false, Ordering::Relaxed);
     for body in [WHOLE, WHOLE, ""] {
         let done = cancel(&shop, &id, "", body).await.body;
         assert_eq!(fields(&done, "status buyer lines"), value!(["cancelled", "ann", [{ "sku": "tee", "quantity": 2 }]]));
@@ -98,7 +94,7 @@ async fn a_part_returns_once_while_its_key_is_remembered() {
 pub(super) async fn a_cancel_that_the_order_log_lacks_yet_is_neither_repeated_nor_hidden() {
     let (shop, id) = old_order().await;
     shop.node.publishes.store(false, Ordering::Relaxed);
-    assert_eq!(cancel(&shop, &id, "", WHOLE).await.status, 200);
+    assert_eq!(cancel(&shop, &id, "", WHOLE).await.problem(), "outcome-unknown", "its refund cannot be read");
     let again = cancel(&shop, &id, "", WHOLE).await;
     assert!(confirmed(&shop).await == 2, "the units returned twice");
     for reply in [again, shop.get(&format!("/v1/orders/{id}")).await, shop.get("/v1/orders").await] {
@@ -113,7 +109,7 @@ pub(super) async fn a_cancel_that_the_order_log_lacks_yet_is_neither_repeated_no
 async fn a_list_reads_an_order_again_that_was_cancelled_during_its_read() {
     let (shop, id) = old_order().await;
     shop.node.publishes.store(false, Ordering::Relaxed);
-    assert_eq!(cancel(&shop, &id, "", WHOLE).await.status, 200);
+    assert_eq!(cancel(&shop, &id, "", WHOLE).await.problem(), "outcome-unknown", "its refund cannot be read");
     // The cancel is not in the order log yet. The list handler waits twice for the order log to catch up. Write the cancel only at the
     // second wait, as if it had arrived while the handler was reading.
     shop.node.publishes_at_wait.store(2, Ordering::Relaxed);
@@ -141,7 +137,7 @@ async fn cancels_of_other_orders_in_the_slot_only_delay_it() {
 #[tokio::test]
 async fn a_gap_behind_the_order_refuses_also_if_it_was_accepted() {
     let (shop, id) = old_order().await;
-    assert_eq!(shop.node.without_pages(cancel(&shop, &id, "", WHOLE)).await.status, 200);
+    assert_eq!(shop.node.without_pages(cancel(&shop, &id, "", WHOLE)).await.problem(), "outcome-unknown");
     assert_eq!(cancel(&shop, &id, "", WHOLE).await.problem(), "stale");
     assert_eq!(shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await.status, 200);
     let reached = shop.reached();

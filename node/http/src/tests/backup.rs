@@ -1,7 +1,7 @@
 //! Backups of a running node.
 
 use axum::body::Body;
-use holdfast_inventory::{Level, LogIndex};
+use holdfast_inventory::LogIndex;
 use holdfast_raft::backup::{Backup, LogHead};
 use http::Request;
 use http_body_util::BodyExt;
@@ -23,9 +23,6 @@ fn receipt(mut body: Value) -> Request<Body> {
 async fn a_base_counts_only_with_a_receipt_that_fits() {
     let shop = Shop::selling(10);
     let last = || shop.node.inventory().last_backup().map(|backup| backup.index.0);
-    assert_eq!(shop.admin(receipt(value!({ "index": 1 }))).await.body["recorded"], false);
-    assert_eq!(shop.node.inventory().level(), Level::L0_FIRST_RELEASE);
-    shop.node.raise(Level::L9_YEARS, None);
     let index = shop.node.inventory().last_index().0;
     assert_eq!(shop.admin(backup("/base")).await.status, 200);
     for wrong in [value!({ "index": index + 1 }), value!({ "index": index, "cluster_id": format!("{:032x}", 8) })] {
@@ -61,12 +58,9 @@ async fn a_node_gives_one_backup_at_a_time_of_the_moment_at_which_it_was_asked()
 }
 
 #[tokio::test]
-async fn the_cluster_records_a_backup_that_was_read_to_its_end_and_raises_no_level_for_that() {
+async fn the_cluster_records_a_backup_that_was_read_to_its_end() {
     let shop = Shop::selling(10);
     let last = || shop.node.inventory().last_backup().map(|backup| backup.index);
-    assert_eq!(shop.admin(backup("")).await.status, 200);
-    assert_eq!((last(), shop.node.inventory().level()), (None, Level::L0_FIRST_RELEASE));
-    shop.node.raise(Level::L9_YEARS, None);
     drop(shop.raw(backup("")).await);
     assert_eq!(last(), None);
     let index = shop.node.inventory().last_index();

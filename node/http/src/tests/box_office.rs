@@ -1,15 +1,11 @@
 //! The orders that a merchant's key may place, and those that it may not.
 
-use std::sync::atomic::Ordering;
-
-use holdfast_inventory::Level;
 use holdfast_node_access::Mode;
 use serde_json::{Value, json as value};
 
 use super::guarded::{Guarded, step};
 use super::sales::{basket, create};
 use super::{Reply, get, json, one, order};
-use crate::port::Port;
 
 pub(super) fn sale(sku: &str, quantity: u32, more: &Value) -> String {
     let mut body = basket("ann", &[(sku, quantity)]);
@@ -31,7 +27,7 @@ async fn a_merchant_sells_and_changes_with_a_record_in_the_same_entry() {
     let mut door = Guarded::new(Mode::Keys);
     let anna = door.merchant();
     let sold = door.admin(&anna, order("k", &sale("tee", 2, &value!({})))).await;
-    assert_eq!((sold.status.as_u16(), door.shop.node.inventory().level()), (201, Level::L12_CHAINS));
+    assert_eq!(sold.status, 201);
     assert_eq!(door.admin(&anna, order("k", &sale("tee", 2, &value!({})))).await.body["id"], sold.body["id"]);
     assert_eq!(acts(&door, &sold).await, ["anna.4 order box-office sale tee:2"]);
     let history = door.admin(&anna, get(&format!("/v1/orders/{}/history", sold.body["id"].as_str().unwrap()))).await;
@@ -89,18 +85,9 @@ async fn a_merchant_cannot_hold_batch_use_a_presale_or_confirm_a_hold() {
             assert_eq!(reply.problem(), "forbidden");
         }
     }
-    assert_eq!((door.shop.reached(), door.shop.node.inventory().level()), (reached, Level::L8_MERCHANTS));
+    assert_eq!(door.shop.reached(), reached);
     assert_eq!(door.admin(&anna, order("m", &sale("tee", 1, &value!({ "replaces": id })))).await.problem(), "order-state");
     assert_eq!(door.admin(&anna, get(&format!("/v1/orders/{id}"))).await.body["status"], "held");
-}
-
-#[tokio::test]
-async fn a_merchant_sells_nothing_that_the_audit_log_could_not_record() {
-    let mut door = Guarded::new(Mode::Keys);
-    let anna = door.merchant();
-    door.shop.node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!(door.admin(&anna, order("k", &sale("tee", 1, &value!({})))).await.problem(), "older-member");
-    assert_eq!(door.admin(&anna, get("/v1/skus/tee")).await.body["confirmed"], 0);
 }
 
 #[tokio::test]

@@ -1,5 +1,7 @@
 //! Orders and their steps.
 
+use std::sync::atomic::Ordering;
+
 use holdfast_inventory::{Answer, LateConfirm, Millis, SettingsPatch};
 
 use super::{Shop, get, json, one, order};
@@ -33,14 +35,13 @@ async fn an_order_is_held_and_answered_with_location_and_stamp() {
 #[tokio::test]
 pub(super) async fn an_order_is_read_where_its_entry_is_applied_and_nowhere_else() {
     let shop = Shop::selling(10);
-    let made = shop.node.without_pages(async {
-        let made = shop.buy("k1", &one("ann")).await;
-        let reply = shop.api(get(made.header("location"))).await;
-        assert_eq!(reply.status, 503, "its entry is not applied");
-        assert_eq!(reply.problem(), "stale");
-        made
-    });
-    let made = made.await;
+    shop.node.publishes.store(false, Ordering::Relaxed);
+    let made = shop.buy("k1", &one("ann")).await;
+    shop.node.write_pages();
+    let reply = shop.api(get(made.header("location"))).await;
+    assert_eq!(reply.status, 503, "its entry is not applied");
+    assert_eq!(reply.problem(), "stale");
+    shop.node.publish();
     assert_eq!(shop.api(get(made.header("location"))).await.status, 200);
 }
 

@@ -2,7 +2,7 @@
 //! refusal names as full. `tests/system/capacities.rs` runs the commands that those refusals recommend.
 
 use holdfast_inventory::{
-    Answer, Command, DrawSecret, Level, LineCommand, LineOrder, LineTerms, LogIndex, MAX_LINES, Refusal, SettingsPatch, SkuId, Stamp,
+    Answer, Command, DrawSecret, LineCommand, LineOrder, LineTerms, LogIndex, MAX_LINES, Refusal, SettingsPatch, SkuId, Stamp,
 };
 use holdfast_node_access::Mode;
 use serde_json::{Value, json as value};
@@ -13,7 +13,7 @@ use super::line::{LINE, join};
 use super::sales::{basket, create};
 use super::settings::set;
 use super::{Reply, Shop, json, one, order};
-use crate::port::{Port, Resource};
+use crate::port::Resource;
 
 fn refusal(reply: &Reply) -> (u16, &str, &str) {
     (reply.status.as_u16(), reply.problem(), reply.body["rule"].as_str().unwrap_or_default())
@@ -51,7 +51,6 @@ async fn orders_warn_first_and_are_an_alarm_only_while_they_are_refused() {
     }
     set(&shop, &value!({ "max_orders": 7, "max_skus": 1 })).await;
     assert_eq!(worries(&shop).await, (vec!["skus".to_owned()], value!([])), "a cluster without room for SKUs sells");
-    assert_eq!(shop.node.inventory().level(), Level::L9_YEARS);
 }
 
 #[tokio::test]
@@ -94,7 +93,6 @@ async fn a_refused_erasure_succeeds_after_the_setting_that_it_names() {
     }
     shop.node.pass(2 * DAY);
     assert_eq!(set(&shop, &value!({ "max_erased_orders": 1 })).await.body["max_erased_orders"], 1);
-    assert_eq!(shop.node.inventory().level(), Level::L11_CHANGES);
     let erase = async |buyer: &str| shop.admin(json("POST", "/v1/erasures", &[], &value!({ "buyer": buyer }).to_string())).await;
     assert_eq!(erase("ann").await.body["orders"], 1);
     let refused = erase("bob").await;
@@ -107,7 +105,6 @@ async fn a_refused_erasure_succeeds_after_the_setting_that_it_names() {
 #[tokio::test]
 async fn a_refused_line_is_set_after_another_has_ended() {
     let shop = Shop::selling(9);
-    shop.node.raise(Level::L4_LINES, None);
     let terms = LineTerms { order: LineOrder::Arrival, offer_ttl: None, per_second: None, max_quantity: 1, max_places: 1 };
     for sku in (1..).map(SkuId).take(MAX_LINES) {
         shop.node.create(&sku.0.to_string(), 1, SettingsPatch::default());

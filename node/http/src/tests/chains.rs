@@ -2,19 +2,17 @@
 //! chain, and the limits on a chain's length and total hold time.
 
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
-use holdfast_inventory::{Level, SettingsPatch};
+use holdfast_inventory::SettingsPatch;
 use serde_json::{Value, json as value};
 
 use super::any_age::{DAY, ONE_UNIT, age, bought, cancel};
 use super::guarded::step;
 use super::sales::{basket, create, fields};
 use super::{Reply, Shop, json};
-use crate::port::Port;
 
 fn shop() -> Shop {
     let shop = Shop::selling(9);
     shop.node.create("cap", 9, SettingsPatch::default());
-    shop.node.raise(Level::L12_CHAINS, None);
     shop
 }
 
@@ -71,19 +69,6 @@ async fn a_payment_of_the_chain_is_known_at_each_of_its_orders_at_any_age() {
         assert_eq!(shop.get(&format!("/v1/orders/{third}")).await.body["payment"], "difference");
         age(&shop);
     }
-}
-
-#[tokio::test]
-async fn a_late_payment_is_recorded_if_the_level_rises_between_read_and_apply() {
-    let shop = Shop::selling(9);
-    shop.node.create("cap", 9, SettingsPatch::default());
-    let old = bought(&shop, "ann", "tee", 1).await;
-    assert_eq!(replace(&shop, &old, value!({ "confirm": true })).await.status, 201);
-    assert_eq!(shop.node.inventory().level(), Level::L11_CHANGES);
-    *shop.node.raises_first.lock().unwrap() = Some(Level::L12_CHAINS);
-    assert_eq!(pay(&shop, &old, "card").await.body["refund_required"], false);
-    assert_eq!(shop.get(&format!("/v1/orders/{old}")).await.body["payment"], "card");
-    assert_eq!(pay(&shop, &old, "wallet").await.body["refund_required"], true);
 }
 
 #[tokio::test]

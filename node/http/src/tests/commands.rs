@@ -2,7 +2,7 @@
 
 use clap::{Args, FromArgMatches as _, Subcommand as _};
 use holdfast_client::api::{OrderInfo, OrderStatus};
-use holdfast_inventory::{BuyerRequest, Hashes, Level, OrderLine, OrderOptions, OrderRequest, Request, SkuId, Stamp};
+use holdfast_inventory::{BuyerRequest, Hashes, OrderLine, OrderOptions, OrderRequest, Request, SkuId, Stamp};
 use holdfast_node_cli::Command;
 use holdfast_node_cli::order::list::{self, ListArgs};
 use holdfast_node_listen::{ListenConfig, NoFastPath, Ordinary, bind, serve};
@@ -88,7 +88,6 @@ async fn an_order_has_terms_and_is_found_by_them_and_goes_back_in_parts() {
 #[tokio::test]
 async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
     let node = Node::start().await;
-    node.shop.node.raise(Level::NEWEST, None);
     let nested = |levels| format!(r#"{{"":{}{}}}"#, "[".repeat(levels), "]".repeat(levels));
     let private = |text| format!(r#"{{"a":{{"$serde_json::private::RawValue":"{text}","b":1}}}}"#);
     let stored = [nested(125), nested(509), private("[1]"), private("no JSON")];
@@ -103,8 +102,8 @@ async fn whatever_metadata_was_stored_is_listed_and_exported_as_it_is() {
     let listed = node.listed("").await;
     let texts: Vec<_> = listed.iter().rev().map(|order| serde_json::to_string(&order.metadata).unwrap()).collect();
     assert_eq!(texts, stored);
-    let sheet = node.shop.get("/v1/exports/orders").await;
-    assert!(sheet.status == 200 && listed.iter().all(|order| sheet.body.to_string().contains(&order.id)), "{}", sheet.body);
+    let sheet = node.shop.get("/v1/exports/orders").await.body["csv"].as_str().unwrap().replace(r#""""#, r#"""#);
+    assert!(stored.iter().all(|metadata| sheet.contains(metadata)));
     for order in &listed {
         node.run(&format!("order show {}", order.id)).await;
     }
@@ -131,7 +130,10 @@ async fn places_are_lowered_removed_and_exported_and_their_sku_goes_only_when_to
     node.run(&format!("line export boots --status waiting --out {}", file.display())).await;
     let sheet = std::fs::read_to_string(file).unwrap().replace('"', "");
     let rows: Vec<_> = sheet.lines().skip(1).map(|row| row.split_once(',').unwrap().1).collect();
-    assert_eq!(rows, ["waiting,ann,boots,1,0,0,,,,lost,,,,,", "waiting,'=1+1,boots,2,1,1,,,,lost,,,,,"]);
+    assert_eq!(
+        rows,
+        ["waiting,ann,boots,1,0,0,,,,lost,,,,,2001-09-09T01:46:40.000Z", "waiting,'=1+1,boots,2,1,1,,,,lost,,,,,2001-09-09T01:46:40.000Z"]
+    );
 
     let remove = Command::from_arg_matches(&node.parse("sku remove boots", Command::augment_subcommands)).unwrap();
     assert!(remove.run().await.unwrap_err().to_string().starts_with("2 buyers would lose a place"));

@@ -1,17 +1,13 @@
 //! The role `door` within its calls. `access.rs` tries its key on every endpoint.
 
-use std::sync::atomic::Ordering;
-use std::time::Duration;
-
 use holdfast_api::AccessInfo;
-use holdfast_inventory::{Level, SettingsPatch};
+use holdfast_inventory::SettingsPatch;
 use holdfast_node_access::{Mode, Role};
 use serde_json::{Value, json as value};
 
 use super::guarded::Guarded;
 use super::{Reply, get, json, order};
 use crate::limits::MAX_FOUND_AT_DOOR;
-use crate::port::Port;
 
 fn with_door(mode: Mode) -> (Guarded, String) {
     let mut guarded = Guarded::new(mode);
@@ -27,17 +23,11 @@ async fn sell(guarded: &Guarded, key: &str, buyer: &str, more: Value) -> Reply {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_door_key_waits_for_older_nodes_and_older_clients_meet_no_new_word() {
+async fn a_door_key_is_listed_with_its_role() {
     let guarded = Guarded::new(Mode::Keys);
-    let (node, ops) = (&guarded.shop.node, guarded.operator.as_str());
-    node.raise(Level::L13_JOURNALS, None);
+    let ops = guarded.operator.as_str();
     let create = || guarded.admin(ops, json("POST", "/v1/access/keys", &[], r#"{"name":"gate","role":"door"}"#));
-    node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!((create().await.problem(), node.policy_version()), ("older-member", 1));
-    node.has_older_member.store(false, Ordering::Relaxed);
-    tokio::time::advance(Duration::from_millis(1)).await;
     let (given, listed) = (create().await.body, guarded.admin(ops, get("/v1/access")).await.body);
-    assert_eq!(node.inventory().level(), Level::L14_REMEDIES);
     for key in [&given, &listed["keys"][3]] {
         assert_eq!(key["role"], "door");
     }

@@ -1,7 +1,6 @@
 //! Orders that staff enter, and who may enter them.
 
 use holdfast_api::Time;
-use holdfast_inventory::Level;
 use holdfast_node_access::{Mode, Role};
 use serde_json::{Value, json as value};
 
@@ -10,7 +9,6 @@ use super::fake::START;
 use super::guarded::Guarded;
 use super::sales::{create, fields, rows};
 use super::{Shop, get, json, order};
-use crate::port::Port;
 
 fn entered(sku: &str, how: &Value) -> String {
     sale(sku, 2, &value!({ "entered": how }))
@@ -62,7 +60,6 @@ async fn an_import_is_entered_once_with_its_payment_and_time() {
     let (shop, then) = (Shop::selling(0), Time(1_000));
     let how = value!({ "imported": { "source": "old", "id": "é1" }, "add_units": true, "payment": "p1", "placed_at": then });
     let first = shop.admin(order("k", &entered("tee", &how))).await.body;
-    assert_eq!(shop.node.inventory().level(), Level::L13_JOURNALS);
     let read = shop.get(&format!("/v1/orders/{}", first["id"].as_str().unwrap())).await.body;
     for shown in [&first, &read] {
         assert_eq!(fields(shown, "status channel payment placed_at"), value!(["confirmed", "import", "p1", then]));

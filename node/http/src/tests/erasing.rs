@@ -44,7 +44,6 @@ async fn an_active_buyer_and_a_dry_run_lose_nothing() {
         assert_eq!(shop.admin(json("POST", "/v1/erasures", &[], bad)).await.problem(), "malformed", "{bad}");
     }
     assert_eq!(shop.get(&format!("/v1/orders/{id}")).await.body["reference"], "private-reference");
-    assert!(shop.node.inventory().level() < Level::L9_YEARS);
 }
 
 #[tokio::test]
@@ -136,11 +135,12 @@ async fn no_answer_and_no_backup_has_an_erased_text() {
 }
 
 #[tokio::test]
-async fn below_level_11_an_erased_order_is_cancelled_whole_and_a_late_payment_notice_refunds_nothing() {
-    let shop = Shop::selling(9);
+async fn an_order_erased_below_level_11_is_cancelled_whole_and_a_late_payment_notice_refunds_nothing() {
+    let shop = Shop::of_old_data(Level::L10_SEATS);
     let id = paid(&shop).await;
     shop.node.pass(2 * DAY);
     erase(&shop, false).await;
+    shop.node.upgrade();
     for body in [ONE_UNIT, &ONE_UNIT.replace("true", "false")] {
         assert_eq!(cancel(&shop, &id, "k", body).await.problem(), "order-erased");
     }
@@ -167,7 +167,7 @@ async fn a_gap_refuses_until_it_is_accepted_and_is_then_named() {
     let shop = Shop::selling(9);
     let id = paid(&shop).await;
     shop.node.without_pages(shop.buy("k", &one("bob"))).await;
-    shop.node.pass(2 * DAY);
+    super::any_age::age(&shop);
     assert_eq!(erase(&shop, false).await.problem(), "stale");
     shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await;
     let done = erase(&shop, false).await.body;
@@ -194,7 +194,6 @@ pub(super) async fn an_erasure_that_was_broken_off_finishes_when_it_is_repeated(
 /// id.
 async fn erased_within_the_window() -> (Shop, String) {
     let shop = Shop::selling(9);
-    shop.node.raise(Level::L11_CHANGES, None);
     shop.admin(patch("tee", &value!({ "per_buyer_limit": 2 }))).await;
     let id = paid(&shop).await;
     shop.node.pass(2 * DAY);

@@ -5,14 +5,14 @@ mod port;
 use std::collections::VecDeque;
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Mutex, OnceLock, RwLock};
+use std::sync::{Arc, Mutex, OnceLock, RwLock};
 use std::time::Duration;
 
 use futures_util::FutureExt;
 use holdfast_inventory::{
-    Answer, Applied, Attempt, Batch, BatchResult, Bootstrap, BuyerRequest, Command, CommandOutcome, CreateSku, DiskId, Entry, Event,
-    FirstMember, Incarnation, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, NodeId, OpenSession, Outcome, Params,
-    Secret, Seq, SessionId, SettingsPatch, SkuName, Stamp, Who,
+    Answer, Applied, Attempt, Batch, BatchResult, Bootstrap, BuyerRequest, ChainPayments, Command, CommandOutcome, Content, CreateSku,
+    DiskId, Entry, Event, FirstMember, Incarnation, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, NodeId,
+    OpenSession, OrderOption, OrderRef, Outcome, Params, Request, Secret, Seq, SessionId, SettingsPatch, SkuName, Stamp, Transition,
 };
 use holdfast_raft::MemberError;
 use holdfast_raft::backup::LogSource;
@@ -45,8 +45,6 @@ pub(crate) struct Fake {
     pub(crate) publishes_at_wait: AtomicUsize,
     /// If set, the next request is applied twice, as if another node had received it too and had been faster.
     pub(crate) has_rival: AtomicBool,
-    /// If set, the cluster gets this level just before the next request is applied.
-    pub(crate) raises_first: Mutex<Option<Level>>,
     /// If set, the answer to a request lacks the events of its log entry, as if the node had skipped the entry by installing a snapshot.
     pub(crate) skips_entries: AtomicBool,
     /// How many more operator commands succeed. Later commands fail with `NoLeader`.
@@ -62,8 +60,6 @@ pub(crate) struct Fake {
     /// Whether the node counts as up to date. A request for a read index sets this flag, but only if `read_index_comes` is set.
     pub(crate) is_fresh: AtomicBool,
     pub(crate) read_index_comes: AtomicBool,
-    /// If set, raising the cluster's level fails, as if a member ran an older build.
-    pub(crate) has_older_member: AtomicBool,
     /// Whether the node reports full disks. The fake node still accepts orders then.
     pub(crate) shortage: Mutex<Option<Resource>>,
     /// If set, a health request takes its whole timeout, as if one member never answered.
@@ -88,11 +84,19 @@ pub(crate) const NODE: NodeId = NodeId(1);
 pub(crate) const START: u64 = 1_000_000_000_000;
 
 impl Fake {
-    /// A bootstrapped node with an open session. It sells `stock` units of the SKU `tee`, at most two per buyer.
+    /// A node of the newest level that sells `stock` units of the SKU `tee`, at most two per buyer. No jump of its clock is an outage.
     pub(crate) fn selling(stock: u64) -> Self {
+        let fake = Self::at(Level::NEWEST, stock);
+        fake.command(Command::SkipTime { until: Stamp(u64::MAX) });
+        fake
+    }
+
+    /// A bootstrapped node of `level`, with an open session and the SKU `tee`.
+    pub(crate) fn at(level: Level, stock: u64) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let data = DataDir::open(dir.path(), OpenMode::Create).unwrap();
         data.start(NODE).unwrap();
+        data.raise_level(level).unwrap();
         let orders = data.orders().unwrap();
         let fake = Self {
             inventory: RwLock::new(Inventory::new()),
@@ -107,7 +111,6 @@ impl Fake {
             publishes: AtomicBool::new(true),
             publishes_at_wait: AtomicUsize::new(0),
             has_rival: AtomicBool::new(false),
-            raises_first: Mutex::default(),
             skips_entries: AtomicBool::new(false),
             commands_left: AtomicUsize::new(usize::MAX),
             is_broken: AtomicBool::new(false),
@@ -116,7 +119,6 @@ impl Fake {
             reached: AtomicUsize::new(0),
             is_fresh: AtomicBool::new(true),
             read_index_comes: AtomicBool::new(true),
-            has_older_member: AtomicBool::new(false),
             shortage: Mutex::default(),
             has_hanging_member: AtomicBool::new(false),
             records: Mutex::new(three_members()),
@@ -132,6 +134,8 @@ impl Fake {
         fake.apply(&Entry::Members(vec![NODE].into()));
         fake.command(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([7; 16]) }));
         fake.command(Command::OpenSession(OpenSession { node: NODE, incarnation: Incarnation(1), attempt: Attempt(1) }));
+        let records = vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }];
+        fake.command(Command::RaiseWithMembers { to: level, records });
         fake.create("tee", stock, SettingsPatch { per_buyer_limit: Some(Some(2)), ..SettingsPatch::default() });
         fake
     }
@@ -150,11 +154,9 @@ impl Fake {
         self.command(Command::CreateSku(CreateSku { name: SkuName::of_text(name).unwrap(), stock, settings }));
     }
 
-    /// Raises the cluster's level to `to`, with the same command that a real leader would propose.
-    pub(crate) fn raise(&self, to: Level, by: Option<Who>) {
-        let records = vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }];
-        let is_first = to >= Level::L2_MEMBERS && self.inventory.read().unwrap().level() < Level::L2_MEMBERS;
-        self.command(if is_first { Command::RaiseWithMembers { to, records } } else { Command::RaiseLevel { to }.by(by) });
+    /// Raises the cluster to the newest level, as its leader does before it serves.
+    pub(crate) fn upgrade(&self) {
+        self.command(Command::RaiseLevel { to: Level::NEWEST });
     }
 
     /// Advances cluster time.
@@ -189,11 +191,16 @@ impl Fake {
 
     /// Turns `publishes` on again, and brings the order log up to date with the entries that were applied while it was off.
     pub(crate) fn publish(&self) {
+        self.write_pages();
+        self.applied.send_replace(self.inventory.read().unwrap().last_index());
+        self.publishes.store(true, Ordering::Relaxed);
+    }
+
+    /// Brings the order log up to date, but announces no entry as applied.
+    pub(crate) fn write_pages(&self) {
         for (index, stamp, events) in &*self.history.lock().unwrap() {
             self.orders.append(*index, *stamp, events).unwrap();
-            self.applied.send_replace(*index);
         }
-        self.publishes.store(true, Ordering::Relaxed);
     }
 
     /// Runs `act` without writing its events to the order log, which leaves a gap in history.
@@ -232,9 +239,6 @@ impl Fake {
         if let Some(answer) = self.script.lock().unwrap().pop_front() {
             return answer.into();
         }
-        if let Some(level) = self.raises_first.lock().unwrap().take() {
-            self.raise(level, None);
-        }
         if self.has_rival.swap(false, Ordering::Relaxed) {
             self.judge(request.clone());
         }
@@ -253,6 +257,13 @@ impl Fake {
             other @ Outcome::Returned { .. } => panic!("{other:?}"),
         };
         if self.skips_entries.load(Ordering::Relaxed) { answer.into() } else { Answered::new(answer, &[applied]) }
+    }
+
+    /// Cancels a confirmed order without a payment id, as another node would.
+    pub(crate) fn cancel_unpaid(&self, order: OrderRef, content: Option<Content<'static>>) -> Answer {
+        let payments = OrderOption::Payments(Arc::new(ChainPayments { unpaid: vec![order], ..ChainPayments::default() }));
+        let request = Request::Cancel(Transition { order, content, apply_before: Stamp(u64::MAX) }).with(payments.into());
+        self.judge(BuyerRequest { request, key: None, fingerprint: None, buyer: None }).answer
     }
 
     fn change(&self, command: &MemberCommand) -> Result<MemberDone, MemberError> {

@@ -1,9 +1,7 @@
 //! How a node responds when history has a gap, before and after an operator accepts the gap as lost for good.
 
-use std::sync::atomic::Ordering;
-
 use axum::body::Body;
-use holdfast_inventory::{Level, LogIndex, NodeId, SettingsPatch};
+use holdfast_inventory::{LogIndex, NodeId, SettingsPatch};
 use holdfast_raft::backup::Backup;
 use holdfast_storage::Missing;
 use http::Request;
@@ -78,16 +76,13 @@ async fn only_what_no_member_has_is_accepted_and_only_if_all_answer() {
         assert!(!alarms(&shop).await.contains("no node has"));
     }
     other(lacks(&[]));
-    assert_eq!((accept(&shop).await.body, shop.node.inventory().level()), (value!({ "gaps": [] }), Level::L0_FIRST_RELEASE));
-    assert!(alarms(&shop).await.contains("node 1 lacks the history of orders of index 6 to 7"));
+    assert_eq!(accept(&shop).await.body, value!({ "gaps": [] }));
+    assert!(alarms(&shop).await.contains("node 1 lacks the history of orders of index 8 to 9"));
 
     other(lacks(&[Missing { from: (gap.through, 0), through: LogIndex(gap.through.0 + 1) }]));
-    assert!(alarms(&shop).await.contains("no node has the history of orders of index 7 to 7"));
-    shop.node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!(accept(&shop).await.problem(), "older-member");
-    shop.node.has_older_member.store(false, Ordering::Relaxed);
+    assert!(alarms(&shop).await.contains("no node has the history of orders of index 9 to 9"));
     let accepted = accept(&shop).await.body;
-    assert_eq!((&accepted["gaps"][0]["from"], &accepted["gaps"][0]["through"]), (&value!(7), &value!(7)));
+    assert_eq!((&accepted["gaps"][0]["from"], &accepted["gaps"][0]["through"]), (&value!(9), &value!(9)));
     assert_eq!(shop.get("/v1/orders").await.problem(), "stale", "the other node has a part of the gap");
 
     let reached = shop.reached();
@@ -119,8 +114,8 @@ async fn lists_audit_log_and_backup_pass_an_accepted_gap_and_name_it() {
     assert!(shop.get("/v1/orders?limit=1").await.body.get("gaps").is_none(), "this page lies behind the gap");
 
     let acts = shop.get("/v1/access/log").await.body;
-    assert_eq!((&acts["acts"][0]["act"], &acts["acts"][0]["who"]), (&value!("history accept: index 6 to 7"), &value!("anyone")));
-    assert_eq!(shop.get(&format!("/v1/access/log?before={}", acts["next"])).await.body["gaps"][0]["through"], 7);
+    assert_eq!((&acts["acts"][0]["act"], &acts["acts"][0]["who"]), (&value!("history accept: index 8 to 9"), &value!("anyone")));
+    assert_eq!(shop.get(&format!("/v1/access/log?before={}", acts["next"])).await.body["gaps"][0]["through"], 9);
 
     let file = shop.raw(backup()).await.into_body().collect().await.unwrap().to_bytes();
     let saved = Backup::read(&file[..]).unwrap();
@@ -145,7 +140,7 @@ async fn a_forgotten_order_from_before_the_end_of_a_gap_has_no_status() {
     for id in [&before, &within] {
         let read = shop.api(get(&format!("/v1/orders/{}", id.as_str().unwrap()))).await;
         for reply in [read, step(&shop, id, "confirm").await, step(&shop, id, "cancel").await] {
-            assert!(reply.problem() == "stale" && reply.body["detail"].as_str().unwrap().contains("index 6 to 7 is lost"), "{reply:?}");
+            assert!(reply.problem() == "stale" && reply.body["detail"].as_str().unwrap().contains("index 8 to 9 is lost"), "{reply:?}");
         }
     }
     assert_eq!(shop.api(get(&format!("/v1/orders/{}", after.as_str().unwrap()))).await.body["status"], "expired");

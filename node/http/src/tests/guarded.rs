@@ -5,7 +5,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use holdfast_api::{NewKey, PatchAccess};
-use holdfast_inventory::{AuditAction, Level, SetPolicy, Who};
+use holdfast_inventory::{AuditAction, SetPolicy, Who};
 use holdfast_node_access::{Mode, PolicyDoc, Role, Root};
 use http::{HeaderValue, Request};
 use sha2::Sha256;
@@ -38,7 +38,6 @@ impl Guarded {
         let [operator, seller, viewer] = keys.try_into().unwrap();
         let policy = policy.patch(&PatchAccess { mode: Some(mode), ..PatchAccess::default() }, Some(&root)).unwrap();
         let shop = Shop::with_secret(9, HttpLimits::default(), Some(root.clone()));
-        shop.node.raise(Level::L3_ACCESS, None);
         let guarded = Self { shop, root, policy, operator, seller, viewer };
         guarded.set(0, &guarded.policy);
         guarded
@@ -49,10 +48,9 @@ impl Guarded {
         self.add_key("anna", Role::Merchant)
     }
 
-    /// Adds and returns an API key. First raises the cluster to the level that `role` needs.
+    /// Adds and returns an API key.
     pub(super) fn add_key(&mut self, name: &str, role: Role) -> String {
         let (policy, given) = self.policy.create_key(&NewKey::new(name, role), Some(&self.root), START).unwrap();
-        self.shop.node.raise(policy.level(), None);
         self.set(self.shop.node.policy_version(), &policy);
         self.policy = policy;
         given.key.reveal().to_owned()

@@ -2,10 +2,9 @@
 //! one fake node and a batch to an identical node, and compare the answers.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::Ordering;
 
 use holdfast_api::limits::MAX_BATCH_CONFIRMS;
-use holdfast_inventory::{Answer, LateConfirm, Level, LogIndex, Millis, OrderRef, Refusal, SettingsPatch, Stamp};
+use holdfast_inventory::{Answer, LateConfirm, LogIndex, Millis, OrderRef, Refusal, SettingsPatch, Stamp};
 use serde_json::{Value, json as value};
 
 use super::any_age::{DAY, age};
@@ -41,8 +40,8 @@ fn as_result(reply: Reply) -> Value {
 
 /// Overwrites the fields of `result` that are random or depend on the sequence in which a batch's items were served.
 fn comparable(mut result: Value) -> Value {
-    for (part, field) in [("order", "index"), ("problem", "index"), ("problem", "request_id"), ("problem", "retry_after_ms")] {
-        if let Some(value) = result.get_mut(part).and_then(|part| part.get_mut(field)) {
+    for pointer in ["/order/index", "/problem/index", "/problem/refund/index", "/problem/request_id", "/problem/retry_after_ms"] {
+        if let Some(value) = result.pointer_mut(pointer) {
             *value = true.into();
         }
     }
@@ -107,7 +106,6 @@ async fn states(shop: &Shop) -> Vec<((String, &'static str), &'static str)> {
     let late = SettingsPatch { hold_ttl: Some(Millis(60_000)), late_confirm: Some(LateConfirm::Reacquire), ..SettingsPatch::default() };
     shop.node.create("late", 9, late.clone());
     shop.node.create("last", 1, late);
-    shop.node.raise(Level::L12_CHAINS, None);
     let (erased, expired) = (paid(shop, "erased", None).await, hold(shop, "expired", "tee").await);
     let (late, too_late) = (hold(shop, "late", "late").await, hold(shop, "too-late", "last").await);
     shop.node.pass(2 * DAY);
@@ -184,10 +182,6 @@ async fn it_also_gets_the_single_answer_from_a_node_in_trouble() {
     let shops = shops();
     let plain = async |shop: &Shop, buyer: &str| shop.buy("k", &super::one(buyer)).await.body["id"].as_str().unwrap().to_owned();
     let (confirm, _) = ([(plain(&shops[0], "ann").await, "pay")], plain(&shops[1], "ann").await);
-    for shop in &shops {
-        shop.node.has_older_member.store(true, Ordering::Relaxed);
-    }
-    assert_eq!(compare(&shops, &confirm).await, ["older-member"]);
     let changed = Answer::Refused { refusal: Refusal::OrderChanged, index: LogIndex(1), stamp: Stamp(1) };
     for (answer, expected) in [
         (Answer::NoLeader, "no-leader"),
@@ -196,7 +190,6 @@ async fn it_also_gets_the_single_answer_from_a_node_in_trouble() {
         (changed, "confirmed"),
     ] {
         for shop in &shops {
-            shop.node.has_older_member.store(false, Ordering::Relaxed);
             shop.node.overload();
             shop.node.script.lock().unwrap().push_back(answer);
         }

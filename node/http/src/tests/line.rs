@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::body::Body;
-use holdfast_inventory::{Answer, Level, LogIndex, Refusal, Stamp};
+use holdfast_inventory::{Answer, LogIndex, Refusal, Stamp};
 use holdfast_node_access::Mode;
 use http::Request;
 use serde_json::json as value;
@@ -17,7 +17,6 @@ use crate::app::HttpLimits;
 use crate::gate::Gate;
 use crate::limits::MAX_PLACE_POLLS;
 use crate::metrics::Metrics;
-use crate::port::Port;
 
 pub(super) const LINE: &str = "/v1/skus/tee/line";
 
@@ -86,7 +85,7 @@ async fn an_ended_line_has_no_places_and_the_button_works_again() {
 }
 
 #[tokio::test]
-async fn bad_requests_name_their_field_and_leave_the_level() {
+async fn bad_requests_name_their_field_and_change_nothing() {
     let shop = Shop::selling(1);
     for (method, body, pointer) in [
         ("PUT", r#"{"order":"lottery"}"#, "/order"),
@@ -110,9 +109,7 @@ async fn bad_requests_name_their_field_and_leave_the_level() {
         assert_eq!(shop.admin(request).await.problem(), "no-line");
     }
     assert_eq!(shop.get("/v1/places/x").await.problem(), "malformed");
-    shop.node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!(shop.admin(json("PUT", LINE, &[], r#"{"order":"arrival"}"#)).await.problem(), "older-member");
-    assert_eq!((shop.reached(), shop.node.inventory().level()), (0, Level::L0_FIRST_RELEASE));
+    assert_eq!(shop.reached(), 0);
 }
 
 #[tokio::test(start_paused = true)]

@@ -12,7 +12,6 @@ use super::fake::START;
 use super::guarded::{Guarded, step};
 use super::line::{LINE, join};
 use super::{Reply, Shop, get, json, one};
-use crate::port::Port;
 
 const PLACES: &str = "/v1/skus/tee/line/places";
 
@@ -114,7 +113,6 @@ async fn whoever_ends_a_turn_shows_in_the_record_and_no_forgery_of_it_passes() {
 async fn a_draw_keeps_its_stock_and_its_buyers_and_is_an_alarm_when_it_is_overdue() {
     let shop = Shop::selling(5);
     let alarms = async || shop.get("/v1/cluster/health").await.body["alarms"].clone();
-    shop.node.raise(Level::L6_SAFEGUARDS, None);
     shop.admin(patch_sku(&value!({ "closes_at": Time(START + 1_000) }))).await;
     assert_eq!(shop.admin(draw_with(&value!({}))).await.problem(), "malformed");
     shop.admin(patch_sku(&value!({ "closes_at": null }))).await;
@@ -139,14 +137,12 @@ async fn a_draw_keeps_its_stock_and_its_buyers_and_is_an_alarm_when_it_is_overdu
 }
 
 #[tokio::test]
-async fn below_the_level_a_sku_keeps_its_buyers_too_and_a_hopeless_draw_is_an_alarm() {
-    let shop = Shop::selling(5);
+async fn a_hopeless_draw_from_below_level_6_is_an_alarm() {
+    let shop = Shop::of_old_data(Level::L5_REPAIRS);
     shop.admin(draw_with(&value!({}))).await;
-    shop.api(join("ann")).await;
-    assert_eq!(shop.admin(json("DELETE", "/v1/skus/tee", &[], "")).await.problem(), "sku-in-use");
     assert_eq!(shop.admin(patch_sku(&value!({ "closes_at": Time(START + 500) }))).await.status, 200);
+    shop.node.upgrade();
     assert!(shop.get("/v1/cluster/health").await.body["alarms"][0].as_str().unwrap().contains("can serve nobody"));
-    assert_eq!(shop.node.inventory().level(), Level::L4_LINES);
 }
 
 #[tokio::test]
@@ -206,7 +202,6 @@ async fn places_are_listed_in_pages_and_a_token_finds_only_its_own() {
 #[tokio::test]
 async fn one_buyer_cannot_take_all_tickets() {
     let shop = Shop::selling(1);
-    shop.node.raise(Level::L6_SAFEGUARDS, None);
     shop.admin(json("PUT", LINE, &[], r#"{"order":"arrival","max_places":300}"#)).await;
     for _ in 0..3 {
         let served = shop.api(join("eve")).await;
@@ -218,14 +213,11 @@ async fn one_buyer_cannot_take_all_tickets() {
 }
 
 #[tokio::test]
-async fn a_long_buyer_id_raises_the_level_and_is_kept_whole() {
+async fn a_long_buyer_id_is_kept_whole() {
     let long = "b".repeat(255);
     let shop = Shop::selling(5);
     assert_eq!(shop.buy("k", &one(&format!("{long}b"))).await.body["pointer"], "/buyer");
-    assert_eq!(shop.buy("k", &one(&long[..64])).await.status, 201);
-    assert_eq!(shop.node.inventory().level(), Level::L0_FIRST_RELEASE);
     assert_eq!(shop.buy("k", &one(&long)).await.status, 201);
-    assert_eq!(shop.node.inventory().level(), Level::L6_SAFEGUARDS);
     assert_eq!(shop.get(&format!("/v1/orders?buyer={long}")).await.body["orders"][0]["buyer"], long);
 
     let shop = Shop::selling(5);

@@ -1,7 +1,5 @@
 //! The tags of places: who may set and read them, and removals by them. The notice of a line.
 
-use std::sync::atomic::Ordering;
-
 use holdfast_api::Time;
 use holdfast_node_access::Mode;
 use serde_json::json as value;
@@ -46,15 +44,6 @@ async fn only_the_shop_sets_a_tag_and_no_buyer_reads_it() {
     for wrong in ["", "a b", "ö", &"x".repeat(65)] {
         assert_eq!(door.api(&door.seller, tagged("di", wrong)).await.body["pointer"], "/tag");
     }
-}
-
-#[tokio::test]
-async fn a_tagged_join_keeps_its_turn_if_the_level_cannot_rise() {
-    let shop = with_line().await;
-    shop.node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!(shop.api(tagged("ann", "home")).await.body["ticket"], 0);
-    assert_eq!(shop.admin(get(TAGS)).await.body, value!({ "groups": [], "tagged": 0, "keeps_tags": false }));
-    assert_eq!(shop.admin(json("DELETE", NOTICE, &[], "")).await.status, 200);
 }
 
 #[tokio::test]

@@ -1,35 +1,24 @@
 //! The role `merchant`, and `GET /v1/me`, which shows callers their own role and permissions.
 
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
-use holdfast_inventory::Level;
 use holdfast_node_access::Mode;
 use serde_json::json as value;
 
 use super::guarded::{Guarded, step};
 use super::{Shop, get, json, one, order};
-use crate::port::Port;
 use crate::router::calls;
 use crate::spec::Listener;
 
 #[tokio::test(start_paused = true)]
-async fn the_first_merchant_raises_the_level_and_released_clients_read_its_key() {
+async fn a_merchants_key_keeps_its_role() {
     let guarded = Guarded::new(Mode::Keys);
-    let (node, ops) = (&guarded.shop.node, guarded.operator.as_str());
+    let ops = guarded.operator.as_str();
     let create =
         |role: &str| guarded.admin(ops, json("POST", "/v1/access/keys", &[], &value!({ "name": "anna", "role": role }).to_string()));
-    node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!(
-        (create("merchant").await.problem(), node.inventory().level(), node.policy_version()),
-        ("older-member", Level::L3_ACCESS, 1)
-    );
-    node.has_older_member.store(false, Ordering::Relaxed);
-    // The node has just failed to raise the level, and reuses that error for requests of the same instant. So advance the clock.
-    tokio::time::advance(Duration::from_millis(1)).await;
     assert_eq!(create("Merchant").await.body["pointer"], "/role");
     let given = create("merchant").await.body;
-    assert_eq!((&given["role"], node.inventory().level()), (&value!("merchant"), Level::L8_MERCHANTS));
+    assert_eq!(given["role"], "merchant");
     assert_eq!(create("operator").await.problem(), "key-exists");
     let rotated = guarded.admin(ops, json("POST", "/v1/access/keys/anna/rotate", &[], "")).await.body;
     assert_eq!(guarded.admin(rotated["key"].as_str().unwrap(), get("/v1/me")).await.body["role"], "merchant");

@@ -81,7 +81,7 @@ async fn a_removal_has_a_preview_and_can_be_taken_back() {
             value!(["served", "removed", "not_in_line"])
         );
     }
-    assert_eq!(last_act(&shop).await, "line remove tee: buyers=1");
+    assert_eq!(last_act(&shop).await, "line remove tee: buyers=2");
     let refused = shop.api(join("bot")).await;
     assert_eq!((refused.problem(), &refused.body["rule"]), ("place-state", &value!("removed")));
     assert_eq!(results(value!({ "buyers": ["bot"], "undo": true })).await, value!(["restored"]));

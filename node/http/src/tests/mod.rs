@@ -27,7 +27,6 @@ mod headers;
 mod holdings;
 mod if_match;
 mod joined;
-mod level;
 mod limited;
 mod line;
 mod line_draw;
@@ -82,6 +81,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use axum::body::Body;
+use holdfast_inventory::Level;
 use holdfast_node_access::Root;
 use http::{HeaderMap, HeaderValue, Request, StatusCode};
 use http_body_util::BodyExt as _;
@@ -136,7 +136,16 @@ impl Shop {
 
     /// A node with an access secret.
     pub(crate) fn with_secret(stock: u64, limits: HttpLimits, secret: Option<Root>) -> Self {
-        let node = Arc::new(Fake::selling(stock));
+        Self::of(Fake::selling(stock), limits, secret)
+    }
+
+    /// A node with the data of an older release. The test adds to that history, and then calls [`Fake::upgrade`].
+    pub(crate) fn of_old_data(level: Level) -> Self {
+        Self::of(Fake::at(level, 9), HttpLimits::default(), None)
+    }
+
+    fn of(node: Fake, limits: HttpLimits, secret: Option<Root>) -> Self {
+        let node = Arc::new(node);
         let gate = Gate::new(Arc::clone(&node), Metrics::new(), limits, secret);
         Self { node, api: Front::api(&gate), admin: Front::admin(&gate).with_names(AdminNames::new(["shop.example".to_owned()])) }
     }

@@ -2,7 +2,7 @@
 //! chains of replacements. Buyers request changes from an outdated view of their order (a *form*), and pay twice. The confirms that report
 //! payments (*notices*) come late, repeatedly, and for any order of the chain. Sometimes the state forgets the whole chain.
 
-use holdfast_inventory::{Level, SettingsPatch};
+use holdfast_inventory::SettingsPatch;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::Index;
@@ -208,7 +208,6 @@ fn op() -> impl Strategy<Value = Op> {
 #[tokio::test]
 pub(super) async fn every_buyer_has_paid_for_exactly_what_she_gets() {
     let (shop, mut runner) = (Shop::selling(0), TestRunner::deterministic());
-    shop.node.raise(Level::L12_CHAINS, None);
     for (sku, _) in PRICES {
         shop.node.create(sku, 10_000, SettingsPatch::default());
     }

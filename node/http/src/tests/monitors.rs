@@ -1,18 +1,12 @@
 //! Monitors: backups and webhook senders check in with the cluster, so that it notices when one of them stops.
 
 use axum::body::Body;
-use holdfast_inventory::{Level, MAX_MONITORS_OF_KIND};
+use holdfast_inventory::MAX_MONITORS_OF_KIND;
 use http::Request;
 use serde_json::{Value, json as value};
 
 use super::{Shop, json, one};
 use crate::port::Port;
-
-fn shop() -> Shop {
-    let shop = Shop::selling(10);
-    shop.node.raise(Level::NEWEST, None);
-    shop
-}
 
 fn backup(name: &str, work: &Value) -> Request<Body> {
     json("POST", "/v1/monitors/backup", &[], &value!({ "name": name, "monitors": [work] }).to_string())
@@ -33,7 +27,7 @@ async fn is_overdue(shop: &Shop) -> Value {
 
 #[tokio::test]
 async fn work_that_never_succeeds_becomes_overdue_however_often_it_reports() {
-    let (shop, mut work) = (shop(), value!({ "kind": "offsite", "within_ms": 1_000 }));
+    let (shop, mut work) = (Shop::selling(10), value!({ "kind": "offsite", "within_ms": 1_000 }));
     for expected in [false, false, true] {
         shop.admin(backup("far", &work)).await;
         assert_eq!(is_overdue(&shop).await, expected);
@@ -53,7 +47,7 @@ async fn work_that_never_succeeds_becomes_overdue_however_often_it_reports() {
 
 #[tokio::test]
 async fn a_sender_is_as_far_behind_as_the_first_event_that_it_lacks() {
-    let shop = shop();
+    let shop = Shop::selling(10);
     let index = shop.buy("k", &one("ann")).await.body["index"].as_u64().unwrap();
     shop.node.pass(5_000);
     for (next, expected) in [(index, true), (index + 1, false)] {
@@ -66,7 +60,7 @@ async fn a_sender_is_as_far_behind_as_the_first_event_that_it_lacks() {
 
 #[tokio::test]
 async fn a_reader_that_is_ahead_of_the_cluster_gets_an_error() {
-    let shop = shop();
+    let shop = Shop::selling(10);
     let next = shop.node.inventory().last_index().0 + 1;
     assert_eq!(shop.raw(get(&format!("/v1/events?from={next}"))).await.status(), 200);
     let resumed = Request::get("/v1/events?buyer=ann").header("last-event-id", format!("{next}-0")).body(Body::empty()).unwrap();
@@ -79,11 +73,9 @@ async fn a_reader_that_is_ahead_of_the_cluster_gets_an_error() {
 }
 
 #[tokio::test]
-async fn a_report_raises_no_level_and_a_bad_one_changes_nothing() {
-    let (old, work) = (Shop::selling(10), value!({ "kind": "backup-log", "age_ms": 0, "within_ms": 1_000 }));
-    assert_eq!(old.admin(backup("near", &work)).await.body["changed"], false);
-    assert_eq!(old.node.inventory().level(), Level::L0_FIRST_RELEASE);
-    let shop = shop();
+async fn a_bad_report_changes_nothing() {
+    let work = value!({ "kind": "backup-log", "age_ms": 0, "within_ms": 1_000 });
+    let shop = Shop::selling(10);
     let bad = [
         value!({ "kind": "webhook", "within_ms": 1 }),
         value!({ "kind": "new", "within_ms": 1 }),

@@ -3,7 +3,6 @@
 use holdfast_inventory::{Millis, SettingsPatch};
 
 use super::{Shop, get, json, one};
-use crate::port::Port as _;
 
 async fn create(shop: &Shop, name: &str, stock: u64) -> super::Reply {
     let body = serde_json::json!({"sku": name, "stock": stock});
@@ -38,7 +37,6 @@ async fn any_visible_text_names_a_sku_everywhere() {
         let metrics = shop.get("/metrics").await;
         assert!(metrics.body.as_str().unwrap().contains(&format!("holdfast_held_units{{sku=\"{label}\"}} 1")), "{name}");
     }
-    assert_eq!(shop.node.inventory().level().0, 1);
 }
 
 #[tokio::test]

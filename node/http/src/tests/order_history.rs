@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::{Command, LateConfirm, Level, Millis, SettingsPatch};
+use holdfast_inventory::{Command, LateConfirm, Millis, SettingsPatch};
 use serde_json::{Value, json as value};
 
 use super::guarded::step;
@@ -28,7 +28,6 @@ fn told(history: &Value) -> Vec<String> {
 async fn it_has_every_event_however_the_order_log_has_stored_them() {
     for steps_a_round in [1, 2, 3, 100] {
         let shop = Shop::selling(9);
-        shop.node.raise(Level::L6_SAFEGUARDS, None);
         let late = SettingsPatch { hold_ttl: Some(Millis(60_000)), late_confirm: Some(LateConfirm::Reacquire), ..SettingsPatch::default() };
         shop.node.create("cap", 9, late);
         let id = bought(&shop, "k", r#"{"buyer":"ann","lines":[{"sku":"cap","quantity":4}]}"#).await;

@@ -3,36 +3,32 @@
 use std::sync::atomic::Ordering;
 
 use holdfast_api::Time;
-use holdfast_inventory::{Command, Level, Millis, SettingsPatch, Stamp};
+use holdfast_inventory::{Level, Millis, SettingsPatch};
 use holdfast_node_access::Mode;
 use serde_json::{Value, json as value};
 
 use super::any_age::DAY;
 use super::chains::pay;
-use super::fake::START;
+use super::fake::{Fake, START};
 use super::guarded::{Guarded, signed};
 use super::sales::{basket, fields};
 use super::{Reply, Shop, json};
-use crate::port::Port;
+use crate::HttpLimits;
 
 pub(super) const MINUTE: u64 = 60_000;
 
 /// Sells `cap`, whose holds last a minute.
-pub(super) fn shop(level: Level) -> Shop {
-    let shop = Shop::selling(9);
+pub(super) fn shop() -> Shop {
+    with_cap(Shop::selling(9))
+}
+
+pub(super) fn with_cap(shop: Shop) -> Shop {
     shop.node.create("cap", 9, SettingsPatch { hold_ttl: Some(Millis(MINUTE)), ..SettingsPatch::default() });
-    shop.node.raise(level, None);
     shop
 }
 
 pub(super) async fn hold(shop: &Shop, buyer: &str, units: u32) -> String {
     shop.buy("hold", &basket(buyer, &[("cap", units)]).to_string()).await.body["id"].as_str().unwrap().to_owned()
-}
-
-/// Lets time pass without an outage.
-pub(super) fn wait(shop: &Shop, millis: u64) {
-    shop.node.command(Command::SkipTime { until: Stamp(shop.node.time().now.0) });
-    shop.node.pass(millis);
 }
 
 pub(super) async fn post(shop: &Shop, id: &str, step: &str, body: &Value) -> Reply {
@@ -42,7 +38,7 @@ pub(super) async fn post(shop: &Shop, id: &str, step: &str, body: &Value) -> Rep
 
 #[tokio::test]
 async fn a_shop_extends_until_a_time_and_hears_the_latest_one() {
-    let shop = shop(Level::L14_REMEDIES);
+    let shop = shop();
     let id = hold(&shop, "ann", 1).await;
     for wrong in [value!({ "untill": Time(START) }), value!({ "until": "soon" })] {
         assert_eq!(post(&shop, &id, "extend", &wrong).await.problem(), "malformed");
@@ -70,7 +66,7 @@ async fn a_token_cannot_name_a_time() {
 
 #[tokio::test]
 async fn a_payment_for_other_units_is_refunded_once_and_leaves_the_hold_alone() {
-    let shop = shop(Level::L15_PAYMENTS);
+    let shop = shop();
     let (id, one) = (hold(&shop, "ann", 3).await, value!({ "lines": [{ "sku": "cap", "quantity": 1 }] }));
     post(&shop, &id, "release", &one).await;
     let refused = post(&shop, &id, "confirm", &value!({ "payment": "p3", "if_units": 3 })).await;
@@ -86,11 +82,11 @@ async fn a_payment_for_other_units_is_refunded_once_and_leaves_the_hold_alone() 
 #[tokio::test]
 async fn an_honoured_payment_is_a_repeat_at_any_age() {
     for days in [0, 40] {
-        let shop = shop(Level::L15_PAYMENTS);
+        let shop = shop();
         let id = hold(&shop, "ann", 1).await;
         assert_eq!(post(&shop, &id, "honour", &value!({ "payment": "p" })).await.problem(), "order-state");
         for millis in [MINUTE, days * DAY, days * DAY] {
-            wait(&shop, millis);
+            shop.node.pass(millis);
         }
         for _ in 0..2 {
             assert_eq!(
@@ -106,11 +102,11 @@ async fn an_honoured_payment_is_a_repeat_at_any_age() {
 #[tokio::test]
 pub(super) async fn a_refused_payment_is_never_honoured() {
     for refused in [value!({ "payment": "p" }), value!({})] {
-        let shop = shop(Level::L15_PAYMENTS);
+        let shop = shop();
         let id = hold(&shop, "ann", 1).await;
-        wait(&shop, MINUTE);
+        shop.node.pass(MINUTE);
         assert_eq!(post(&shop, &id, "confirm", &refused).await.body["refund_required"], true);
-        (0..2).for_each(|_| wait(&shop, 40 * DAY));
+        (0..2).for_each(|_| shop.node.pass(40 * DAY));
         let honoured = post(&shop, &id, "honour", &value!({ "payment": "p", "not_refunded": true })).await;
         assert_eq!(honoured.body["pointer"], "/payment", "goods and money");
     }
@@ -118,7 +114,7 @@ pub(super) async fn a_refused_payment_is_never_honoured() {
 
 #[tokio::test]
 async fn a_payment_of_another_order_of_the_buyer_is_never_honoured() {
-    let shop = shop(Level::L15_PAYMENTS);
+    let shop = shop();
     let place = async |key: &str, more: Value| {
         let mut body = basket("ann", &[("cap", 1)]);
         body.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
@@ -133,11 +129,11 @@ async fn a_payment_of_another_order_of_the_buyer_is_never_honoured() {
     }
     place("exchange", value!({ "replaces": others[1].0, "confirm": true })).await;
     assert_eq!(super::any_age::cancel(&shop, &others[2].0, "", super::any_age::WHOLE).await.status, 200);
-    wait(&shop, MINUTE);
+    shop.node.pass(MINUTE);
     assert_eq!(pay(&shop, &late, "refused").await.body["refund_required"], true);
     others.push((late, "refused"));
     for days in [0, 40] {
-        (0..2).for_each(|_| wait(&shop, days * DAY));
+        (0..2).for_each(|_| shop.node.pass(days * DAY));
         for (other, payment) in &others {
             let refused = post(&shop, &id, "honour", &value!({ "payment": payment, "not_refunded": true })).await;
             assert_eq!((refused.problem(), &refused.body["pointer"]), ("order-state", &value!("/payment")), "{payment}");
@@ -149,16 +145,17 @@ async fn a_payment_of_another_order_of_the_buyer_is_never_honoured() {
 
 #[tokio::test]
 async fn an_order_that_expired_before_the_records_is_honoured_only_after_a_check() {
-    let shop = shop(Level::L14_REMEDIES);
+    let shop = with_cap(Shop::of_old_data(Level::L14_REMEDIES));
     let id = hold(&shop, "ann", 1).await;
     shop.node.pass(2 * MINUTE);
+    shop.node.upgrade();
     assert_eq!(post(&shop, &id, "honour", &value!({ "payment": "p" })).await.body["pointer"], "/not_refunded");
     assert_eq!(post(&shop, &id, "honour", &value!({ "payment": "p", "not_refunded": true })).await.status, 200);
 }
 
 #[tokio::test]
 async fn health_tells_of_an_outage_and_the_payment_after_it_buys() {
-    let shop = shop(Level::L15_PAYMENTS);
+    let shop = with_cap(Shop::of(Fake::at(Level::NEWEST, 9), HttpLimits::default(), None));
     let id = hold(&shop, "ann", 1).await;
     shop.node.pass(2 * MINUTE);
     assert_eq!(pay(&shop, &id, "p").await.status, 200);
@@ -169,7 +166,7 @@ async fn health_tells_of_an_outage_and_the_payment_after_it_buys() {
 
 #[tokio::test]
 async fn only_close_ends_no_call_off() {
-    let shop = shop(Level::L14_REMEDIES);
+    let shop = shop();
     let act = async |verb: &str, body: &str| shop.admin(json("POST", &format!("/v1/skus/cap/{verb}"), &[], body)).await;
     for (first, sells) in [("close", true), ("call-off", false)] {
         for (verb, body) in [(first, "{}"), ("close", "{}"), ("open", r#"{"only_close":true}"#), ("open", r#"{"only_close":true}"#)] {
@@ -182,7 +179,7 @@ async fn only_close_ends_no_call_off() {
 
 #[tokio::test]
 async fn a_node_that_is_cut_off_does_not_say_closed() {
-    let shop = shop(Level::L15_PAYMENTS);
+    let shop = shop();
     shop.admin(json("POST", "/v1/skus/cap/close", &[], "")).await;
     shop.node.is_fresh.store(false, Ordering::Relaxed);
     shop.node.read_index_comes.store(false, Ordering::Relaxed);

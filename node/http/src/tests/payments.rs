@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
-use holdfast_inventory::{Command, Level, MAX_PARTS_OF_BUYER, SettingsPatch, SkuId};
+use holdfast_inventory::{Command, MAX_PARTS_OF_BUYER, SettingsPatch, SkuId};
 use holdfast_node_access::Mode;
 use serde_json::{Value, json as value};
 
@@ -120,8 +120,6 @@ async fn no_error_of_the_request_calls_for_a_refund() {
         assert_eq!((refund(&reply), &reply.body["pointer"]), (("malformed", None), &value!("/payment")));
     }
     assert_eq!(refund(&pay(&shop, "no-id", "pay-1").await), ("malformed", None));
-    shop.node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!(refund(&pay(&shop, &id, "pay-1").await), ("older-member", None));
     assert_eq!(shop.get(&format!("/v1/orders/{id}")).await.body["status"], "held");
     assert_eq!(refund(&Guarded::new(Mode::Keys).api("", step(&id, "confirm")).await), ("unauthorized", None));
 }
@@ -134,8 +132,9 @@ async fn no_read_leaves_out_a_payment_whose_page_may_still_arrive() {
     shop.buy("k", &one("bob")).await;
     assert_eq!(shop.get(&format!("/v1/orders/{id}")).await.problem(), "stale");
     assert_eq!(shop.get("/v1/orders?buyer=ann").await.problem(), "stale");
-    assert_eq!(refund(&pay(&shop, &id, "pay-2").await), ("order-state", Some(true)));
+    assert_eq!(refund(&pay(&shop, &id, "pay-2").await), ("stale", None), "the gap may have its refund");
     assert_eq!(shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await.status, 200);
+    assert_eq!(refund(&pay(&shop, &id, "pay-2").await), ("order-state", Some(true)));
     assert_eq!(shop.get(&format!("/v1/orders/{id}")).await.body["status"], "confirmed");
     assert_eq!(shop.api(step(&id, "cancel")).await.status, 200);
     assert_eq!(refund(&pay(&shop, &id, "pay-1").await), ("order-state", Some(false)));
@@ -157,7 +156,6 @@ async fn the_feed_waits_for_the_page_with_the_reference_of_an_order() {
 #[tokio::test]
 async fn the_audit_log_has_the_returns_of_operators_and_a_token_has_a_share_of_partial_returns() {
     let node = Guarded::new(Mode::Keys);
-    node.shop.node.raise(Level::L6_SAFEGUARDS, None);
     node.shop.node.create("mug", 99, SettingsPatch::default());
     let placed = node.api(&node.seller, order("k", r#"{"buyer":"ann","lines":[{"sku":"mug","quantity":50}]}"#)).await;
     let id = placed.body["id"].as_str().unwrap();

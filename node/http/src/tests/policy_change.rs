@@ -1,9 +1,8 @@
-//! Changes of the access policy: how they depend on the cluster's level, and what happens if the policy changes during such a request.
+//! Changes of the access policy: what they remember, and what happens if the policy changes during such a request.
 
 use axum::body::Body;
 use futures_util::stream;
 use holdfast_api::PatchAccess;
-use holdfast_inventory::Level;
 use holdfast_node_access::{KeyName, Mode, PolicyDoc};
 use tokio::sync::oneshot;
 
@@ -16,32 +15,17 @@ fn root_key(guarded: &Guarded) -> String {
     guarded.root.key(&KeyName::root(START / 1_000 + 60)).reveal().to_owned()
 }
 
-fn applied(guarded: &Guarded) -> (Level, PolicyDoc) {
-    let state = guarded.shop.node.inventory();
-    (state.level(), PolicyDoc::read(&state.policy().bytes).unwrap())
+fn applied(guarded: &Guarded) -> PolicyDoc {
+    PolicyDoc::read(&guarded.shop.node.inventory().policy().bytes).unwrap()
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_replaced_secret_is_remembered_from_level_6_on() {
-    for (level, remembered) in [(Level::L5_REPAIRS, 0), (Level::L6_SAFEGUARDS, 1)] {
-        let (guarded, earlier) = (Guarded::new(Mode::Keys), Guarded::new(Mode::Keys));
-        guarded.shop.node.raise(level, None);
-        guarded.set(1, &earlier.policy);
-        let renewed = guarded.admin(&root_key(&guarded), json("PATCH", "/v1/access", &[], r#"{"new_secret":true}"#)).await;
-        assert!(renewed.status == 200 && renewed.body["secret"] == "right", "{renewed:?}");
-        let (reached, policy) = applied(&guarded);
-        assert_eq!((reached, policy.replaced_checks.len()), (level, remembered));
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn refusing_a_buyer_with_a_long_id_raises_the_level() {
-    let guarded = Guarded::new(Mode::Keys);
-    for (bytes, level) in [(64, Level::L3_ACCESS), (65, Level::L6_SAFEGUARDS)] {
-        let refuse = format!(r#"{{"refuse_buyers":["{}"]}}"#, "a".repeat(bytes));
-        assert_eq!(guarded.admin(&guarded.operator, json("PATCH", "/v1/access", &[], &refuse)).await.status, 200);
-        assert_eq!(applied(&guarded).0, level);
-    }
+async fn a_replaced_secret_is_remembered() {
+    let (guarded, earlier) = (Guarded::new(Mode::Keys), Guarded::new(Mode::Keys));
+    guarded.set(1, &earlier.policy);
+    let renewed = guarded.admin(&root_key(&guarded), json("PATCH", "/v1/access", &[], r#"{"new_secret":true}"#)).await;
+    assert!(renewed.status == 200 && renewed.body["secret"] == "right", "{renewed:?}");
+    assert_eq!(applied(&guarded).replaced_checks.len(), 1);
 }
 
 /// Starts a request, sets the policy to `meanwhile`, and only then sends the body. Asserts that the request leaves the policy unchanged,
@@ -54,7 +38,7 @@ async fn overtaken(guarded: &Guarded, key: &str, (method, path, body): (&str, &s
         sender.send(body).expect("the gate has let the request in");
     };
     let (reply, ()) = tokio::join!(biased; guarded.admin(key, request), overtake);
-    assert_eq!(&applied(guarded).1, meanwhile, "{reply:?}");
+    assert_eq!(&applied(guarded), meanwhile, "{reply:?}");
     reply.problem().to_owned()
 }
 

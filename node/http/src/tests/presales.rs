@@ -3,8 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use holdfast_api::{ProblemType, Time};
-use holdfast_inventory::{Level, SettingsPatch, Stamp};
+use holdfast_api::Time;
 use holdfast_node_access::Mode;
 use holdfast_node_listen::{FastPath, Parsed};
 use serde_json::{Value, json as value};
@@ -19,8 +18,6 @@ use crate::FastOrders;
 use crate::app::HttpLimits;
 use crate::gate::Gate;
 use crate::metrics::Metrics;
-use crate::orders::create::{place, prepare};
-use crate::port::Port;
 
 const PUBLIC: Time = Time(START + 60_000);
 
@@ -150,7 +147,7 @@ async fn each_wrong_presale_is_named() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_presale_and_a_later_draw_are_set_in_either_order_and_need_the_level_of_chains() {
+async fn a_presale_and_a_later_draw_are_set_in_either_order() {
     let draw = value!({ "order": "draw", "draw_at": Time(START + 50_000), "any_name": true }).to_string();
     let presales =
         |end: u64| value!({ "presales": [{ "name": "fans", "opens_at": Time(START), "closes_at": Time(START + end) }], "any_name": true });
@@ -159,12 +156,7 @@ async fn a_presale_and_a_later_draw_are_set_in_either_order_and_need_the_level_o
         shop.admin(create(&value!({ "sku": "seat", "stock": 2, "opens_at": PUBLIC }))).await;
         let set =
             |step| shop.admin(if step == first { json("PUT", "/v1/skus/seat/line", &[], &draw) } else { patch("seat", &presales(30_000)) });
-        assert_eq!((set(0).await.status.as_u16(), shop.node.inventory().level() < Level::L12_CHAINS), (200, true));
-        shop.node.has_older_member.store(true, Ordering::Relaxed);
-        assert_eq!(set(1).await.problem(), "older-member");
-        shop.node.has_older_member.store(false, Ordering::Relaxed);
-        tokio::time::advance(std::time::Duration::from_millis(1)).await;
-        assert_eq!((set(1).await.status.as_u16(), shop.node.inventory().level()), (200, Level::L12_CHAINS));
+        assert_eq!([set(0).await.status, set(1).await.status], [200, 200]);
 
         assert!(shop.api(json("POST", "/v1/skus/seat/line", &[], r#"{"buyer":"bob"}"#)).await.status.is_success());
         assert_eq!(shop.buy("k", &seats("ann", 1, Some("fans"))).await.status, 201);
@@ -192,28 +184,14 @@ async fn the_advice_for_putting_off_a_sale_with_a_line_works_and_keeps_the_place
 }
 
 #[tokio::test]
-async fn a_presale_breaks_no_order_and_raises_no_level_where_there_are_no_sales() {
+async fn a_presale_breaks_no_order_where_there_are_no_sales() {
     let door = Guarded::new(Mode::Keys);
-    door.shop.node.has_older_member.store(true, Ordering::Relaxed);
     let in_body = one("bob").replacen('{', r#"{"presale":"fans","#, 1);
     assert_eq!(door.api(&door.token_with("ann", r#","presale":"fans""#), order("k", &one("ann"))).await.status, 201);
     assert_eq!(door.api(&door.token("bob"), order("k", &in_body)).await.status, 403);
     assert_eq!(door.api(&door.seller, order("k", &in_body)).await.status, 201);
     let batch = format!(r#"{{"orders":[{}]}}"#, in_body.replacen('{', r#"{"idempotency_key":"b","#, 1));
     assert_eq!(door.api(&door.seller, json("POST", "/v1/orders/batch", &[], &batch)).await.body["results"][0]["order"]["status"], "held");
-    assert_eq!(door.shop.node.inventory().level(), Level::L3_ACCESS);
-}
-
-#[tokio::test]
-async fn an_order_that_lost_its_presale_at_a_node_that_was_behind_is_repeated_and_not_refused() {
-    let shop = Shop::selling(1);
-    shop.node.create("seat", 9, SettingsPatch { opens_at: Some(Some(Stamp(PUBLIC.0))), ..SettingsPatch::default() });
-    let gate = Gate::new(Arc::clone(&shop.node), Metrics::new(), HttpLimits::default(), None);
-    let (caller, body) = (gate.admit(&crate::orders::CREATE_ORDER, None).unwrap(), seats("ann", 1, Some("fans")));
-    let prepared = prepare(&caller, crate::spec::Listener::Both, body.as_bytes(), "k", caller.deadline(None).unwrap()).unwrap();
-    shop.admin(patch("seat", &value!({ "presales": [fans()], "any_name": true }))).await;
-    assert_eq!(place(&caller, prepared, None).await.err().unwrap().kind, ProblemType::Stale);
-    assert_eq!(shop.buy("k", &body).await.status, 201);
 }
 
 #[tokio::test]

@@ -12,7 +12,7 @@ use serde_json::{Value, json as value};
 
 use super::any_age::{DAY, WHOLE, cancel};
 use super::chains::pay;
-use super::paying::{MINUTE, hold, post, shop, wait};
+use super::paying::{MINUTE, hold, post, shop, with_cap};
 use super::sales::{basket, fields, rows};
 use super::{Shop, get};
 use crate::limits::MAX_REFUSED_PAYMENTS;
@@ -44,12 +44,12 @@ async fn exchange(shop: &Shop, old: &str, units: u32) -> Option<String> {
 
 #[tokio::test]
 pub(super) async fn responses_the_list_and_the_feed_have_the_same_records() {
-    let shop = shop(Level::L15_PAYMENTS);
+    let shop = shop();
     let (first, late) = (hold(&shop, "ann", 2).await, hold(&shop, "bob", 1).await);
     pay(&shop, &first, "p1").await;
     let second = exchange(&shop, &first, 3).await.unwrap();
     pay(&shop, &second, "p2").await;
-    wait(&shop, MINUTE);
+    shop.node.pass(MINUTE);
     let mut told = [Vec::new(), Vec::new()];
     for told in &mut told {
         told.push(pay(&shop, &late, "late").await.body["refund"].take());
@@ -77,7 +77,7 @@ pub(super) async fn responses_the_list_and_the_feed_have_the_same_records() {
 
 #[tokio::test]
 async fn a_first_payment_makes_the_payable_record_of_an_earlier_cancel() {
-    let shop = shop(Level::L15_PAYMENTS);
+    let shop = shop();
     let id = super::any_age::bought(&shop, "ann", "cap", 1).await;
     let unpaid = cancel(&shop, &id, "", WHOLE).await.body["refund"].take();
     let payable = pay(&shop, &id, "p").await.body["refund"].take();
@@ -87,22 +87,20 @@ async fn a_first_payment_makes_the_payable_record_of_an_earlier_cancel() {
 
 #[tokio::test]
 async fn a_person_checks_what_holdfast_cannot_know() {
-    let shop = shop(Level::L14_REMEDIES);
+    let shop = with_cap(Shop::of_old_data(Level::L14_REMEDIES));
     let (early, unnamed) = (hold(&shop, "ann", 1).await, super::any_age::bought(&shop, "bob", "cap", 1).await);
     shop.node.pass(2 * MINUTE);
-    assert_eq!(pay(&shop, &early, "p").await.body["refund"], Value::Null);
-    assert_eq!(shop.get("/v1/refunds").await.problem(), "older-member", "looking raises no level");
-    shop.node.raise(Level::L15_PAYMENTS, None);
+    shop.node.upgrade();
     assert!(pay(&shop, &early, "p").await.body["refund"]["check"].is_string());
-    (0..3).for_each(|_| wait(&shop, 31 * DAY));
+    (0..3).for_each(|_| shop.node.pass(31 * DAY));
     assert!(cancel(&shop, &unnamed, "", WHOLE).await.body["refund"]["check"].is_string());
 }
 
 #[tokio::test]
 async fn one_order_gathers_a_bounded_number_of_refused_payments() {
-    let shop = shop(Level::L15_PAYMENTS);
+    let shop = shop();
     let id = hold(&shop, "ann", 1).await;
-    wait(&shop, MINUTE);
+    shop.node.pass(MINUTE);
     for number in 0..=MAX_REFUSED_PAYMENTS {
         let refund = pay(&shop, &id, &number.to_string()).await.body["refund"].take();
         assert_eq!(refund["only_here"] == true, number == MAX_REFUSED_PAYMENTS, "{refund}");
@@ -136,7 +134,7 @@ async fn play(shop: &Shop, is_held: bool, ops: &[Op]) -> u64 {
             }
             Op::ReturnUnit => drop(cancel(shop, &newest, &number.to_string(), ONE_CAP).await),
             Op::Cancel => drop(cancel(shop, &newest, "", WHOLE).await),
-            Op::Exchange | Op::Expire => wait(shop, MINUTE),
+            Op::Exchange | Op::Expire => shop.node.pass(MINUTE),
         }
     }
     units(&newest).await
@@ -147,7 +145,7 @@ async fn a_shop_that_refunds_each_record_once_keeps_exactly_the_price_of_the_goo
     let op = prop_oneof![4 => (0..3_u8).prop_map(Op::Notice), 2 => Just(Op::Exchange), 3 => Just(Op::ReturnUnit), 1 => Just(Op::Cancel), 1 => Just(Op::Expire)];
     let (cases, mut runner) = ((any::<bool>(), vec(op, 0..9)), TestRunner::deterministic());
     for _ in 0..120 {
-        let ((is_held, ops), shop) = (cases.new_tree(&mut runner).unwrap().current(), shop(Level::L15_PAYMENTS));
+        let ((is_held, ops), shop) = (cases.new_tree(&mut runner).unwrap().current(), shop());
         let (units, records) = (play(&shop, is_held, &ops).await, listed(&shop, "").await);
         let mut left: BTreeMap<&str, i64> = [("0", 3), ("1", 3), ("2", 3)].into();
         for record in &records {
@@ -166,7 +164,7 @@ async fn a_shop_that_refunds_each_record_once_keeps_exactly_the_price_of_the_goo
 #[tokio::test]
 async fn a_return_that_only_the_payment_of_a_difference_covers_needs_a_person() {
     for returns_first in [true, false] {
-        let shop = shop(Level::L15_PAYMENTS);
+        let shop = shop();
         let first = super::any_age::bought(&shop, "ann", "cap", 3).await;
         if returns_first {
             cancel(&shop, &first, "part", ONE_CAP).await;

@@ -2,7 +2,7 @@
 
 use holdfast_api::Time;
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
-use holdfast_inventory::{Level, SettingsPatch};
+use holdfast_inventory::SettingsPatch;
 use serde_json::{Value, json as value};
 
 use super::any_age::{DAY, ONE_UNIT, WHOLE, age, bought, cancel};
@@ -15,7 +15,6 @@ use crate::port::Port;
 fn shop() -> Shop {
     let shop = Shop::selling(99);
     shop.node.create("cap", 99, SettingsPatch::default());
-    shop.node.raise(Level::L13_JOURNALS, None);
     shop
 }
 
@@ -97,13 +96,12 @@ async fn each_cancel_of_paid_units_is_listed_with_its_payments_and_the_log_index
     post(&shop, "/v1/erasures", value!({ "buyer": "bob" })).await;
     assert_eq!(fields(&page(&shop, "tee").await["refunds"][1], "buyer payments unread"), value!(["", [], [bob]]));
     post(&shop, "/v1/skus/tee/open", Value::Null).await;
-    assert_eq!(rows(&page(&shop, "tee").await["refunds"], "in_call_off"), value!([[false], [false], [false], [false]]));
+    assert_eq!(rows(&page(&shop, "tee").await["refunds"], "in_call_off"), value!([[true], [true], [true], [false]]));
 }
 
 #[tokio::test]
 async fn a_shop_finds_a_call_off_that_has_ended_and_the_cancels_that_belong_to_it() {
     let shop = shop();
-    shop.node.raise(Level::L14_REMEDIES, None);
     shop.admin(patch("tee", &value!({ "per_buyer_limit": null }))).await;
     let index = async |sku: &str| shop.get(&format!("/v1/skus/{sku}/availability")).await.body["call_off_index"].as_u64();
     let (ann, bob) = (paid(&shop, "ann", &[("tee", 3)]).await, paid(&shop, "bob", &[("tee", 1)]).await);
@@ -157,7 +155,7 @@ async fn a_dropped_order_of_a_chain_is_named() {
 async fn an_order_whose_cancel_is_lost_is_listed_as_unknown() {
     let shop = shop();
     let order = paid(&shop, "ann", &[("tee", 1)]).await;
-    assert_eq!(shop.node.without_pages(cancel(&shop, &order, "", WHOLE)).await.status, 200);
+    assert_eq!(shop.node.without_pages(cancel(&shop, &order, "", WHOLE)).await.problem(), "outcome-unknown");
     post(&shop, "/v1/cluster/gaps", Value::Null).await;
     for is_forgotten in [false, true] {
         if is_forgotten {

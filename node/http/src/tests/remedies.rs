@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
 
 use holdfast_api::Time;
-use holdfast_inventory::Level;
 use serde_json::{Value, json as value};
 use siphasher::sip::SipHasher13;
 
@@ -22,7 +21,6 @@ const SKUS: [&str; 5] = ["tour", "other", "mon", "tue", "wed"];
 
 async fn tour() -> Shop {
     let shop = Shop::selling(9);
-    shop.node.raise(Level::L14_REMEDIES, None);
     for sale in &SKUS[..2] {
         assert_eq!(shop.admin(create(&value!({ "sku": sale, "kind": "sale", "opens_at": Time(START - 60_000) }))).await.status, 201);
     }

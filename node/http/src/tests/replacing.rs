@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use holdfast_inventory::{Level, SettingsPatch};
+use holdfast_inventory::SettingsPatch;
 use holdfast_node_access::Mode;
 use serde_json::{Value, json as value};
 
@@ -79,7 +79,7 @@ async fn a_replaced_paid_order_calls_for_no_refund_at_any_age() {
         assert_eq!(pay(&shop, &old, kept).await.status, 200);
         let new = id(&shop.buy("swap", &cap(&old, &value!({ "confirm": true }))).await);
         for _ in ["remembered", "forgotten"] {
-            for (notice, refund) in [(Some("pay-1"), false), (None, false), (Some("pay-2"), kept.is_some())] {
+            for (notice, refund) in [(Some("pay-1"), false), (None, false), (Some("pay-2"), true)] {
                 let refused = pay(&shop, &old, notice).await;
                 assert_eq!((refused.problem(), &refused.body["refund_required"]), ("order-state", &value!(refund)), "{kept:?} {notice:?}");
             }
@@ -135,7 +135,6 @@ async fn a_payment_and_a_change_of_the_cart_exclude_each_other() {
 #[tokio::test]
 async fn an_old_order_needs_any_age_and_is_replaced_once() {
     let shop = shop();
-    shop.node.raise(Level::L11_CHANGES, None);
     let old = bought(&shop, "ann", "tee", 2).await;
     let expired = id(&shop.buy("cart", &one("bob")).await);
     age(&shop);
@@ -178,16 +177,6 @@ async fn a_wrong_change_names_its_field_and_changes_nothing() {
 }
 
 #[tokio::test]
-async fn an_older_member_keeps_the_old_order() {
-    let shop = shop();
-    let old = bought(&shop, "ann", "tee", 1).await;
-    shop.node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!(shop.buy("swap", &cap(&old, &value!({ "confirm": true }))).await.problem(), "older-member");
-    assert_eq!(cancel(&shop, &old, "", r#"{"restock":false}"#).await.problem(), "older-member");
-    assert_eq!(cancel(&shop, &old, "", r#"{"restock":true}"#).await.status, 200);
-}
-
-#[tokio::test]
 async fn only_shops_and_operators_replace_and_history_names_the_operator() {
     let mut guarded = Guarded::new(Mode::Keys);
     guarded.shop.node.create("cap", 9, SettingsPatch::default());
@@ -216,8 +205,6 @@ async fn a_token_changes_its_own_offer_and_nothing_more() {
         order(key, &body.to_string())
     };
     let plain = |key: &str| change(key, "if_units", 2.into());
-    assert!(node.api(&ann, plain("early")).await.body["detail"].as_str().unwrap().contains("level raise"));
-    assert_eq!(node.admin(&node.operator, json("POST", "/v1/cluster/level", &[], "")).await.status, 200);
     for (key, field, value, problem) in [
         (&ann, "confirm", value!(true), "forbidden"),
         (&ann, "hold_ttl_ms", value!(5), "forbidden"),

@@ -1,7 +1,7 @@
 //! The report of a sale. `tests/selling/report.py` compares it with the feed of a real cluster.
 
 use holdfast_api::Time;
-use holdfast_inventory::{Command, Level};
+use holdfast_inventory::Command;
 use serde_json::{Value, json as value};
 
 use super::any_age::{ONE_UNIT, age, cancel};
@@ -139,7 +139,6 @@ async fn a_payment_is_late_also_if_its_own_entry_expires_the_hold() {
 #[tokio::test]
 async fn an_order_keeps_its_presale_when_that_is_removed() {
     let shop = shoes().await;
-    shop.node.raise(Level::L12_CHAINS, None);
     let fan = place(&shop, "ann", &[("small", 1)], value!({ "presale": "fans" })).await;
     place(&shop, "bob", &[("large", 1)], value!({ "presale": "fans", "confirm": true })).await;
     shop.node.pass(OPENING);
@@ -257,7 +256,6 @@ async fn its_sheet_gives_a_retired_item_its_own_title() {
 #[tokio::test]
 async fn it_leaves_out_the_later_events_of_dropped_orders() {
     let shop = Shop::selling(100);
-    shop.node.raise(Level::L12_CHAINS, None);
     let paid = place(&shop, "ann", &[("tee", 2)], value!({ "confirm": true })).await;
     let cart = place(&shop, "bob", &[("tee", 1)], value!({})).await;
     shop.node.pass(2_000);
@@ -274,7 +272,6 @@ async fn it_leaves_out_the_later_events_of_dropped_orders() {
 #[tokio::test]
 async fn a_public_order_stays_public_when_the_opening_moves() {
     let shop = shoes().await;
-    shop.node.raise(Level::L12_CHAINS, None);
     shop.node.pass(OPENING);
     place(&shop, "bob", &[("large", 1)], value!({ "confirm": true })).await;
     let later = value!({ "opens_at": Time(START + 9 * OPENING) }).to_string();

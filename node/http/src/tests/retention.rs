@@ -1,7 +1,6 @@
 //! Dropping the oldest history.
 
 use holdfast_api::Time;
-use holdfast_inventory::Level;
 use serde_json::{Value, json as value};
 
 use super::any_age::{DAY, ONE_UNIT, WHOLE, age, bought, cancel};
@@ -19,7 +18,6 @@ struct Past {
 
 async fn past() -> Past {
     let shop = Shop::selling(9);
-    shop.node.raise(Level::L12_CHAINS, None);
     let old = bought(&shop, "ann", "tee", 1).await;
     shop.node.pass(2 * DAY);
     let cut = Time(shop.node.time().now.0 - 1);
@@ -63,7 +61,6 @@ async fn confirmed_orders_are_dropped_only_if_their_sku_is_retired_or_named() {
 #[tokio::test]
 async fn the_payment_of_a_live_ticket_prevents_a_drop_and_the_audit_log_names_what_was_agreed() {
     let Past { shop, old, cut, .. } = past().await;
-    shop.node.raise(Level::L13_JOURNALS, None);
     shop.node.create("show", 9, holdfast_inventory::SettingsPatch::default());
     let mut last = old;
     for key in ["first", "second"] {
@@ -124,7 +121,10 @@ async fn lists_exports_the_audit_log_and_reports_say_where_history_begins() {
     assert!(shop.get("/v1/orders?limit=1").await.body.get("history_begin").is_none());
     let acts = shop.get("/v1/access/log").await.body;
     let logged = acts["acts"][0]["act"].as_str().unwrap();
-    assert!(logged.starts_with("history drop: before=2001-09-11T") && logged.ends_with(&format!("index={}", begin["index"])), "{logged}");
+    assert!(
+        logged.starts_with("history drop: before=2001-09-11T") && logged.ends_with(&format!("index={}, all_skus=true", begin["index"])),
+        "{logged}"
+    );
     assert_eq!(shop.get(&format!("/v1/access/log?before={}", acts["next"])).await.body["history_begin"], begin);
     let report = shop.get("/v1/skus/tee/report").await.body["report"].clone();
     assert_eq!((&report["history_begin"], &report["total"]["sold"]), (&begin, &value!(3)));

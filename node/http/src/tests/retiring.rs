@@ -1,7 +1,6 @@
 //! Retired SKUs: the name is free, and the orders stay.
 
 use holdfast_api::AuditInfo;
-use holdfast_inventory::Level;
 use http_body_util::BodyExt as _;
 use serde_json::{Value, json as value};
 
@@ -9,7 +8,6 @@ use super::any_age::{ONE_UNIT, WHOLE, age, bought, cancel};
 use super::sales::{create, fields, rows};
 use super::{Reply, Shop, get, json, one};
 use crate::metrics::MAX_SKU_SERIES;
-use crate::port::Port;
 
 const DRY_RUN: &str = r#"{"dry_run":true}"#;
 
@@ -39,7 +37,6 @@ async fn only_a_closed_sku_without_holds_is_retired_and_a_dry_run_changes_nothin
     let numbers = "sku applied stock available confirmed";
     assert_eq!(fields(&retire(&shop, "tee", DRY_RUN).await.body, numbers), value!(["tee", false, 9, 7, 2]));
     assert_eq!(retire(&shop, "tee", r#"{"dryrun":true}"#).await.problem(), "malformed");
-    assert_eq!(shop.node.inventory().level(), Level::L0_FIRST_RELEASE);
     assert_eq!(fields(&retire(&shop, "tee", "").await.body, numbers), value!(["tee", true, 9, 7, 2]));
     for gone in [retire(&shop, "tee", "").await, shop.get("/v1/skus/tee").await, shop.buy("k2", &one("cat")).await] {
         assert_eq!(gone.problem(), "unknown-sku");

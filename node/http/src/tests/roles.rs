@@ -78,7 +78,6 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("dropHistory", "o"),
     ("readSettings", "vmo"),
     ("patchSettings", "o"),
-    ("raiseLevel", "o"),
     ("listMembers", "vo"),
     ("patchMember", "o"),
     ("removeMember", "o"),

@@ -1,16 +1,12 @@
 //! Creating, changing and listing sales. A wrong request changes nothing, and its problem names the mistake.
 
-use std::sync::atomic::Ordering;
-
 use holdfast_api::Time;
 use holdfast_api::limits::MAX_SALE_SKUS;
-use holdfast_inventory::Level;
 use serde_json::{Value, json as value};
 
 use super::fake::START;
 use super::sales::{buy, create, fields, on_tour, patch, rows};
 use super::{Reply, Shop, json};
-use crate::port::Port;
 
 /// Sums up a problem in one line: its type, then those of the fields `rule`, `pointer` and `sku` that it has.
 pub(super) fn named(reply: &Reply) -> String {
@@ -81,10 +77,10 @@ async fn a_full_sale_takes_no_more_skus_and_keeps_its_metrics() {
 }
 
 #[tokio::test]
-async fn only_a_request_that_uses_sales_raises_the_level() {
+async fn settings_of_sales_are_checked_for_plain_goods_too() {
     let shop = Shop::selling(9);
     shop.admin(json("PUT", "/v1/skus/tee/line", &[], r#"{"order":"arrival"}"#)).await;
-    let (level, fans) = (shop.node.inventory().level(), value!([{ "name": "fans", "opens_at": Time(START) }]));
+    let fans = value!([{ "name": "fans", "opens_at": Time(START) }]);
     for (request, status) in [
         (patch("tee", &value!({ "sale": null, "presales": [], "title": "Tee" })), 200),
         (create(&value!({ "sku": "cap", "stock": 1, "kind": "goods", "sale": null, "presales": [] })), 201),
@@ -94,15 +90,10 @@ async fn only_a_request_that_uses_sales_raises_the_level() {
         (json("POST", "/v1/skus/tee/line", &[], r#"{"buyer":"ann","choices":["cap"]}"#), 409),
     ] {
         let reply = shop.admin(request).await;
-        assert_eq!((reply.status.as_u16(), shop.node.inventory().level()), (status, level), "{reply:?}");
+        assert_eq!(reply.status, status, "{reply:?}");
     }
-    let sale = || create(&value!({ "sku": "tour", "kind": "sale" }));
-    shop.node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!(shop.admin(sale()).await.problem(), "older-member");
-    shop.node.has_older_member.store(false, Ordering::Relaxed);
-    assert_eq!((shop.admin(sale()).await.status.as_u16(), shop.node.inventory().level()), (201, Level::L7_SALES));
     let beside_line = patch("tee", &value!({ "presales": fans, "opens_at": Time(START + 9), "any_name": true }));
-    assert_eq!((shop.admin(beside_line).await.status.as_u16(), shop.node.inventory().level()), (200, Level::L12_CHAINS));
+    assert_eq!(shop.admin(beside_line).await.status, 200);
 }
 
 #[tokio::test]

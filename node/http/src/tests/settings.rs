@@ -7,7 +7,7 @@ use serde_json::{Value, json as value};
 use super::any_age::{DAY, WHOLE, bought, cancel};
 use super::sales::{create, fields, rows};
 use super::{Reply, Shop, json, one};
-use crate::port::{HealthReply, Port, SentFacts};
+use crate::port::{HealthReply, SentFacts};
 
 pub(super) async fn set(shop: &Shop, patch: &Value) -> Reply {
     shop.admin(json("PATCH", "/v1/cluster/settings", &[], &patch.to_string())).await
@@ -46,7 +46,7 @@ async fn a_change_counts_at_once_and_shows_in_answers_metrics_and_the_audit_log(
 }
 
 #[tokio::test]
-async fn a_bad_patch_is_pointed_at_and_changes_nothing_not_even_the_level() {
+async fn a_bad_patch_is_pointed_at_and_changes_nothing() {
     let shop = Shop::selling(9);
     for (patch, pointer) in [
         (value!({ "max_skus": 0 }), "/max_skus"),
@@ -65,7 +65,7 @@ async fn a_bad_patch_is_pointed_at_and_changes_nothing_not_even_the_level() {
         assert_eq!((refused.problem(), &refused.body["pointer"]), ("malformed", &value!(pointer)), "{patch}");
     }
     assert_eq!(set(&shop, &value!({})).await.body["max_skus"], 1_000_000);
-    assert_eq!((shop.reached(), shop.node.inventory().level()), (0, Level::L0_FIRST_RELEASE));
+    assert_eq!(shop.reached(), 0);
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use axum::body::BodyDataStream;
 use futures_util::StreamExt as _;
 use http::Request;
 
-use holdfast_inventory::{self as core, Answer, BuyerRequest, Content, LogIndex, OrderLine, OrderRef, SkuId, Stamp, Transition};
+use holdfast_inventory::{Answer, Content, LogIndex, OrderLine, OrderRef, SkuId, Stamp};
 
 use super::fake::{NODE, START};
 use super::{Shop, get, json, one};
@@ -93,9 +93,7 @@ async fn an_event_about_an_order_whose_page_is_missing_is_waited_for() {
     let at = OrderRef { index: LogIndex(bought.body["index"].as_u64().unwrap()), position: 0 };
     let lines = [OrderLine { sku: SkuId(0), units: 1 }].into_iter().collect();
     let content = Some(Content { buyer: "ann".into(), lines, created: Stamp(START), node: NODE });
-    let step = Transition { order: at, content, apply_before: Stamp(u64::MAX) };
-    let cancelled =
-        shop.node.judge(BuyerRequest { request: core::Request::Cancel(step), key: None, fingerprint: None, buyer: None }).answer;
+    let cancelled = shop.node.cancel_unpaid(at, content);
     assert!(matches!(cancelled, Answer::Transitioned { .. }), "{cancelled:?}");
     let (after, from) = (at.index.0 + 1, format!("/v1/events?buyer=ann&from={}", at.index.0 + 1));
     let mut stream = follow(&shop, &from, None).await;

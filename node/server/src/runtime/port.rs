@@ -5,9 +5,9 @@ use std::sync::atomic::Ordering;
 
 use holdfast_api::{NodeCounters, NodeFacts};
 use holdfast_inventory::desk::{Answer, BuyerRequest, ClusterTime};
-use holdfast_inventory::{Command, CommandOutcome, Inventory, Level, LogIndex, MemberDone, Millis, NodeId, RecordChange, Stamp, Who};
+use holdfast_inventory::{Command, CommandOutcome, Inventory, LogIndex, MemberDone, Millis, NodeId, RecordChange, Stamp, Who};
 use holdfast_node_http::overload::Admission;
-use holdfast_node_http::port::{Answered, ClusterView, HealthReply, Port, RaiseError, Readiness, Resource, Unavailable, Work};
+use holdfast_node_http::port::{Answered, ClusterView, HealthReply, Port, Readiness, Resource, Unavailable, Work};
 use holdfast_node_http::throttle::Meter;
 use holdfast_node_process::locks::read;
 use holdfast_raft::backup::LogSource;
@@ -200,11 +200,6 @@ impl Port for Serving {
 
     async fn cluster(&self) -> ClusterView {
         self.runtime.cluster(&self.raft).await
-    }
-
-    async fn raise_level(&self, level: Level, by: Option<Who>) -> Result<Level, RaiseError> {
-        _ = (level, by);
-        Ok(self.inventory().level())
     }
 
     async fn counters(&self) -> Vec<NodeCounters> {

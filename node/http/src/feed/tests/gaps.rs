@@ -11,7 +11,7 @@ async fn waiting_and_new_streams_name_an_accepted_gap_and_go_on() {
     assert_eq!(node.shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await.status, 200);
     let all = Stream::of(answer(&node.admin, "?from=1", None).await).await;
     let FeedEvent::Gap(gap) = waiting.next_or_gap().await else { panic!("no gap") };
-    assert_eq!((gap.gap.from, gap.gap.through, gap.index, &gap.order_id), (6, 6, 6, &None));
+    assert_eq!((gap.gap.from, gap.gap.through, gap.index, &gap.order_id), (8, 8, 8, &None));
     let (gap, held) = (FeedEvent::Gap(gap), waiting.next().await);
     for mut stream in [all, node.follow("?buyer=ann&from=1", None).await] {
         assert_eq!((stream.next_or_gap().await, stream.next().await), (gap.clone(), held.clone()));
@@ -48,16 +48,15 @@ async fn a_later_event_is_sent_across_a_gap_unless_its_content_was_in_it() {
     let (created, whole, reduced) = (Stamp(node.now()), node.buy("k1", "ann").await, node.buy("k2", "ann").await);
     node.step(&whole, "confirm").await;
     node.step(&reduced, "confirm").await;
-    node.shop.node.without_pages(node.step_with_one(&reduced, "cancel", "r1")).await;
+    node.return_one_without_page(&reduced).await;
     let mut stream = Stream::of(answer(&node.admin, "", None).await).await;
     node.step(&whole, "cancel").await;
     assert_eq!(caps(&stream.next().await), ("order-cancelled", 3, 0), "no gap was accepted yet");
 
     let lines = [OrderLine { sku: SkuId(1), units: 2 }].into_iter().collect();
     let content = Some(Content { buyer: "ann".into(), lines, created, node: NodeId(1) });
-    let order = OrderRef { index: LogIndex(7), position: 0 };
-    let cancel = core::Request::Cancel(Transition { order, content, apply_before: Stamp(u64::MAX) });
-    node.shop.node.judge(BuyerRequest { request: cancel, key: None, fingerprint: None, buyer: None });
+    let order = OrderRef { index: LogIndex(9), position: 0 };
+    node.shop.node.cancel_unpaid(order, content);
     assert_eq!(node.shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await.status, 200);
     let FeedEvent::Gap(gap) = stream.next_or_gap().await else { panic!("its lines were guessed") };
     assert_eq!((gap.order_id, gap.status), (Some(reduced), Some(OrderStatus::Cancelled)));

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use holdfast_inventory::{ChainPayments, Doubt, Level, OrderOption, Paid, Status};
+use holdfast_inventory::{ChainPayments, Doubt, OrderOption, Paid, Status};
 use holdfast_storage::{OrderChange, StoredOrderHistory, StoredRefund};
 
 use super::to_api;
@@ -15,14 +15,14 @@ use crate::planted::{self, Planted};
 use crate::port::{Port, Unavailable};
 use crate::reply::{Reply, problem};
 
-/// The option with the payments of a confirmed order, and of the paid orders that it has replaced. If the order is confirmed or the level
-/// rises only after this read, apply refuses the cancel as outdated.
+/// The option with the payments of a confirmed order, and of the paid orders that it has replaced. If the order is confirmed only
+/// after this read, apply refuses the cancel as outdated.
 pub(in crate::orders) async fn payments_for_cancel<P: Port>(
     caller: &Caller<P>,
     found: &Found,
     body: &StepBody,
 ) -> Result<Option<OrderOption>, Reply> {
-    if found.status != Status::Confirmed || caller.port.inventory().level() < Level::REFUND_RECORDS {
+    if found.status != Status::Confirmed {
         return Ok(None);
     }
     let earlier = Side::before(caller, found).await?;
@@ -57,9 +57,6 @@ pub(in crate::orders) async fn payments_for_cancel<P: Port>(
 
 /// Adds its record to the response to a cancel, also to a repeated one.
 pub(in crate::orders) async fn of_cancel<P: Port>(caller: &Caller<P>, stepped: Stepped, body: &StepBody) -> Result<Stepped, Reply> {
-    if caller.port.inventory().level() < Level::REFUND_RECORDS {
-        return Ok(stepped);
-    }
     // The cancel has been applied, so a failed read must not claim that the request had no effect.
     let stored = read(caller, &stepped, body).await.map_err(|_| problem::of_unavailable(Unavailable::Unknown))?;
     Ok(Stepped { refund: stored.map(|stored| to_api(caller, &stored).map(Box::new)).transpose()?, ..stepped })

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::{EventId, ProblemType, RefundRecords, RefundSearch, Time};
-use holdfast_inventory::{Level, LogIndex, SkuId};
+use holdfast_inventory::{LogIndex, SkuId};
 use holdfast_storage::{LogPosition, StoredRefund};
 use http::StatusCode;
 
@@ -47,14 +47,12 @@ pub(crate) async fn at_api<P: Port>(caller: Caller<P>, query: QueryOf<RefundSear
     let outcome = async {
         let asked = query.get()?;
         caller.may_read_refunds()?;
-        // A shop that asks relies on records, so they begin now.
-        caller.ensure_level(Level::REFUND_RECORDS).await?;
         page(&caller, asked).await
     };
     caller.respond(outcome.await.map(|page| json_answer(StatusCode::OK, &page)))
 }
 
-/// One page of refunds. Fails below level 15, where an empty list would hide refunds that are not recorded.
+/// One page of refunds.
 pub(crate) async fn page<P: Port>(caller: &Caller<P>, asked: RefundSearch) -> Result<RefundRecords, Reply> {
     caller.admit_list()?;
     let cursor = asked.cursor.as_deref().map(str::parse::<EventId>).transpose();
@@ -62,10 +60,6 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, asked: RefundSearch) -> Re
     let order = asked.order.as_deref().map(|id| reply::named(caller, id)).transpose()?;
     let sku = if let Some(name) = &asked.sku { Some(any_sku(caller, name).await?) } else { None };
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
-    if caller.port.inventory().level() < Level::REFUND_RECORDS {
-        let detail = "Refunds are recorded from level 15 on. When all nodes are upgraded, run `holdfast level raise`.";
-        return Err(Reply::new(ProblemType::OlderMember, detail));
-    }
 
     let mut page = RefundRecords::default();
     (page.first_index, page.next_index) = {

@@ -1,4 +1,4 @@
-//! The records of refunds, from level 15 on. A shop refunds each record once, by its id.
+//! The records of refunds. A shop refunds each record once, by its id.
 //!
 //! Promises:
 //!

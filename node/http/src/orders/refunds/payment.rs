@@ -10,7 +10,7 @@ use std::sync::Arc;
 use holdfast_api::{OrderStatus, ProblemKind, ProblemType, RefundRecord};
 use holdfast_inventory::history::Ending;
 use holdfast_inventory::{
-    Answer, BuyerRequest, Doubt, Level, OrderLines, OrderOption, OrderOptions, OrderRef, Paid, RefundDue, RefundId, RefundReason, Refusal,
+    Answer, BuyerRequest, Doubt, OrderLines, OrderOption, OrderOptions, OrderRef, Paid, RefundDue, RefundId, RefundReason, Refusal,
     Request, Seated, Status, Transition, mask_refund,
 };
 use holdfast_storage::StoredRefund;
@@ -83,7 +83,6 @@ fn status_to_check<P: Port>(
 ) -> Option<Option<OrderStatus>> {
     let inventory = caller.port.inventory();
     match outcome {
-        _ if inventory.level() < Level::REFUND_RECORDS => None,
         Ok(stepped) => {
             let may_have_records =
                 inventory.had_refund_unpaid(order) || stepped.options.replaces().is_some() || inventory.order(order).is_none();

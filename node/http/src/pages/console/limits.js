@@ -50,16 +50,6 @@ export const UPLOAD_WITHIN_MS = 45_000;
 /** The pause in typing after which a list is read again. */
 export const TYPING_MS = 300;
 
-/** From this level of the cluster on, an adjustment can set the stock to a number. */
-export const SETS_STOCK_LEVEL = 11;
-/** From this level on, a merchant's key can place and replace paid orders. */
-export const MERCHANT_SELLS_LEVEL = 12;
-/** From this level on, a sale can be paused or put off, buyers removed for good, and rules passed at the box office. */
-export const MISHAPS_LEVEL = 13;
-/** From this level on, a call-off keeps its refunds when it ends. */
-export const REMEDIES_LEVEL = 14;
-/** From this level on, each refund has a record, staff can honour an expired order, and an opening can end only a close. */
-export const PAYMENTS_LEVEL = 15;
 export const MAX_PAYMENT_CHARS = 255;
 /** Expired orders of a buyer that the box office names. */
 export const NAMED_EXPIRED = 5;

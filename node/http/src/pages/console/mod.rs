@@ -30,7 +30,6 @@ const FILES: &[(&str, &str)] = files![
     "api.js",
     "audit-log.js",
     "icon.svg",
-    "level.js",
     "limits.js",
     "main.js",
     "sign-in.js",

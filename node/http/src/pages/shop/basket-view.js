@@ -32,7 +32,7 @@ export function drawBasket(isShown) {
   const groups = grouped(allGoods(), (goods) => goods.sale);
   // A counter that was used stays, or the next one would move under the finger.
   const used = allGoods().filter(({ sku }) => page.counts.has(sku) || lines.some((line) => line.sku === sku));
-  const folded = seatPicker?.folded?.().filter((category) => !used.map(categoryOf).includes(category)) ?? [];
+  const folded = seatPicker?.folded().filter((category) => !used.map(categoryOf).includes(category)) ?? [];
   const isFolded = (/** @type {Offer} */ goods) => folded.includes(categoryOf(goods));
   for (const [at, group] of resize(element("kinds"), groups.length, () => copyOf("group")).entries()) {
     const [heading, rows] = group.children;

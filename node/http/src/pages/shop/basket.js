@@ -12,8 +12,7 @@ import { page } from "./state.js";
 
 const isForOne = () => (page.changing ? offeredUnits(page.changing) : page.sale?.per_buyer_limit) === 1;
 
-/** A cache may still have the script for seats of 0.3.0, which knows one category at a time. */
-export const hasBasket = () => !hasLine() && allGoods().length > 1 && !isForOne() && (!seatPicker || "wishFor" in seatPicker);
+export const hasBasket = () => !hasLine() && allGoods().length > 1 && !isForOne();
 
 /** The same for all goods that share their seats. @param {Offer} goods */
 export const categoryOf = (goods) => goods.seating?.sku ?? goods.sku;
@@ -76,6 +75,6 @@ export function changeCount(goods, change) {
   page.counts.set(goods.sku, (page.counts.get(goods.sku) ?? 0) + change);
   page.picked = [goods.sku];
   if (!goods.seating) return;
-  if (!seatPicker?.folded?.().includes(categoryOf(goods))) page.shown = goods.sku;
+  if (!seatPicker?.folded().includes(categoryOf(goods))) page.shown = goods.sku;
   if (!keepsSeat) seatPicker?.keepSeats(goods.seating, unitsOf(lines) + change);
 }

@@ -17,7 +17,7 @@ let written;
 /** @returns {Draft} */
 function currentDraft() {
   const { picked, shown, quantity, counts, seatDraft } = page;
-  return { picked, shown, quantity, counts: [...counts], seatDraft: seatPicker?.draft?.() ?? seatDraft };
+  return { picked, shown, quantity, counts: [...counts], seatDraft: seatPicker?.draft() ?? seatDraft };
 }
 
 /** Only the first call has an effect. */

@@ -64,8 +64,6 @@ async function change({ id }, json, names) {
   await takePlace(status === 200 ? answer : await call("GET", `places/${id}`));
   const now = waitingPlace();
   if (!now || JSON.stringify({ ...now, ...json }) === JSON.stringify(now)) return;
-  // An older node or shop.conf lacks the call.
-  if (names && (status === 404 || kind === "not-passed-on")) page.note = t("othersLeft", { count: 1, names });
-  else if (kind === "buyer-limit") page.note = refusalText(answer);
+  if (kind === "buyer-limit") page.note = refusalText(answer);
   else page.note = t(status === 400 || status === 409 ? "cannotChange" : "mayHaveFailed");
 }

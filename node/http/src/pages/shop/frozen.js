@@ -49,7 +49,7 @@ export function drawWarning() {
   const { saved, board } = boards();
   if (!saved) return "";
   if (contradictsSaved()) return t("boardDiffers");
-  // Below level 14 the cluster counts nothing, and only these differences show.
+  // Changes from before level 14 were not counted, and show only as these differences.
   const differs = (/** @type {keyof typeof board} */ part) => saved[part] !== board[part];
   const seen = { hours: differs("opens_at"), removals: differs("removed"), units: differs("passed") };
   const names = Object.entries({ ...seen, ...board.changes }).flatMap(([kind, count]) => (count ? t(CHANGES[kind] ?? "changedOther") : []));

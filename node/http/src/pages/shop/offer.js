@@ -17,7 +17,7 @@ import { randomId } from "./store.js";
 /** @import { Answer, KeptOrder, Line, Moment } from "./types.js" */
 
 const RETRY_PAUSE_MS = 500;
-/** The answers of an older node or level, and that to the hundredth change. */
+/** Refusals that another choice would get too, such as that of the hundredth change. */
 const FINAL_REFUSALS = ["forbidden", "malformed", "order-state", "chain-too-long"];
 
 const isFinal = (/** @type {Answer} */ { kind, body }) => FINAL_REFUSALS.includes(kind) && body.rule !== "standing";
@@ -33,8 +33,7 @@ export function mayChange(order) {
   const { sale, board } = page;
   if (!order || !sale || !board || !isOffer(order) || order.id === fixedOffer || session.state === "failing") return false;
   if (sale.stopped || isOver(sale) || standsStill(order) || msOf(order.expires_at) <= now() || msOf(sale.opens_at) > now()) return false;
-  // The script for seats of 0.6.0 would take her own seats for somebody else's.
-  if (allGoods().some((goods) => goods.seating)) return Boolean(seatPicker?.startFrom);
+  if (allGoods().some((goods) => goods.seating)) return Boolean(seatPicker);
   return offeredUnits(order) > 1 || allGoods().filter((goods) => !isGone(goods)).length > 1;
 }
 
@@ -45,13 +44,13 @@ export function startChange(offer) {
   const counts = new Map(lines.map((line) => [line.sku, line.quantity]));
   Object.assign(page, { changing: offer, counts, picked: [sku], shown: sku, quantity });
   const parties = grouped(lines, ({ goods }) => categoryOf(goods));
-  seatPicker?.startFrom?.(parties.map((party) => ({ seating: party[0].goods.seating, seats: party.flatMap((line) => line.seats ?? []) })));
+  seatPicker?.startFrom(parties.map((party) => ({ seating: party[0].goods.seating, seats: party.flatMap((line) => line.seats ?? []) })));
 }
 
 export function endChange() {
   page.changing = undefined;
   page.counts.clear();
-  seatPicker?.startFrom?.([]);
+  seatPicker?.startFrom([]);
 }
 
 /** The offer may have ended, or been changed on another device. */

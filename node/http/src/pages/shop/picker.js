@@ -42,7 +42,7 @@ export function drawPicker(isChoosing) {
   const all = allGoods();
   const isShown = isChoosing && !hasBasket();
   // The legend of a picture may offer all goods already, and one of its entries is always chosen.
-  const hasOptions = isShown && all.length > 1 && (hasLine() || seatPicker?.folded?.().length !== all.length - 1);
+  const hasOptions = isShown && all.length > 1 && (hasLine() || seatPicker?.folded().length !== all.length - 1);
   if (isShown && !hasOptions && !chosenGoods().length) page.picked = [all.find((goods) => !isGone(goods))?.sku ?? ""];
   const chosen = hasBasket() ? [] : chosenGoods();
   show("goods", hasOptions);

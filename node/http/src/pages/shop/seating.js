@@ -128,7 +128,7 @@ export function seatsText(lines) {
     const before = journey;
     journey = from ? t("journey", { from, to }) : "";
     const plain = seats.length ? [t("seatNames", { count: seats.length, names: seats.join(", ") })] : [];
-    return [journey !== before && journey, ...(seatPicker?.labels?.(seats, Boolean(from), goodsOf(sku) ?? {}) ?? plain)];
+    return [journey !== before && journey, ...(seatPicker?.labels(seats, Boolean(from), goodsOf(sku) ?? {}) ?? plain)];
   });
   return texts.filter(Boolean).join("\n");
 }

@@ -137,10 +137,10 @@ export interface SeatHost {
   sentences(...all: unknown[]): string;
   /** Draws the page again. */
   changed(): void;
-  /** The page of 0.3.0 lacks this and all below. The choice of goods and the basket, which the script puts below the plan. */
-  goods?: HTMLElement[];
+  /** The choice of goods and the basket, which the script puts below the plan. */
+  goods: HTMLElement[];
   draft?: SeatDraft;
-  showCategory?(sku: string): void;
+  showCategory(sku: string): void;
 }
 
 /** The plan to show: for a choice among the seats of `sku`, or beside an order. */
@@ -195,17 +195,17 @@ export interface SeatPicker {
   journeyLeft(): Availability | undefined;
   /** `seating` is that of `asked`, by default the one that is shown. */
   answered(asked: Wish, answer: Answer, seating?: Seating): void;
-  /** Like `wish`, for any category. The script of 0.3.0 lacks this and all below. */
+  /** Like `wish`, for any category. */
   wishFor(seating: Seating): Wish;
   /** Drops the chosen seats beyond this number. */
   keepSeats(seating: Seating, count: number): void;
   /** Names of seats as a buyer reads them, a text for each row. */
-  labels?(names: string[], isTrain: boolean, goods?: Seated): string[];
-  draft?(): SeatDraft;
+  labels(names: string[], isTrain: boolean, goods?: Seated): string[];
+  draft(): SeatDraft;
   /** The categories that the legend stands for, so that the basket need not list them. */
-  folded?(): string[];
-  /** Makes these seats the whole choice. The script of 0.6.0 lacks this. */
-  startFrom?(parties: { seating?: Seating; seats: string[] }[]): void;
+  folded(): string[];
+  /** Makes these seats the whole choice. */
+  startFrom(parties: { seating?: Seating; seats: string[] }[]): void;
 }
 
 export interface Look {

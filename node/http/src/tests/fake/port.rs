@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Fake, NODE};
 use crate::overload::Admission;
-use crate::port::{Answered, ClusterView, Condition, HealthReply, MemberView, Port, RaiseError, Readiness, Resource, Unavailable, Work};
+use crate::port::{Answered, ClusterView, Condition, HealthReply, MemberView, Port, Readiness, Resource, Unavailable, Work};
 use crate::throttle::Meter;
 
 impl Port for Arc<Fake> {
@@ -153,14 +153,6 @@ impl Port for Arc<Fake> {
         let mut facts = NodeFacts::default();
         facts.newest_level = Level::NEWEST.0;
         vec![(NODE, facts)]
-    }
-
-    async fn raise_level(&self, level: Level, by: Option<Who>) -> Result<Level, RaiseError> {
-        if self.has_older_member.load(Ordering::Relaxed) {
-            return Err(RaiseError::OlderMembers(vec![NodeId(3)]));
-        }
-        self.raise(level, by);
-        Ok(self.inventory().level())
     }
 
     async fn cluster(&self) -> ClusterView {

@@ -95,7 +95,6 @@ async fn an_orders_history_shows_its_house_seats_and_write_offs() {
 #[tokio::test]
 async fn a_place_shows_the_whole_order_that_its_winner_has_changed() {
     let shop = venue().await;
-    shop.node.raise(holdfast_inventory::Level::L12_CHAINS, None);
     shop.admin(create(&value!({ "sku": "fair", "kind": "sale" }))).await;
     shop.admin(create(&value!({ "sku": "entry", "sale": "fair", "stock": 9 }))).await;
     shop.admin(create(&value!({ "sku": "talk", "sale": "fair", "plan": add_plan(&shop, &plan()).await.body["id"] }))).await;

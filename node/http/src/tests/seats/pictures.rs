@@ -1,10 +1,8 @@
 //! The picture of a venue, and the labels of a plan.
 
-use holdfast_inventory::Level;
 use serde_json::{Value, json as value};
 
 use super::{add_plan, plan, venue, with};
-use crate::port::Port;
 use crate::tests::sale_settings::named;
 use crate::tests::sales::create;
 use crate::tests::{Reply, Shop, get, json};
@@ -40,7 +38,7 @@ async fn a_sale_shows_its_picture_and_keeps_it_from_removal() {
 }
 
 #[tokio::test]
-async fn a_request_that_is_wrong_or_removes_no_picture_raises_no_level() {
+async fn a_wrong_label_or_picture_is_refused_and_an_absent_picture_can_be_removed() {
     let shop = venue().await;
     for label in [
         value!({ "kind": "stage" }),
@@ -54,5 +52,4 @@ async fn a_request_that_is_wrong_or_removes_no_picture_raises_no_level() {
     assert_eq!(named(&hang(&shop, "floor", &value!("hall")).await), "malformed /picture");
     assert_eq!(hang(&shop, "floor", &value!("0".repeat(32))).await.problem(), "unknown-plan");
     assert_eq!(hang(&shop, "floor", &Value::Null).await.status, 200);
-    assert_eq!(shop.node.inventory().level(), Level::L10_SEATS);
 }

@@ -3,11 +3,9 @@
 use std::sync::atomic::Ordering;
 
 use holdfast_api::limits::{MAX_PLAN_BYTES, MAX_PLAN_SEATS};
-use holdfast_inventory::Level;
 use serde_json::{Value, json as value};
 
 use super::{SEATS, add_plan, adjust, best, chosen, held, names, order, plan, taken, venue, with};
-use crate::port::Port;
 use crate::tests::sale_settings::named;
 use crate::tests::sales::{create, fields, rows};
 use crate::tests::{Shop, get, json};
@@ -15,11 +13,8 @@ use crate::tests::{Shop, get, json};
 #[tokio::test]
 async fn a_plan_is_added_once_and_read_for_ever() {
     let shop = Shop::selling(1);
-    shop.node.has_older_member.store(true, Ordering::Relaxed);
-    assert_eq!(add_plan(&shop, &plan()).await.problem(), "older-member");
-    shop.node.has_older_member.store(false, Ordering::Relaxed);
     let (added, reached) = (add_plan(&shop, &plan()).await.body, shop.reached());
-    assert_eq!((fields(&added, "rows seats"), shop.node.inventory().level()), (value!([2, 7]), Level::L10_SEATS));
+    assert_eq!(fields(&added, "rows seats"), value!([2, 7]));
     assert_eq!((add_plan(&shop, &plan()).await.body, shop.reached()), (added.clone(), reached));
     for _ in 0..2 {
         let read = shop.api(get(&format!("/v1/plans/{}", added["id"].as_str().unwrap()))).await;
@@ -35,7 +30,7 @@ async fn a_plan_is_added_once_and_read_for_ever() {
 }
 
 #[tokio::test]
-async fn a_wrong_plan_is_refused_with_its_place_and_raises_no_level() {
+async fn a_wrong_plan_is_refused_with_its_place_and_changes_nothing() {
     let shop = Shop::selling(1);
     let row = |name: &str, seats: Value| value!({ "name": name, "seats": seats });
     let long: Vec<String> = (0..65).map(|seat| seat.to_string()).collect();
@@ -57,7 +52,7 @@ async fn a_wrong_plan_is_refused_with_its_place_and_raises_no_level() {
     let many = format!(r#"{{"rows":[{{"name":"A","seats":[{}""]}}]}}"#, r#""","#.repeat(7 * MAX_PLAN_SEATS));
     assert!(shop.admin(json("POST", "/v1/plans", &[], &many)).await.body["detail"].as_str().unwrap().contains("too many entries"));
     assert_eq!(shop.admin(json("POST", "/v1/plans", &[], &" ".repeat(MAX_PLAN_BYTES + 1))).await.problem(), "too-large");
-    assert_eq!((shop.reached(), shop.node.inventory().level()), (0, Level::L0_FIRST_RELEASE));
+    assert_eq!(shop.reached(), 0);
 }
 
 #[tokio::test]

@@ -1,7 +1,6 @@
 // The page that calls a sale off, shows how far that is, and lists the refunds. The cluster knows all of that, and the browser nothing.
 
 import { call, insist, isFailure, skuPath } from "../api.js";
-import { needsLevel, raisesLevel } from "../level.js";
 import { READ_WITHIN_MS, ROWS_ON_A_PAGE } from "../limits.js";
 import { orderLink } from "../orders/links.js";
 import { catalog } from "../sales/catalog.js";
@@ -27,7 +26,6 @@ const STEPS = [
   "You get the list of refunds. Holdfast moves no money and tells no buyer: your shop does both.",
 ];
 const BROKE_OFF = "It broke off, and the sale stays closed. Continuing cancels nothing twice.";
-const MEANWHILE = " Until then you can close the sale, and an operator can run “holdfast order cancel --sku”.";
 
 /** The list of refunds is out of date when this changes. @param {Row} row */
 const stageOf = ({ stopped, halt, held, confirmed }) => JSON.stringify([stopped, halt?.index, held + confirmed]);
@@ -119,7 +117,7 @@ export async function callOffTab(first) {
       question: `Call off ${quoted(nameOf(row))}?`,
       effect:
         `The sale will end, and its units will be taken back: ${number(row.confirmed)} sold and ${number(row.held)} held${unless}. ` +
-        `This cannot be undone. Your shop must refund the buyers.${raisesLevel()}`,
+        "This cannot be undone. Your shop must refund the buyers.",
       fields: [...fates.elements, name.element],
       confirm: "Cancel all its orders",
       isGrave: true,
@@ -130,7 +128,7 @@ export async function callOffTab(first) {
         const isNew = (/** @type {Item} */ item) => !asked.some((known) => known.sku === item.sku);
         if (doubtful(goods).some(isNew)) throw new Wrong("Its items have changed. Nothing was done: go back, and start again.");
         await retire(spared);
-        await insist(() => call(skuPath(sku, "/call-off"), { method: "POST" })).catch(needsLevel(MEANWHILE));
+        await insist(() => call(skuPath(sku, "/call-off"), { method: "POST" }));
         cancelAll(asked.filter((item) => item.isRetired && !spared.includes(item)).map((item) => item.sku));
         return "";
       },

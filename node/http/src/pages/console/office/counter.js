@@ -1,10 +1,8 @@
 // The form that sells at the box office, or changes a paid order. Both place one confirmed order, which may replace another.
 
 import { address, go } from "../address.js";
-import { call, caller, isFailure, newKey, unless } from "../api.js";
-import { live, now } from "../cluster/watch.js";
-import { RAISE, raisesLevel } from "../level.js";
-import { MERCHANT_SELLS_LEVEL } from "../limits.js";
+import { call, isFailure, newKey, unless } from "../api.js";
+import { now } from "../cluster/watch.js";
 import { expiredNotice } from "../orders/honour.js";
 import { linesText } from "../orders/order.js";
 import { notedRequest } from "../orders/unanswered.js";
@@ -73,13 +71,6 @@ export function unansweredNotice(subject, desk) {
     run: () => send(request),
   }));
   return notice("warn", h("p", {}, `The ${what} got no clear answer. It may or may not be done.`), repeat);
-}
-
-/** The first such order would raise the level, which cannot be undone. That is not a merchant's decision. */
-function levelNotice() {
-  const isTooLow = caller.role === "merchant" && (live.overview?.cluster.level ?? 0) < MERCHANT_SELLS_LEVEL;
-  const text = `A merchant can sell and change orders from level ${MERCHANT_SELLS_LEVEL} of the cluster on. ${RAISE}`;
-  return isTooLow ? notice("info", h("p", {}, text)) : undefined;
 }
 
 /** A browser would round a very large number. @param {Order} [order] */
@@ -153,7 +144,7 @@ export async function counter(items, sale, order) {
     const change = order && { replaces: order.id, if_units: unitsOf(order), restock: offSale.control.checked ? false : undefined };
     const names = { buyer: buyerName(), reference: newReference || undefined, metadata: isPrivate ? undefined : notesOf(order) };
     const lines = linesOf(tickets).map((line) => (isBest(line) && apart.control.checked ? { ...line, apart: true } : line));
-    // Only an order that passes a rule is entered: that needs a higher level.
+    // Only an order that passes a rule is entered.
     const entered = rules.passed().length > 0 ? { pass: rules.passed() } : undefined;
     /** @type {Request} */
     const request = { key, at: now(), body: Object.assign({ lines, confirm: true, house, entered }, names, change) };
@@ -174,7 +165,7 @@ export async function counter(items, sale, order) {
     const { pending, send } = placing(subject, desk);
     ask({
       question: order ? "Change the order?" : "Sell this?",
-      effect: (order ? changeEffect(freed) : sold) + later + (entered ? raisesLevel() : ""),
+      effect: (order ? changeEffect(freed) : sold) + later,
       confirm: order ? "Change the order" : "Sell",
       fields: expired ? [expired, summary] : [summary],
       run: async () => {
@@ -218,7 +209,7 @@ export async function counter(items, sale, order) {
     // A change may lead out of a sale that is paused or called off.
     const halt = order ? undefined : items.get(sale)?.halt;
     const halted = halt && notice("info", h("p", {}, haltText(items, halt)));
-    const obstacle = unansweredNotice(subject, desk) ?? outdated ?? levelNotice() ?? halted;
+    const obstacle = unansweredNotice(subject, desk) ?? outdated ?? halted;
     patch(obstacles, obstacle);
     fields.hidden = Boolean(obstacle);
     if (!obstacle) await Promise.all([cart.refresh(), rules.refresh()]);

@@ -1,6 +1,5 @@
 // Why an order of the box office, or a change, was refused. The node's own sentences are for programmers.
 
-import { RAISE } from "../level.js";
 import { counted } from "../ui/words.js";
 import { haltText, titleOf } from "./rules.js";
 
@@ -26,7 +25,6 @@ export function refusalText({ type, problem: { sku = "", rule, available = 0 } }
     "not-together": `${title} has at most ${counted(available, "free seat")} side by side. Go back, and take fewer or tick “${APART}”.`,
     "unknown-sku": `${title} was deleted or retired meanwhile, so nothing was done.`,
     "idempotency-key-reused": "An earlier attempt of this form has gone through. Find it under Orders.",
-    "older-member": `The cluster cannot do this yet. ${RAISE}`,
   };
   return texts[type] ?? "";
 }

@@ -1,8 +1,7 @@
 // Honours an expired order for a payment that its shop has never passed on, and points the box office to that.
 
 import { call, isAtDoor, isFailure, may, unless, withQuery } from "../api.js";
-import { needsLevel, raisesLevel } from "../level.js";
-import { MAX_PAYMENT_CHARS, NAMED_EXPIRED, PAYMENTS_LEVEL } from "../limits.js";
+import { MAX_PAYMENT_CHARS, NAMED_EXPIRED } from "../limits.js";
 import { refusalText } from "../office/refusals.js";
 import { offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
@@ -64,7 +63,7 @@ function honour(order, items) {
     question: "Honour this order?",
     effect:
       `For a buyer who has paid, although the order has expired. She gets ${goods}, if that is still available. ` +
-      `Your shop then sees a sold order, and does not refund this payment.${raisesLevel(PAYMENTS_LEVEL)}`,
+      "Your shop then sees a sold order, and does not refund this payment.",
     confirm: "Honour the order",
     fields: [payment, reseat, ...boxes.values(), checked].map(({ element }) => element),
     run: async () => {
@@ -72,7 +71,6 @@ function honour(order, items) {
       const pass = [...boxes.values()].flatMap(({ rule, control }) => (control.checked ? rule : []));
       const body = { payment: payment.text(), pass, reseat: reseat.control.checked, not_refunded: checked.control.checked };
       await call(`/v1/orders/${order.id}/honour`, { method: "POST", body })
-        .catch(needsLevel())
         .catch((error) => {
           throw isFailure(error) && !error.isUnknown ? wrong(error) : error;
         });

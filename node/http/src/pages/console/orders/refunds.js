@@ -3,12 +3,11 @@
 import { address, go, parameters } from "../address.js";
 import { call, insist, may, unless, withQuery } from "../api.js";
 import { now } from "../cluster/watch.js";
-import { RAISE, hasLevel } from "../level.js";
-import { PAGES_AT_ONCE, PAYMENTS_LEVEL, ROWS_ON_A_PAGE } from "../limits.js";
+import { PAGES_AT_ONCE, ROWS_ON_A_PAGE } from "../limits.js";
 import { catalog } from "../sales/catalog.js";
 import { h, patch, say } from "../ui/dom.js";
 import { explained, form, pair, textField } from "../ui/forms.js";
-import { card, heading, messageView, notice, table } from "../ui/parts.js";
+import { card, heading, notice, table } from "../ui/parts.js";
 import { timeField } from "../ui/times.js";
 import { counted } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
@@ -39,7 +38,7 @@ const readPage = (query) => call(withQuery("/v1/refunds", query));
 
 /** Those of an order and its chain. Undefined if they cannot be read. @param {Order} order */
 export const refundsOf = async ({ id }) =>
-  may("listRefundRecords") && hasLevel(PAYMENTS_LEVEL) ? readPage({ order: id }).catch(unless()) : undefined;
+  may("listRefundRecords") ? readPage({ order: id }).catch(unless()) : undefined;
 
 /** @param {RefundRecord} refund @param {Catalog} items */
 const dueText = ({ whole_payment, lines, retired }, items) => (whole_payment ? "The whole payment" : linesText(lines, retired, items));
@@ -89,7 +88,7 @@ async function list(query) {
     const found = cursor ? `${counted(refunds.length, "refund")} so far.` : `${counted(refunds.length, "refund")}.`;
     const older = keptFrom
       ? ` Nothing from before ${moment(keptFrom)} is kept any more.`
-      : ` Those from before the cluster reached level ${PAYMENTS_LEVEL} have no record.`;
+      : " Those from before the cluster reached level 15 have no record.";
     patch(
       body,
       hasGaps && notice("warn", h("p", {}, "A part of the history is lost, so refunds may be missing.")),
@@ -115,7 +114,6 @@ async function list(query) {
 
 /** @returns {Promise<View>} */
 export async function refundsView() {
-  if (!hasLevel(PAYMENTS_LEVEL)) return messageView("Refunds are not recorded yet", `That begins at level ${PAYMENTS_LEVEL}. ${RAISE}`);
   const { sku, order, since, until } = parameters();
   const [ofSku, ofOrder] = [skuField(sku), textField("Order id", { value: order, maxlength: 26 })];
   const [from, before] = [timeField("Due from", since, { isOptional: true }), timeField("Due before", until, { isOptional: true })];

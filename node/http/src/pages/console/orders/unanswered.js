@@ -2,7 +2,7 @@
 //
 // The tab notes each request before it leaves. Until a clear answer has come, views offer only to repeat that request, also after a reload.
 //
-// A merchant need not know of the cancel window. `any_age` is sent only when a refusal asks for it: its first use raises the level.
+// A merchant need not know of the cancel window. `any_age` is sent only when a refusal asks for it.
 
 import { isFailure } from "../api.js";
 import { now } from "../cluster/watch.js";

@@ -2,8 +2,7 @@
 
 import { address, go, saleAddress } from "../address.js";
 import { call, exchange, insist, isFailure, may, skuPath, unless, withQuery } from "../api.js";
-import { live } from "../cluster/watch.js";
-import { LARGEST_PAGE, MAX_STOCK, SETS_STOCK_LEVEL } from "../limits.js";
+import { LARGEST_PAGE, MAX_STOCK } from "../limits.js";
 import { announce, ask } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
 import { Wrong, explained, numberField, textField } from "../ui/forms.js";
@@ -90,8 +89,6 @@ function adjust(sku, line) {
     ? numberField("Units in all, with those that are sold", taken, sku.stock - 1)
     : numberField("Units to add; with a minus, to remove", -MAX_STOCK, MAX_STOCK);
   const reason = textField("Reason", { maxlength: 200, hint: "Such as “Second delivery”. The report shows it." });
-  // Decided once: a repeat must be the same request. Below the level, the difference is too large for any limit that came meanwhile.
-  const setsStock = isLimitless(sku) && (live.overview?.cluster.level ?? 0) >= SETS_STOCK_LEVEL;
   const joins = line ? "" : " New units join the sale at once.";
   const has = `It has ${counted(sku.stock, "unit")}, with ${number(sku.stock - taken)} left.${joins}`;
   return {
@@ -103,10 +100,10 @@ function adjust(sku, line) {
       const delta = (units.read() ?? 0) - (isLimitless(sku) ? sku.stock : 0);
       if (delta === 0) throw units.wrong("Zero would change nothing.");
       if (!reason.text()) throw reason.wrong("Say why it changes.");
-      const body = { ...(setsStock ? { stock: units.read(), if_stock: sku.stock } : { delta }), reason: reason.text() };
+      const body = { ...(isLimitless(sku) ? { stock: units.read(), if_stock: sku.stock } : { delta }), reason: reason.text() };
       await call(skuPath(sku.sku, "/adjustments"), { method: "POST", body, headers: { "Idempotency-Key": key } }).catch((error) => {
         if (isFailure(error, "stock-stale")) throw new Wrong(`The ${what} was changed meanwhile. Go back to see how.`);
-        throw setsStock && isFailure(error, "adjustment-refused") ? units.wrong("Orders have more units than this by now.") : error;
+        throw isLimitless(sku) && isFailure(error, "adjustment-refused") ? units.wrong("Orders have more units than this by now.") : error;
       });
       return `The ${what} of ${quoted(nameOf(sku))} is changed.`;
     },

@@ -130,7 +130,7 @@ async function create(body) {
       (await call("/v1/skus", { method: "POST", body }).catch(unless("sku-exists"))) ? undefined : readSku(body.sku),
     );
   } catch (error) {
-    if (!body.picture || !isFailure(error, "older-member", "capacity", "unknown-plan")) throw error;
+    if (!body.picture || !isFailure(error, "capacity", "unknown-plan")) throw error;
     return create({ ...body, picture: undefined });
   }
 }

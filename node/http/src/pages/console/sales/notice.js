@@ -1,8 +1,7 @@
 // The notice that a merchant posts to the buyers in a line.
 
 import { call, may, skuPath } from "../api.js";
-import { needsLevel, raisesLevel } from "../level.js";
-import { MAX_NOTICE_CHARS, REMEDIES_LEVEL } from "../limits.js";
+import { MAX_NOTICE_CHARS } from "../limits.js";
 import { offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
 import { field } from "../ui/forms.js";
@@ -31,10 +30,10 @@ function posting(path, present) {
   async function run() {
     const text = entered.text().replace(/\s*[\n\t]\s*/g, " ");
     if (!text || [...text].length > MAX_NOTICE_CHARS) throw entered.wrong(`Write 1 to ${MAX_NOTICE_CHARS} characters.`);
-    await call(path, { method: "PUT", body: { text } }).catch(needsLevel());
+    await call(path, { method: "PUT", body: { text } });
     return "The notice is posted.";
   }
-  const effect = `Waiting buyers see it within seconds, and anybody can read it.${raisesLevel(REMEDIES_LEVEL)}`;
+  const effect = "Waiting buyers see it within seconds, and anybody can read it.";
   return { question: "What do you want to tell the buyers?", effect, fields: [entered.element], confirm: "Post it", run };
 }
 

@@ -3,7 +3,6 @@
 import { saleAddress } from "../address.js";
 import { call, exchange, may, skuPath } from "../api.js";
 import { now } from "../cluster/watch.js";
-import { needsLevel, raisesLevel } from "../level.js";
 import { h } from "../ui/dom.js";
 import { option } from "../ui/forms.js";
 import { button, notice } from "../ui/parts.js";
@@ -24,15 +23,14 @@ export function pause(row) {
       ? ""
       : ` Buyers keep their places in the queue, and more can join.${row.line === "draw" ? " The raffle keeps its time." : ""}`;
   const closing = row.closes_at && !isOver(row) ? ` It still closes ${fullMoment(row.closes_at)}.` : "";
-  const instead = " Until then you can close the sale. That stops orders too, but holds and offers still expire.";
   return {
     question: `Pause the sale of ${quoted(nameOf(row))}?`,
     effect:
       "Until you resume it, it takes no order and makes no offer. Its holds and offers do not expire, and can still be paid." +
-      `${line}${closing} If a closing time or the end of a presale passes meanwhile, you can move it when you resume.${raisesLevel()}`,
+      `${line}${closing} If a closing time or the end of a presale passes meanwhile, you can move it when you resume.`,
     confirm: "Pause the sale",
     run: async () => {
-      await call(skuPath(row.sku, "/pause"), { method: "POST" }).catch(needsLevel(instead));
+      await call(skuPath(row.sku, "/pause"), { method: "POST" });
       return `The sale of ${quoted(nameOf(row))} is paused.`;
     },
   };

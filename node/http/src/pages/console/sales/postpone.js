@@ -3,8 +3,6 @@
 import { go } from "../address.js";
 import { call, exchange, may, skuPath, unless } from "../api.js";
 import { now } from "../cluster/watch.js";
-import { hasLevel, needsLevel, raisesLevel } from "../level.js";
-import { PAYMENTS_LEVEL } from "../limits.js";
 import { fill, h } from "../ui/dom.js";
 import { Wrong, explained, pair } from "../ui/forms.js";
 import { facts } from "../ui/parts.js";
@@ -94,7 +92,7 @@ export async function postpone(row) {
   draw();
 
   const places = board ? " Every buyer keeps the place in the queue, and gets no offer before the new opening." : "";
-  const offers = board && hasLevel(PAYMENTS_LEVEL) ? " An offer that a buyer has already keeps its time until then." : "";
+  const offers = board ? " An offer that a buyer has already keeps its time until then." : "";
   const expire = `, and ${offers && "other "}holds still expire unless you pause the sale too.`;
   const holds = row.held > 0 ? ` Orders stay${row.halt ? "." : expire}` : "";
   const stops = row.halt ? " It stays paused until you resume it." : row.stopped ? " It stays closed until you reopen it." : "";
@@ -102,7 +100,7 @@ export async function postpone(row) {
     question: `Postpone ${quoted(nameOf(row))}?`,
     effect:
       "Its opening, its closing and its presales move by the same time, unless they have passed." +
-      `${places}${offers}${holds}${stops}${raisesLevel()}`,
+      `${places}${offers}${holds}${stops}`,
     confirm: "Postpone the sale",
     fields: [fields],
     run: async () => {
@@ -113,7 +111,7 @@ export async function postpone(row) {
       if (present.opens_at !== opens_at) {
         if (hoursOf(present) !== hoursOf(sku)) throw new Wrong(CHANGED_MEANWHILE);
         const request = { method: "POST", body: { opens_at }, headers: { "If-Match": etag } };
-        await call(skuPath(sku.sku, "/postpone"), request).catch(needsLevel(" Until then you can change its hours in its settings."));
+        await call(skuPath(sku.sku, "/postpone"), request);
       }
       go();
       return `${quoted(nameOf(row))} is postponed until ${fullMoment(opens_at)}.`;

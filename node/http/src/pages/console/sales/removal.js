@@ -3,7 +3,6 @@
 import { saleAddress } from "../address.js";
 import { call, insist, isFailure, skuPath, unless } from "../api.js";
 import { now } from "../cluster/watch.js";
-import { RAISE, needsLevel, raisesLevel } from "../level.js";
 import { MAX_LISTED_BUYERS, MAX_REMOVED_AT_ONCE, NAMED_BUYERS } from "../limits.js";
 import { offer } from "../ui/acts.js";
 import { download, fill, h, patch } from "../ui/dom.js";
@@ -26,14 +25,13 @@ const RESULTS = {
   removed: ["Will be removed for good", "Removed for good"],
   restored: ["Will get the place back", "Back in place"],
   may_join: ["Will be free to join again, without the old place", "Free to join again, without the old place"],
-  served: ["Served already, and free to join again. Their orders stay unless you cancel them"],
-  with_order: [
+  served: [
     "Will be kept from joining again. Their orders stay unless you cancel them",
     "Kept from joining again. Their orders stay unless you cancel them",
   ],
   not_in_line: ["Never in this queue, and free to join it"],
 };
-const CHANGES = ["removed", "with_order", "restored", "may_join"];
+const CHANGES = ["removed", "served", "restored", "may_join"];
 
 /** @param {Run} run @param {string} result */
 function wordsOf({ undo, dry_run }, result) {
@@ -99,9 +97,9 @@ export async function removalTab({ sku }) {
         const bar = h("progress", { value: results.length, max: buyers.length, "aria-label": "Progress" });
         patch(shown, h("div", "card stack", bar, h("p", {}, text)));
         const body = { buyers: buyers.slice(results.length, results.length + MAX_REMOVED_AT_ONCE), undo, dry_run };
-        /** @type {{results: string[], keeps_served_out?: boolean}} */
-        const answer = await insist(() => call(skuPath(sku, "/line/removals"), { method: "POST", body })).catch(needsLevel());
-        results.push(...answer.results.map((result) => (result === "served" && answer.keeps_served_out ? "with_order" : result)));
+        /** @type {{results: string[]}} */
+        const answer = await insist(() => call(skuPath(sku, "/line/removals"), { method: "POST", body }));
+        results.push(...answer.results);
       }
       show(run);
     } catch (error) {
@@ -144,8 +142,7 @@ export async function removalTab({ sku }) {
       ? h("div", "top", note, count > 0 && offer(name, "", () => act(run, name)))
       : h("div", "buttons start", button(saleAddress(sku, "line"), "Show the queue"), !run.undo && count > 0 && undoButton(run));
     const group = run.tag && h("p", {}, `The buyers with the tag ${run.tag}. Others can still join with it.`);
-    const level = run.results.includes("served") && h("p", "soft", `The cluster cannot keep served buyers out yet. ${RAISE}`);
-    fill(shown, card(run.dry_run ? "Preview" : "Done", group, summary(sku, run), level, last));
+    fill(shown, card(run.dry_run ? "Preview" : "Done", group, summary(sku, run), last));
   }
 
   /** Previews the way back for the buyers whom this run has removed. @param {Run} done */
@@ -160,8 +157,7 @@ export async function removalTab({ sku }) {
     effect: undo
       ? "Those who get their places back wait as before. The others may join again, at the end."
       : "They lose their places, and cannot join this queue again. The public record shows the removals, without names. " +
-        back() +
-        raisesLevel(),
+        back(),
     confirm: undo ? "Let them back in" : "Remove them for good",
     isGrave: !undo,
     run: async () => {

@@ -2,8 +2,6 @@
 
 import { saleAddress } from "../address.js";
 import { call, may, skuPath } from "../api.js";
-import { hasLevel } from "../level.js";
-import { PAYMENTS_LEVEL, REMEDIES_LEVEL } from "../limits.js";
 import { announce, ask, closeDialog, showDialog } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
 import { Wrong, explained } from "../ui/forms.js";
@@ -75,9 +73,7 @@ const WAYS = [
     name: "Postpone",
     purpose: "For a later opening. Closing and presales move too.",
     holds: "Can be paid. Expire as usual.",
-    get queue() {
-      return `${KEEPS_PLACES} No ${hasLevel(PAYMENTS_LEVEL) ? "offer is made or expires" : "offers"} until the new opening.`;
-    },
+    queue: `${KEEPS_PLACES} No offer is made or expires until the new opening.`,
     money: NO_REFUNDS,
     needs: "postponeSku",
     isPossible: canPostpone,
@@ -188,9 +184,9 @@ const reopen = (row) => ({
     const { halt, counts_forgotten } = await readSku(row.sku);
     const isHalted = halt?.sku === row.sku;
     if (isHalted && halt.index !== row.halt?.index) throw new Wrong(CHANGED_MEANWHILE);
-    /** Below its level the option would raise that, which a reopening must not do unasked. @returns {Promise<Sku>} */
+    /** @returns {Promise<Sku>} */
     const open = (onlyClose = false) =>
-      call(skuPath(row.sku, "/open"), { method: "POST", body: onlyClose && hasLevel(PAYMENTS_LEVEL) ? { only_close: true } : undefined });
+      call(skuPath(row.sku, "/open"), { method: "POST", body: onlyClose ? { only_close: true } : undefined });
     // Only a call-off that the question has named may end.
     if (isHalted && halt.closed_since_halt) await open(true);
     const after = await open(!isHalted);
@@ -206,9 +202,6 @@ function callOffWarning({ sku, halt, waiting }) {
   return (
     " This ends the call-off. All returned units go on public sale, also former house seats." +
     (waiting ? ` The queue has ${counted(waiting, "waiting buyer")}, who will get offers.` : "") +
-    " Late payments count again where you allow them. Cancelled orders stay cancelled." +
-    (!hasLevel(REMEDIES_LEVEL)
-      ? " Download the refunds first: afterwards the list no longer tells them from other cancellations."
-      : " Their refunds stay due.")
+    " Late payments count again where you allow them. Cancelled orders stay cancelled. Their refunds stay due."
   );
 }

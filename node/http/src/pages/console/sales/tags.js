@@ -1,18 +1,16 @@
 // The largest groups of places that share a tag. A node counts them by reading the whole line, so they are read only on request.
 
 import { call, insist, skuPath, withQuery } from "../api.js";
-import { RAISE } from "../level.js";
 import { LARGEST_PAGE } from "../limits.js";
 import { h, patch } from "../ui/dom.js";
 import { explained } from "../ui/forms.js";
 import { amount, card, table, unseenHeading } from "../ui/parts.js";
 import { counted } from "../ui/words.js";
 
-/** @typedef {{groups: {tag: string, places: number, waiting: number, served: number}[], tagged: number, keeps_tags: boolean}} Groups */
+/** @typedef {{groups: {tag: string, places: number, waiting: number, served: number}[], tagged: number}} Groups */
 
 /** @param {Groups} found */
-function explanation({ tagged, keeps_tags }) {
-  if (!keeps_tags) return `The cluster keeps no tags yet. ${RAISE}`;
+function explanation({ tagged }) {
   if (tagged === 0) return "No place has a tag, apart from removed buyers. Your shop can tag each join with 1 to 64 visible ASCII characters.";
   return `Your shop has tagged ${counted(tagged, "place")}, not counting removed buyers. A large group may also be an office or a mobile network.`;
 }

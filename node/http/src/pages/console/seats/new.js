@@ -84,7 +84,7 @@ export function seatingFields(sale, mayReuse) {
     async function store() {
       for (const category of categories) await addPlan(category);
       // The seats sell without it. The job finds that it is missing, and says so.
-      if (picture) await addPlan(picture).catch(unless("older-member", "capacity"));
+      if (picture) await addPlan(picture).catch(unless("capacity"));
       if (!isUnchanged()) throw new Wrong(CHANGED);
     }
     /** @type {[string, string[]][]} */

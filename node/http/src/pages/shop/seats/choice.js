@@ -51,7 +51,7 @@ export const shownPart = () => [...(choice.venue?.covered.keys() ?? [])].find(({
 
 /** Has the page show another category. @param {string} sku */
 export function turnTo(sku) {
-  choice.host.showCategory?.(sku);
+  choice.host.showCategory(sku);
   choice.host.changed();
 }
 

@@ -25,7 +25,7 @@ const venues = new Map();
 
 const planPath = (/** @type {string} */ id) => `plans/${id}`;
 
-/** The entry of the category that is shown. The page of 0.3.0 has none. @param {SeatScene} scene */
+/** The entry of the category that is shown. @param {SeatScene} scene */
 const entryOf = ({ categories = [], seating }) => categories.find((category) => category.seating.sku === seating.sku);
 
 /** A category has the same colour on the pages of all sales above it. @param {SeatScene} scene */

@@ -40,7 +40,7 @@ export function startSeats(host) {
   // It takes the place of the quantity, so that the plan does not move under a finger.
   const chosen = make("div", { id: "chosen" }, make("p", { id: "none-picked" }), make("div", { id: "picked" }));
   // All that grows with the choice stands below the plan.
-  const below = [makeLegend(showAll), ...(host.goods ?? []), makeWays(), makeList(host.changed, showSeat), said];
+  const below = [makeLegend(showAll), ...host.goods, makeWays(), makeList(host.changed, showSeat), said];
   host.root.append(makeCategories(), makeJourney(changedJourney), host.quantity, chosen, makePicture(), ...below);
   return {
     draw: drawSeats,

@@ -210,7 +210,6 @@ export const GERMAN = {
   notDrawn: "Sie wurden nicht gezogen",
   choicesGone: "Ihre Wahl ist vergriffen.",
   choiceSoldOut: "Ihre Wahl ist ausverkauft",
-  othersLeft: "Noch zur Wahl: {names}. Um neu zu wählen, geben Sie Ihren Platz auf und stellen Sie sich hinten an.",
   hopeless: "Nur Stornierungen oder neue Ware können helfen.",
   keepPlace: "Sie behalten Ihren Platz.",
   keepPlaceInCase: "Sie behalten Ihren Platz, falls er weitergeht.",

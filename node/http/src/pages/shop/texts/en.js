@@ -224,7 +224,6 @@ export const ENGLISH = {
   noUndo: "You keep your place, but you cannot undo this.",
   back: "Back",
   confirm: "Confirm",
-  othersLeft: "To take {names}, leave the line and join again.",
   // The end of a place
   offerTurn: "Your turn has come.",
   offerDrawn: "You were drawn.",

@@ -217,7 +217,6 @@ export const CHINESE = {
   notDrawn: "您未中签",
   choicesGone: "您的选择已售罄。",
   choiceSoldOut: "您的选择已售罄",
-  othersLeft: "仍有货的款式：{names}。如需重新选择，请退出排队后重新排到队尾。",
   hopeless: "只有出现退单或补货才有机会。",
   keepPlace: "您的位置仍会保留。",
   keepPlaceInCase: "如果发售恢复，您的位置仍然有效。",
