@@ -66,9 +66,8 @@ def play_with_bundle(stage: Stage, release: str) -> None:
     stage.ask_for_keys()
     start_nginx(stage, released(release, "deploy/nginx/shop.conf"))
     set_up_shop(stage, **SHOP)
-    if "texts.js" in released(release, "deploy/nginx/shop.conf"):
-        stage.play(its_shop_conf_serves_the_translations)
     stage.play(
+        its_shop_conf_serves_the_translations,
         its_shop_conf_sells_seats_with_the_new_page,
         the_new_page_fills_a_basket_with_its_cached_script,
         its_copy_fills_a_basket_with_the_new_script,
