@@ -108,6 +108,7 @@ mod settings;
 mod sku;
 mod sku_table;
 mod time;
+mod upgrade;
 mod upload;
 mod whole;
 

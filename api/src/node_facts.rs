@@ -57,6 +57,8 @@ pub struct NodeFacts {
     pub max_orders: u64,
     /// The newest level that its build knows.
     pub newest_level: u16,
+    /// Whether its configuration keeps the cluster at the level of the previous release.
+    pub holds_upgrade: bool,
     /// Cluster time at which the cluster last recorded a whole backup.
     pub last_backup_at: Option<Time>,
     /// Whether its Raft log or its snapshots may still have texts of an erased buyer. The running node cleans them.

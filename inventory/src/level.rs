@@ -6,8 +6,8 @@
 //! bytes are the same as in the builds that do not know that level.
 //!
 //! The level starts at 0 and never falls. [`Command::RaiseLevel`](crate::Command::RaiseLevel) raises it. The leader proposes that
-//! command only when every member runs a build that knows the new level. From then on, peers and the data directory refuse older
-//! builds.
+//! command when every member offers the new level. From then on, peers and the data directory refuse older builds. No node serves below
+//! [`Level::PREVIOUS`], so the rules of lower levels only replay stored entries and read stored data.
 
 mod rules;
 
@@ -119,7 +119,7 @@ impl Level {
     /// A waiting buyer can [change her choices](crate::PlaceChange::Choose). An entered order takes only its own units from her place.
     pub const L15_PAYMENTS: Self = Self(15);
 
-    /// The leader raises the level by itself, and the audit log records each raise.
+    /// The formats and rules of release 0.9.0.
     pub const L16_DEFAULTS: Self = Self(16);
 
     /// The newest level that this build knows.

@@ -12,11 +12,11 @@ use serde::de::DeserializeOwned;
 
 pub use target::Target;
 
+use crate::adapter::mirror::{SnapshotMetaV1, VoteV1, from_disk, to_disk};
+use crate::adapter::types::{SnapshotMeta, TypeConfig, Vote};
 use crate::backup::fuzz::{backup_file, backup_files};
-use crate::log::{to_entry, to_record};
 use crate::members::{Hello, Verdict, Welcome};
-use crate::mirror::{SnapshotMetaV1, VoteV1, from_disk, to_disk};
-use crate::types::{SnapshotMeta, TypeConfig, Vote};
+use crate::store::log::{to_entry, to_record};
 use crate::wire::{
     Append, Appended, BootstrapInfo, CallRequest, CallResponse, ControlRequest, ControlResponse, JoinRequest, JoinResponse, Message,
     SnapshotDone, SnapshotPart, pack, seal, unpack,

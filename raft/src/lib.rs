@@ -9,123 +9,76 @@
 //! * Below [`Level::PREVIOUS`](holdfast_inventory::Level::PREVIOUS) a leader logs nothing but the founding and the raise of the level.
 //!
 //! *Architecture invariant:* only this crate names openraft. openraft's types appear neither in its public names nor, by their serde
-//! layout, on disk or wire: `mirror` defines what is written.
+//! layout, on disk or wire: `adapter/mirror.rs` defines what is written.
 //!
 //! *Architecture invariant:* nothing awaits while it holds the lock of the state. A fault of disk, log or state stops the node
 //! ([`RaftNode::fatal`]); it is never retried or skipped.
 //!
-//! Map. A module uses only its own row and the rows above it:
+//! Map, from the bottom up:
 //!
 //! | module | holds |
 //! |---|---|
 //! | `limits`, `planted` | every bound; bugs for tests of the tests, empty without its feature |
-//! | `platform` | the socket option that only Linux has |
-//! | `names`, `net`, `blocking`, `threads`, `chance` | host names, sockets, blocking and parallel work, random numbers: the system's, or those of a simulation |
-//! | `config`, `error`, `status`, `observer` | what callers pass, implement and get |
-//! | `alarm`, `sync_times`, `entry_ages` | the fault or refusal that stops the node; how long syncs take; how old entries are |
-//! | `trail` | the latest digests, and whether the peers have the same |
-//! | `runtime`, `types`, `mirror` | openraft's runtime and type parameters; versioned forms for disk and wire |
-//! | `links` | how well each link to another member works |
+//! | `system` | host names, sockets, threads and random numbers: the system's, or those of a simulation |
+//! | `interface` | what callers pass, implement and get |
+//! | `health` | the fault or refusal that stops the node; what it measures of its disk, its digests and its links |
+//! | `adapter` | openraft's runtime and type parameters; versioned forms for disk and wire |
 //! | `wire` | TLS, frames and messages of peer connections |
 //! | `members` | founding a cluster and joining one, identifying and admitting members, refusing copies of their disks |
-//! | `log`, `snapshot` | openraft's log and snapshots on our storage |
-//! | `stores`, `cleanliness`, `replica` | opening a data directory; whether it has erased texts; the state with the stores behind it |
-//! | `replay`, `readmit` | checks a stopped node's directory; overrules its refusal |
+//! | `store` | openraft's log, snapshots and state machine on our storage |
+//! | `replay` | checks a stopped node's directory |
 //! | `backup` | backup files and log files, and the directories of a new cluster from them |
-//! | `retention`, `machine` | how much log is kept; applying entries |
 //! | `elections` | when a node starts an election, and why there is no leader |
 //! | `network` | the client side of peer connections |
 //! | `pings` | measuring the links; replacing a leader with bad ones; refusing an older image of a disk |
 //! | `server` | the server side of peer connections |
-//! | `backfill`, `clean`, `trim` | fetching missing pages of the order log; removing erased texts from log and snapshots; keeping the Raft log within its size |
-//! | `files` | noticing deleted files, and writing them again |
-//! | `hold_notes` | reading back what a snapshot leaves out of holds |
-//! | `tenure` | how long this node has led |
-//! | `node`, `weak_node`, `watcher` | the [`RaftNode`] handle; the weak handle for its tasks; the leader and the first command |
-//! | `diagnosis` | what the handle tells operators about links, disk and elections |
-//! | `changes` | changes of members and of the leader: the operators' calls, the membership reconciler that carries them out, and a leader that is stuck |
-//! | `start` | the order of a start |
-//! | `fuzz`, `simulated` | promises about arbitrary bytes; the network of a simulation; in no build of the product |
+//! | `upkeep` | fetching missing history, removing erased texts, trimming the log, writing deleted files again |
+//! | `node`, `changes` | the [`RaftNode`] handle and its start; changes of members, of the leader and of the level |
+//! | `fuzz` | promises about arbitrary bytes; in no build of the product |
 //!
-//! **openraft 0.10** has the group commit, pipelined appends and pre-vote that 0.9 lacks. Its own test suite runs on our storage (`suite`).
+//! **openraft 0.10** has the group commit, pipelined appends and pre-vote that 0.9 lacks. Its own test suite runs on our storage (`store/suite.rs`).
 
-mod alarm;
-mod backfill;
+mod adapter;
 pub mod backup;
-mod blocking;
-mod chance;
 mod changes;
-mod clean;
-mod cleanliness;
-mod config;
-mod diagnosis;
 mod elections;
-mod entry_ages;
-mod error;
-mod files;
-#[cfg(test)]
-mod format_tests;
 #[cfg(any(test, feature = "fuzzing"))]
 pub mod fuzz;
-mod hold_notes;
+mod health;
+mod interface;
 pub mod limits;
-mod links;
-mod log;
-mod machine;
 mod members;
-mod mirror;
-#[cfg(not(feature = "simulation"))]
-mod names;
-mod net;
 mod network;
 mod node;
-mod observer;
 mod pings;
 pub mod planted;
-#[cfg(not(feature = "simulation"))]
-mod platform;
-mod readmit;
 mod replay;
-mod replica;
-mod retention;
-mod runtime;
 mod server;
-#[cfg(feature = "simulation")]
-pub mod simulated;
-mod snapshot;
-mod start;
-mod status;
-mod stores;
-#[cfg(test)]
-mod suite;
-mod sync_times;
-mod tenure;
+mod store;
+mod system;
 #[cfg(test)]
 mod testing;
-mod threads;
-mod trail;
-mod trim;
-mod types;
-mod watcher;
-mod weak_node;
+mod upkeep;
 mod wire;
 
-pub use blocking::{blocking, blocking_for_body, blocking_for_request};
-pub use chance::draw_secret;
-pub use cleanliness::{Cleaned, Cleanliness};
-pub use config::*;
-pub use error::*;
-pub use hold_notes::read_hold_notes;
-pub use links::{BadLink, LinkFault};
-pub use machine::APPLY_TIME;
-pub use net::PeerListener;
-pub use node::RaftNode;
-pub use observer::*;
-pub use readmit::readmit;
+pub use adapter::runtime::CONSENSUS_TIME;
+pub use health::links::{BadLink, LinkFault};
+pub use health::trail::{Comparison, Opinion, Trail, outvoting};
+pub use interface::config::*;
+pub use interface::error::*;
+pub use interface::observer::*;
+pub use interface::status::*;
+pub use members::readmit::readmit;
+pub use node::handle::RaftNode;
 pub use replay::{EarlyEnd, EndCause, History, Ledger, OrdersByStatus, Replay, ReplayError, SkuLedger, replay};
-pub use runtime::CONSENSUS_TIME;
-pub use status::*;
-pub use trail::{Comparison, Opinion, Trail, outvoting};
+pub use store::cleanliness::{Cleaned, Cleanliness};
+pub use store::machine::APPLY_TIME;
+pub use system::blocking::{blocking, blocking_for_body, blocking_for_request};
+pub use system::chance::draw_secret;
+pub use system::net::PeerListener;
+#[cfg(feature = "simulation")]
+pub use system::simulated;
+pub use upkeep::hold_notes::read_hold_notes;
 
 /// Log targets with needless lines, and the level at which each is still useful.
 ///

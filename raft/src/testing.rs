@@ -8,7 +8,7 @@ use openraft::EntryPayload;
 use openraft::vote::RaftLeaderId;
 
 use crate::PeerNode;
-use crate::types::{LogEntry, LogId, Membership, Payload};
+use crate::adapter::types::{LogEntry, LogId, Membership, Payload};
 
 /// Two orders of one SKU, one of them confirmed, and two adjustments. Returns the resulting state, the log, and the events of each entry.
 pub(crate) fn history() -> (Inventory, Vec<LogEntry>, Vec<Applied>) {

@@ -19,6 +19,11 @@ async fn await_level(cluster: &Cluster, id: u64, level: Level) -> Result<()> {
     wait::until("the level", AGREED_WITHIN, shown).await.map(drop)
 }
 
+async fn await_warning(cluster: &Cluster, words: &str) -> Result<()> {
+    let status = async || ask(cluster, 1, &["status"]).await.ok().filter(|said| said.stdout.contains(words));
+    wait::until(words, AGREED_WITHIN, status).await.map(drop)
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_held_upgrade_finishes_during_a_sale_when_its_key_is_removed_and_stays_after_restarts() -> Result<()> {
     let turn = Turn::share().await?;
@@ -29,9 +34,11 @@ async fn a_held_upgrade_finishes_during_a_sale_when_its_key_is_removed_and_stays
     let sale = Sale::begin(cluster.apis(), SalePlan::new("sneaker", 2 * STOCK).per_second(500));
     sale.reached(STOCK / 10).await?;
     await_level(&cluster, 1, Level::PREVIOUS).await?;
+    await_warning(&cluster, "node 3 holds the upgrade back").await?;
 
     cluster.kill(3).await?;
     sale.reached(STOCK / 2).await?;
+    await_warning(&cluster, "node 3 does not answer, so the upgrade cannot finish").await?;
     await_level(&cluster, 1, Level::PREVIOUS).await?;
 
     cluster.configure(3, &crate::options(), cluster.members())?;

@@ -9,8 +9,8 @@ use crate::output;
 
 /// Show the cluster version (level).
 ///
-/// The level decides which formats and rules the nodes use. It stays as it is during an upgrade, so that old and new builds work together and
-/// the old build can be put back. Once it is raised, older builds are refused.
+/// The level decides which formats and rules the nodes use. It rises by itself when every member runs a newer
+/// release, unless one has `cluster.hold_upgrade`. From then on, older builds are refused.
 #[derive(Debug, Args)]
 pub(crate) struct LevelArgs {
     #[command(subcommand)]

@@ -62,6 +62,7 @@ pub(crate) fn runtime_config(options: &ServeOptions) -> RuntimeConfig {
         named_params: named_params(config),
         election_timeout: config.raft.election_timeout_min_ms,
         tls_only: config.tls.only,
+        hold_upgrade: config.cluster.hold_upgrade,
         nodes_on_machine: nodes_beside(config, options.node),
         reserve_memory: orders.reserve_memory,
         release_memory: options.release_memory,

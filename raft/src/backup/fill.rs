@@ -14,8 +14,8 @@ use super::folder::open;
 use super::log_file::LogReader;
 use super::recover::apply;
 use super::{Backup, BackupError, Folder, Manifest, read};
+use crate::adapter::types::{log_index, to_state_entry};
 use crate::limits::BACKUP_PAGES_BYTES;
-use crate::types::{log_index, to_state_entry};
 
 /// A search for missing history.
 pub struct HistoryFill<'a> {

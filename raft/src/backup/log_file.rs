@@ -10,10 +10,10 @@ use serde::{Deserialize, Serialize};
 
 use super::file::{Kind, PartReader, PartWriter};
 use super::{BackupError, Link};
+use crate::adapter::mirror::EntryV1;
+use crate::adapter::types::{LogEntry, log_index, to_state_entry};
 use crate::limits::BACKUP_PAGES_BYTES;
-use crate::log::to_entry;
-use crate::mirror::EntryV1;
-use crate::types::{LogEntry, log_index, to_state_entry};
+use crate::store::log::to_entry;
 
 /// The header of a log file. The serialized layout is frozen: a new field needs a new file version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -12,8 +12,8 @@ use holdfast_storage::OrderLog;
 use super::folder::open;
 use super::log_file::LogReader;
 use super::{Backup, BackupError, Folder, LogHead, Manifest, Span, read};
+use crate::adapter::types::{log_index, to_state_entry};
 use crate::planted::{self, Planted};
-use crate::types::{log_index, to_state_entry};
 
 /// The result of [`Folder::recover`].
 pub struct Recovered {

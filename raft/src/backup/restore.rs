@@ -16,10 +16,10 @@ use holdfast_storage::{ClusterId, DataDir, KnownMembers, OrderLog, PageBlock, Ro
 use super::file::{Kind, PartReader};
 use super::{Backup, BackupError, Manifest, leap};
 use crate::PeerNode;
+use crate::adapter::mirror::{LogIdV1, SnapshotMetaV1, VoteV1, to_disk};
+use crate::adapter::types::{Membership, SnapshotMeta, StoredMembership, Vote};
 use crate::limits::RESTORE_AHEAD_MS;
 use crate::members::bootstrap::roster_of;
-use crate::mirror::{LogIdV1, SnapshotMetaV1, VoteV1, to_disk};
-use crate::types::{Membership, SnapshotMeta, StoredMembership, Vote};
 
 /// The term and the leader id that the restored snapshot is given. No member has the id `NO_MEMBER`, so all members start as followers.
 const FIRST_TERM: u64 = 1;

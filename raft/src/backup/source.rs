@@ -17,7 +17,7 @@ use super::{LogChunks, LogHead};
 use crate::Trail;
 use crate::limits::{BACKUP_HOLD_MS, BACKUP_READERS};
 use crate::planted::{self, Planted};
-use crate::stores::last_purged;
+use crate::store::stores::last_purged;
 
 const HOLD: Duration = Duration::from_millis(BACKUP_HOLD_MS);
 

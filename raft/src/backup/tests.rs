@@ -6,7 +6,7 @@ use tempfile::{TempDir, tempdir};
 
 use super::*;
 use crate::limits::{RESTORE_ORIGIN_MS, RESTORE_TIER_ENTRIES};
-use crate::log::to_record;
+use crate::store::log::to_record;
 use crate::testing::{HALL, Seller, TRAIN, history};
 use crate::{EarlyEnd, EndCause, History, PeerNode, replay};
 

@@ -8,9 +8,9 @@ use holdfast_storage::{ClusterId, DataDir, LogPosition, Missing, OpenError, Orde
 use super::file::{Kind, PartWriter};
 use super::{LogEnd, Manifest};
 use crate::ReplayError;
+use crate::adapter::types::log_index;
 use crate::limits::BACKUP_PAGES_BYTES;
 use crate::replay::{EarlyEnd, Salvaged, salvage};
-use crate::types::log_index;
 
 /// An iterator over the bytes of a backup file, in chunks. Each step may block on the disk. The iterator ends after an error.
 pub struct BackupChunks {

@@ -11,8 +11,8 @@ use holdfast_storage::KnownMembers;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::members::bootstrap;
+use crate::node::weak_node::WeakNode;
 use crate::server::Members;
-use crate::weak_node::WeakNode;
 use crate::wire::{Admitted, CallBody, JoinRequest, MemberAnswer, MemberReply, MemberRequest};
 use crate::{CallError, MemberError, RaftNode, RecordList, RecordStatus, limits};
 

@@ -9,10 +9,10 @@ use holdfast_storage::{DataDir, KnownMembers};
 use tokio::sync::watch;
 use tokio::time::sleep;
 
-use crate::alarm::Alarm;
-use crate::blocking::blocking;
+use crate::health::alarm::Alarm;
 use crate::members::{Dialer, Gate, Known, Purpose, join};
-use crate::weak_node::WeakNode;
+use crate::node::weak_node::WeakNode;
+use crate::system::blocking::blocking;
 use crate::wire::{JoinRequest, MemberRequest};
 use crate::{LeaderView, MemberError, RaftNode, limits};
 

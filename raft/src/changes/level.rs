@@ -16,9 +16,10 @@ use holdfast_inventory::{Bootstrap, Command, DiskId, FirstMember, Inventory, Lev
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
-use crate::weak_node::WeakNode;
+use crate::node::weak_node::WeakNode;
+use crate::system::chance;
 use crate::wire::{CallBody, MemberAnswer, MemberReply, MemberRequest};
-use crate::{LeaderView, ProposeError, RaftNode, chance, limits};
+use crate::{LeaderView, ProposeError, RaftNode, limits};
 
 /// The author of a raise in the audit log.
 const AUTHOR: &str = "upgrade";

@@ -16,9 +16,9 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::{EntryPayload, Precondition};
 use tokio::sync::watch;
 
+use crate::adapter::types::{Membership, StoredMembership, to_state_membership};
 use crate::members::Known;
-use crate::types::{Membership, StoredMembership, to_state_membership};
-use crate::weak_node::WeakNode;
+use crate::node::weak_node::WeakNode;
 use crate::{LeaderView, MemberError, PeerNode, RaftNode, limits};
 
 /// Runs until the node stops.

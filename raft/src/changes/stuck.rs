@@ -19,8 +19,8 @@ use std::time::Duration;
 use holdfast_inventory::{LogIndex, NodeId};
 use tokio::time::sleep;
 
+use crate::node::weak_node::WeakNode;
 use crate::planted::{self, Planted};
-use crate::weak_node::WeakNode;
 use crate::{MemberStatus, RaftStatus, Timing, limits};
 
 /// Counts the consecutive checks that found no progress. It counts checks instead of elapsed time, so that a pause of this process does not

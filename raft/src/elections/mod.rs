@@ -25,12 +25,13 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 pub(crate) use self::starvation::Starvation;
 use self::timer::{Seen, Timer};
 pub(crate) use self::why::Voters;
-use crate::links::Links;
-use crate::machine::Consensus;
+use crate::adapter::types::TypeConfig;
+use crate::health::links::Links;
+use crate::health::sync_times::SyncTimes;
 use crate::members::{Dialer, membership};
-use crate::sync_times::SyncTimes;
-use crate::types::TypeConfig;
-use crate::{Timing, chance, limits};
+use crate::store::machine::Consensus;
+use crate::system::chance;
+use crate::{Timing, limits};
 
 /// Runs the election timer, and starts an election whenever it expires. Returns when consensus stops.
 pub(crate) async fn run(consensus: Consensus, syncs: SyncTimes, dialer: Dialer, links: Links, starvation: Starvation, timing: Timing) {

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use crate::health::sync_times::Election;
 use crate::planted::{self, Planted};
-use crate::sync_times::Election;
 use crate::{Timing, limits};
 
 /// The largest number of consecutive disk syncs between a vote and the winner's first heartbeat: the voter's sync, the winner's sync, and a

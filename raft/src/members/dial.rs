@@ -28,7 +28,7 @@ use super::handshake::{Call, HandshakeError, Peer, initiate};
 use super::hello::{PROTOCOL, Purpose, Refusal};
 use super::roll::Roll;
 use crate::limits;
-use crate::net::{Names, Stream, tune};
+use crate::system::net::{Names, Stream, tune};
 use crate::wire::{self, Connection, Tls, WireError};
 
 /// Makes connections; cheap to clone.

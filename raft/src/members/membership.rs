@@ -6,8 +6,8 @@ use holdfast_inventory::{LogIndex, Millis, NodeId};
 use openraft::{Instant, RaftMetrics};
 
 use crate::MemberStatus;
-use crate::entry_ages::EntryAges;
-use crate::types::{TypeConfig, log_index};
+use crate::adapter::types::{TypeConfig, log_index};
+use crate::health::entry_ages::EntryAges;
 
 /// The members, each with what the leader knows about it. `tenure` is how long the leader has led.
 pub(crate) fn status(metrics: &RaftMetrics<TypeConfig>, ages: &EntryAges, tenure: Millis) -> BTreeMap<NodeId, MemberStatus> {

@@ -7,6 +7,7 @@
 //! | `gate` | this node's identity, and the checks of a peer's |
 //! | `dial`, `contacts` | outgoing connections: TCP, TLS, then the hello; the result of the last attempt to reach each peer |
 //! | `vetting` | how a member is told from a copy of its disk |
+//! | `readmit` | how an operator overrules the refusal of a disk |
 //! | `join` | how a new node gets its member record |
 //! | `levels` | what the cluster uses, and what each member's build knows |
 //! | `roll` | the members as this node knows them |
@@ -33,6 +34,7 @@ mod moved_tests;
 #[cfg(test)]
 pub(crate) mod pair;
 mod proof;
+pub(crate) mod readmit;
 mod roll;
 pub(crate) mod strangers;
 #[cfg(test)]

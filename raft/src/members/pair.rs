@@ -15,7 +15,7 @@ use super::hello::Purpose;
 use super::proof::ClusterKeys;
 use super::vetting::Vetting;
 use crate::Timing;
-use crate::alarm::Alarm;
+use crate::health::alarm::Alarm;
 use crate::wire::{self, Connection, Tls, WireError};
 
 /// The cluster secret with which a node authenticates itself, and the second secret that it also accepts during a rotation.

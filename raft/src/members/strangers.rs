@@ -17,9 +17,9 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use super::hello::Refusal;
-use crate::alarm::Alarm;
-use crate::blocking::blocking;
+use crate::health::alarm::Alarm;
 use crate::limits;
+use crate::system::blocking::blocking;
 
 /// What this node knows of other clusters.
 #[derive(Debug, Default)]

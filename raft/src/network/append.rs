@@ -19,8 +19,8 @@ use openraft::raft::{AppendEntriesRequest, AppendResult};
 use tokio::time::{Instant, Sleep};
 
 use super::notices::Notices;
+use crate::adapter::types::TypeConfig;
 use crate::limits;
-use crate::types::TypeConfig;
 use crate::wire::{Append, Appended, Connection, WireError, pack, unpack};
 
 /// An item of the response stream.
@@ -161,9 +161,9 @@ mod tests {
     use tokio::sync::mpsc;
 
     use super::*;
+    use crate::adapter::types::{LogEntry, Vote};
     use crate::network::Waiting;
     use crate::network::notices::tests::{batch, id, notice};
-    use crate::types::{LogEntry, Vote};
     use crate::wire;
 
     /// A request with the entries after `prev` up to and including `last`.

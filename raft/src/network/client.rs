@@ -23,12 +23,12 @@ use super::spares::Spares;
 use super::transfers::Transfers;
 use super::{append, control};
 use crate::PeerNode;
-use crate::alarm::Alarm;
+use crate::adapter::mirror::SnapshotMetaV1;
+use crate::adapter::types::{TypeConfig, Vote};
+use crate::health::alarm::Alarm;
 use crate::limits;
 use crate::members::Purpose;
-use crate::mirror::SnapshotMetaV1;
-use crate::snapshot::SnapshotFile;
-use crate::types::{TypeConfig, Vote};
+use crate::store::snapshot::SnapshotFile;
 use crate::wire::{ControlRequest, ControlResponse};
 
 type Rpc<T> = Result<T, RPCError<TypeConfig>>;
@@ -168,7 +168,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
     /// An unreachable peer is an error, never a grant. Otherwise an isolated node would start elections in ever higher terms.
     async fn pre_vote(&mut self, request: VoteRequest<TypeConfig>, _option: RPCOption) -> Rpc<VoteResponse<TypeConfig>> {
         #[cfg(feature = "simulation")]
-        crate::simulated::note_pre_vote();
+        crate::system::simulated::note_pre_vote();
         match self.request(ControlRequest::PreVote((&request).into())).await? {
             ControlResponse::Ballot(ballot) => Ok(ballot.into()),
             other => Err(unexpected(&other)),

@@ -41,7 +41,7 @@ pub(crate) async fn request(spares: &Spares, to: u64, address: &str, request: &C
 fn refusal(request: &ControlRequest, response: &ControlResponse) -> Option<&'static str> {
     match (request, response) {
         (ControlRequest::Vote(asked) | ControlRequest::PreVote(asked), ControlResponse::Ballot(ballot)) if !ballot.granted => {
-            let has_more = ballot.last.map(crate::types::LogId::from) > asked.last.map(Into::into);
+            let has_more = ballot.last.map(crate::adapter::types::LogId::from) > asked.last.map(Into::into);
             Some(if has_more { "has a longer log" } else { "follows another leader or candidate" })
         }
         _ => None,
@@ -54,8 +54,8 @@ mod tests {
     use tokio::time::{advance, pause, resume};
 
     use super::*;
+    use crate::adapter::types::{TypeConfig, Vote};
     use crate::members::pair::Pair;
-    use crate::types::{TypeConfig, Vote};
     use crate::wire::{Appended, Connection};
 
     async fn heartbeat(spares: &Spares) -> Result<ControlResponse, HandshakeError> {

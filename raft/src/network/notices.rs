@@ -26,8 +26,8 @@ use openraft::EntryPayload;
 use openraft::raft::AppendEntriesRequest;
 use tokio::time::{Instant, Sleep, sleep};
 
+use crate::adapter::types::{LogEntry, LogId, TypeConfig};
 use crate::limits;
-use crate::types::{LogEntry, LogId, TypeConfig};
 
 type Request = AppendEntriesRequest<TypeConfig>;
 
@@ -147,7 +147,7 @@ pub(super) mod tests {
     use openraft::vote::RaftLeaderId;
 
     use super::*;
-    use crate::types::{Payload, Vote};
+    use crate::adapter::types::{Payload, Vote};
 
     pub(in crate::network) fn id(index: u64) -> LogId {
         LogId::new(RaftLeaderId::new(1, 1), index)

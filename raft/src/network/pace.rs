@@ -27,8 +27,8 @@ use openraft::metrics::RaftMetrics;
 use openraft::raft::AppendEntriesRequest;
 use tokio::time::{Instant, sleep_until};
 
+use crate::adapter::types::{LogEntry, LogId, TypeConfig, log_index};
 use crate::limits;
-use crate::types::{LogEntry, LogId, TypeConfig, log_index};
 
 type Request = AppendEntriesRequest<TypeConfig>;
 type Metrics = WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>;
@@ -160,8 +160,8 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
+    use crate::adapter::types::Payload;
     use crate::network::notices::tests::{id, notice};
-    use crate::types::Payload;
 
     const ENTRY_BYTES: usize = limits::CATCH_UP_PIECE_BYTES / 4;
     const ENTRIES_PER_SECOND: u64 = limits::CATCH_UP_BYTES_PER_SECOND / ENTRY_BYTES as u64;

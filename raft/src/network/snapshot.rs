@@ -10,11 +10,11 @@ use thiserror::Error;
 use tokio::sync::mpsc;
 
 use super::transfers::Transfers;
-use crate::blocking::blocking;
+use crate::adapter::mirror::{SnapshotMetaV1, VoteV1};
+use crate::adapter::types::{TypeConfig, Vote};
 use crate::limits;
 use crate::members::{Dialer, HandshakeError, Purpose};
-use crate::mirror::{SnapshotMetaV1, VoteV1};
-use crate::types::{TypeConfig, Vote};
+use crate::system::blocking::blocking;
 use crate::wire::{self, Connection, SnapshotDone, SnapshotPart, WireError};
 
 /// Why a snapshot did not arrive.

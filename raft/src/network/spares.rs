@@ -19,8 +19,8 @@ use tokio::sync::Notify;
 use tokio::time::sleep;
 
 use crate::limits;
-use crate::machine::Consensus;
 use crate::members::{Dialer, HandshakeError, Purpose};
+use crate::store::machine::Consensus;
 use crate::wire::Connection;
 
 const KEPT: [Purpose; 3] = [Purpose::Control, Purpose::Append, Purpose::Forward];

@@ -23,10 +23,10 @@ use tokio::time::{Instant, sleep};
 
 use super::Pings;
 use crate::Timing;
-use crate::links::{LinkFault, is_majority};
-use crate::mirror::VoteV1;
+use crate::adapter::mirror::VoteV1;
+use crate::adapter::types::Vote;
+use crate::health::links::{LinkFault, is_majority};
 use crate::planted::{self, Planted};
-use crate::types::Vote;
 
 /// What a follower has seen of its leader's work.
 struct Watch {
@@ -69,7 +69,7 @@ impl Pings {
             let (vote, applied) = {
                 let metrics = self.consensus.metrics();
                 let seen = metrics.borrow_watched();
-                (seen.vote, seen.last_applied.as_ref().map(crate::types::LogId::index))
+                (seen.vote, seen.last_applied.as_ref().map(crate::adapter::types::LogId::index))
             };
             let (leader, now) = (vote.leader_id.node_id, Instant::now());
             if watch.vote != vote {

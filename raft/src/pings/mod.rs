@@ -22,13 +22,13 @@ use futures_util::stream::FuturesUnordered;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::links::{Grade, LinkFault, Links};
-use crate::machine::Consensus;
+use crate::adapter::mirror::VoteV1;
+use crate::adapter::types::StoredMembership;
+use crate::health::links::{Grade, LinkFault, Links};
+use crate::health::sync_times::SyncTimes;
 use crate::members::Purpose;
-use crate::mirror::VoteV1;
 use crate::network::{Spares, control};
-use crate::sync_times::SyncTimes;
-use crate::types::StoredMembership;
+use crate::store::machine::Consensus;
 use crate::wire::{Confirmed, Connection, ControlRequest, ControlResponse, Pong, ping};
 use crate::{Timing, limits};
 

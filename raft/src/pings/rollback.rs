@@ -18,9 +18,9 @@ use futures_util::future::join_all;
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::Pings;
+use crate::adapter::types::{LogId, log_index};
 use crate::elections::read_core;
 use crate::limits;
-use crate::types::{LogId, log_index};
 use crate::wire::{Confirmed, Pong};
 
 impl Pings {

@@ -10,7 +10,7 @@ use holdfast_storage::{DataDir, OpenError, OrderDamage};
 
 use super::history::{self, History};
 use super::{Replay, replay_stores};
-use crate::stores::{Stores, last_purged};
+use crate::store::stores::{Stores, last_purged};
 
 impl Stores {
     /// Repairs the order log, so that everything it lacks is recorded as missing. `damage` is the damage that was found in its database

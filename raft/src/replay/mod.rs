@@ -38,10 +38,10 @@ pub use salvage::{EarlyEnd, EndCause};
 pub(crate) use salvage::{Salvaged, salvage};
 
 use crate::StartError;
+use crate::adapter::types::{LogEntry, apply_to, log_index, to_state_entry};
 use crate::limits::REPLAY_BYTES;
-use crate::log::{committed_in, to_entry};
-use crate::stores::{Stores, last_purged, refuse_gap};
-use crate::types::{LogEntry, apply_to, log_index, to_state_entry};
+use crate::store::log::{committed_in, to_entry};
+use crate::store::stores::{Stores, last_purged, refuse_gap};
 
 /// The result of a replay.
 pub struct Replay {

@@ -11,10 +11,10 @@ use holdfast_storage::{DataDir, LogRemains, OrderDamage, OrderLog, PageBlock};
 use thiserror::Error;
 
 use super::{ReplayError, history};
-use crate::log::to_entry;
-use crate::snapshot::{newest, read_state};
-use crate::stores::Stores;
-use crate::types::{LogEntry, LogId, apply_to, log_index, to_state_entry};
+use crate::adapter::types::{LogEntry, LogId, apply_to, log_index, to_state_entry};
+use crate::store::log::to_entry;
+use crate::store::snapshot::{newest, read_state};
+use crate::store::stores::Stores;
 
 /// Where and why a replay has ended before the node's log did.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,8 +4,8 @@ use holdfast_inventory::{Applied, DiskId, FirstMember, MemberRecords, NodeId};
 use holdfast_storage::{ClusterId, KnownMembers, OpenMode, Roster};
 
 use super::*;
-use crate::log::to_record;
-use crate::mirror::{LogIdV1, to_disk};
+use crate::adapter::mirror::{LogIdV1, to_disk};
+use crate::store::log::to_record;
 use crate::testing;
 
 /// Like the real `replay`, but without the checks of the node's identity. The test directories belong to no cluster, which a start would

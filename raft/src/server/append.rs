@@ -4,9 +4,9 @@ use futures_util::{SinkExt, StreamExt};
 use openraft::raft::AppendEntriesRequest;
 use tokio_util::sync::CancellationToken;
 
+use crate::adapter::types::TypeConfig;
 use crate::limits;
-use crate::machine::Consensus;
-use crate::types::TypeConfig;
+use crate::store::machine::Consensus;
 use crate::wire::{Append, Appended, Connection, WireError, pack, unpack};
 
 /// Passes the leader's append requests to openraft and sends the responses, until one of these happens:

@@ -10,8 +10,8 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio::task::JoinSet;
 
 use super::Host;
-use crate::blocking::blocking;
 use crate::limits;
+use crate::system::blocking::blocking;
 use crate::wire::{CallBody, CallRequest, CallResponse, Connection, WireError, pack, unpack};
 
 /// Handles calls until the peer closes the connection. Unfinished calls are dropped then.

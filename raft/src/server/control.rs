@@ -9,8 +9,8 @@ use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::Running;
-use crate::mirror::LogIdV1;
-use crate::types::TypeConfig;
+use crate::adapter::mirror::LogIdV1;
+use crate::adapter::types::TypeConfig;
 use crate::wire::{self, Appended, Connection, ControlRequest, ControlResponse, WireError};
 use crate::{elections, limits};
 

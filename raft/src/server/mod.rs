@@ -15,13 +15,13 @@ use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use crate::alarm::Alarm;
-use crate::machine::Consensus;
+use crate::health::alarm::Alarm;
+use crate::health::sync_times::SyncTimes;
 use crate::members::{Dialer, Gate, HandshakeError, Peer, Purpose, respond};
-use crate::net::{Listener, Source, Stream, tune};
 use crate::pings::Pings;
-use crate::stores::Stores;
-use crate::sync_times::SyncTimes;
+use crate::store::machine::Consensus;
+use crate::store::stores::Stores;
+use crate::system::net::{Listener, Source, Stream, tune};
 use crate::wire::{self, Admitted, BootstrapInfo, Connection, JoinRequest, JoinResponse, MemberAnswer, MemberRequest, WireError};
 use crate::{MemberError, Service, Timing, limits};
 

@@ -8,12 +8,12 @@ use holdfast_storage::{SnapshotReceiver, Snapshots};
 use openraft::alias::SnapshotOf;
 use tokio::sync::mpsc;
 
-use crate::blocking::blocking;
+use crate::adapter::mirror::{SnapshotMetaV1, VoteV1};
+use crate::adapter::types::TypeConfig;
 use crate::limits;
-use crate::machine::Consensus;
-use crate::mirror::{SnapshotMetaV1, VoteV1};
-use crate::snapshot::SnapshotFile;
-use crate::types::TypeConfig;
+use crate::store::machine::Consensus;
+use crate::store::snapshot::SnapshotFile;
+use crate::system::blocking::blocking;
 use crate::wire::{self, Connection, SnapshotDone, SnapshotPart, WireError};
 
 /// Receives and installs one snapshot, then sends the result.

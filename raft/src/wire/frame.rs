@@ -18,7 +18,7 @@ use tokio_util::codec::{Decoder, Encoder, Framed};
 use super::link::Link;
 use super::sequence::Sequence;
 use crate::limits;
-use crate::net::Stream;
+use crate::system::net::Stream;
 
 /// Version of the frame layout.
 const FRAME_VERSION: u8 = 1;

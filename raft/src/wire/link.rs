@@ -18,7 +18,7 @@ use tokio_rustls::TlsStream;
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 use super::records::Records;
-use crate::net::Stream;
+use crate::system::net::Stream;
 
 /// The latest incarnation of each peer that this process has seen, so that connections to earlier incarnations can be closed.
 #[derive(Debug, Default)]

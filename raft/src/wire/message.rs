@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use super::Pong;
 use super::frame::Message;
-use crate::mirror::{EntryV1, LogIdV1, SnapshotMetaV1, VoteV1};
-use crate::types::{LogEntry, TypeConfig, Vote};
+use crate::adapter::mirror::{EntryV1, LogIdV1, SnapshotMetaV1, VoteV1};
+use crate::adapter::types::{LogEntry, TypeConfig, Vote};
 use crate::{MemberError, RecordList};
 
 /// Entries for a follower. A heartbeat has none.

@@ -7,7 +7,7 @@ use holdfast_storage::{MEMBER_LOST, Succession};
 use serde::{Deserialize, Serialize};
 
 use super::{Connection, ControlRequest, ControlResponse, WireError, receive, send, within};
-use crate::mirror::VoteV1;
+use crate::adapter::mirror::VoteV1;
 use crate::{LinkFault, limits};
 
 /// The response to a ping.

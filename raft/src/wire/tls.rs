@@ -24,8 +24,9 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 use super::frame::{Connection, connection, over};
 use super::link::{Exporter, Link};
 use super::records::Records;
-use crate::net::Stream;
-use crate::{chance, limits};
+use crate::limits;
+use crate::system::chance;
+use crate::system::net::Stream;
 
 /// The first byte of a TLS connection. A plain connection cannot begin with it: its first byte is the length of its `Hello` frame, which is
 /// between 23 and 255.

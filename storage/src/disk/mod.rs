@@ -9,7 +9,7 @@
 //! | `open_error`, `abort` | why a directory was not opened; crash points for tests |
 //!
 //! A simulation replaces files, randomness and threads. Each replacement is an import in one small file: `files`, `bell` and `chance`
-//! here, `worker` in `log` and `orders`, and in other crates `raft/src/net.rs`, `blocking.rs`, `chance.rs` and
+//! here, `worker` in `log` and `orders`, and in other crates `raft/src/system/net.rs`, `blocking.rs`, `chance.rs` and
 //! `node/server/src/runtime/clock.rs`. With the feature `simulation` the import names the simulated item, otherwise the operating
 //! system's. There is no trait in between, so the product pays nothing, and a simulation runs the product's own recovery. No product may
 //! be built with that feature, so `tests/cluster-sim/` is outside of the workspace.

@@ -10,7 +10,7 @@
 //!
 //! A snapshot consists of chunks, each with a checksum, and a checksum of the whole file. It is written under another name, synced and
 //! renamed; then its directory is synced. Nodes that have applied the same log write the same bytes. A damaged snapshot is set aside, and
-//! the node loads the previous one and replays the log from there. `raft/src/trim.rs` decides when a snapshot is made.
+//! the node loads the previous one and replays the log from there. `raft/src/upkeep/trim.rs` decides when a snapshot is made.
 //!
 //! With millions of orders a snapshot has hundreds of megabytes, and it is always written whole. That takes seconds, during which orders
 //! are slower if several nodes share a disk and cores.

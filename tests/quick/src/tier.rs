@@ -39,7 +39,7 @@ pub const QUICK: Definition = Definition {
                 "holdfast_inventory::membership_reconciler::way_out_tests::",
                 "holdfast_inventory::fast_codec::event::tests::so_it_does_for_outcomes",
                 "holdfast_raft::backup::tests::at_every_level",
-                "holdfast_raft::suite::",
+                "holdfast_raft::store::suite::",
                 "holdfast_storage::log::damage_tests::",
                 "holdfast_storage::orders::read::marked_pages::tests::a_walk_finds_each_page_once",
                 "holdfast_storage::orders::sealing_tests::",

@@ -109,7 +109,9 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
         ("memory: node 2", |case| facts(case).memory_room_orders = Some(999_999)),
         ("disk: node 2", |case| facts(case).disk_reserve_bytes += 1),
         ("disk: node 2", |case| facts(case).backup_growth_bytes = Some(0)),
-        ("level: the cluster is at level 12 of 15: a power cut", |case| case.state.cluster.level = 12),
+        ("level: node 2 holds the upgrade back", |case| {
+            (case.state.cluster.level, facts(case).holds_upgrade) = (Level::PREVIOUS.0, true);
+        }),
         ("level: node 2: its history from before", |case| facts(case).is_journaled = false),
         ("settings: node 2", |case| facts(case).differing_settings = vec!["orders.max_orders".into()]),
         ("backup: the last backup", |case| case.now.0 += 1),

@@ -1,10 +1,9 @@
-//! Checks the cluster's maintenance: the level is raised, the nodes' settings agree, backups are recent, and erased texts are scrubbed.
+//! Checks the cluster's maintenance: the last upgrade is finished, the nodes' settings agree, backups are recent, and erased texts are scrubbed.
 
 use std::fmt;
 use std::time::Duration;
 
 use holdfast_client::api::Time;
-use holdfast_inventory::Level;
 use serde::Serialize;
 
 use super::{ClusterState, Finding};
@@ -56,27 +55,14 @@ pub(super) fn scrub(state: &ClusterState) -> Vec<Finding> {
     unscrubbed(state).into_iter().filter(|dirty| !on_schedule.contains(&dirty.node)).map(finding).chain(Finding::unknown(state)).collect()
 }
 
-const AT_RISK: &str = "a power cut in a rush can destroy the history of acknowledged orders";
-
 pub(super) fn level(state: &ClusterState) -> Vec<Finding> {
-    let (level, newest) = (state.cluster.level, state.facts().map(|(_, facts)| facts.newest_level).fold(Level::NEWEST.0, u16::max));
-    let has_journals = level >= Level::JOURNALS.0;
-    let all_know_it = state.unknown().is_empty() && state.with(|facts| facts.newest_level < newest).is_empty();
-    let behind = (level < newest).then(|| {
-        let risk = if has_journals { String::new() } else { format!("{AT_RISK}, and ") };
-        Finding::fault(
-            format!(
-                "the cluster is at level {level} of {newest}: {risk}the first use of a newer feature fails while a node is down or older"
-            ),
-            if all_know_it { "`holdfast level raise`" } else { "start and upgrade every node, then `holdfast level raise`" },
-        )
-    });
+    let troubles = state.health.iter().flat_map(|health| health.upgrade_troubles(state.cluster.level));
     let unsealed = Finding::on(
-        &state.with(|facts| has_journals && !facts.is_journaled),
-        &format!("its history from before the raise of the level is not sealed yet, so {AT_RISK}"),
+        &state.with(|facts| !facts.is_journaled),
+        "its history from before the upgrade is not sealed yet, so a power cut in a rush can destroy the history of acknowledged orders",
         "wait a minute. If `holdfast status` says that history cannot be sealed, make room on its disk",
     );
-    behind.into_iter().chain(unsealed).chain(has_journals.then(|| Finding::unknown(state)).into_iter().flatten()).collect()
+    troubles.map(|(problem, fix)| Finding::fault(problem, fix)).chain(unsealed).chain(Finding::unknown(state)).collect()
 }
 
 pub(super) fn settings(state: &ClusterState) -> Vec<Finding> {

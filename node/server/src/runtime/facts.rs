@@ -75,7 +75,7 @@ impl Runtime {
         }
         (facts.tls_only, facts.election_timeout_ms) = (self.config.tls_only, self.config.election_timeout.0);
         facts.backup_growth_bytes = self.shared_disk.growth_bytes();
-        facts.newest_level = Level::NEWEST.0;
+        (facts.newest_level, facts.holds_upgrade) = (Level::NEWEST.0, self.config.hold_upgrade);
         add_consensus(&mut facts, raft);
         facts.is_journaled = raft.orders().is_journaled();
         let clean = raft.cleanliness();

@@ -115,6 +115,8 @@ pub struct RuntimeConfig {
     pub election_timeout: Millis,
     /// Whether the HTTP listeners require TLS. Only reported to operators.
     pub tls_only: bool,
+    /// Whether this node keeps the cluster at the level of the previous release.
+    pub hold_upgrade: bool,
     /// The members on this node's machine, itself included.
     pub nodes_on_machine: u64,
     /// Whether this node's lack of memory counts towards stopping new orders.

@@ -14,10 +14,10 @@ use tempfile::{TempDir, tempdir};
 
 use super::tests::{directory, new_cluster};
 use super::*;
+use crate::adapter::types::{LogEntry, LogId, Payload};
 use crate::limits::MAX_ENTRY_BYTES;
-use crate::log::to_record;
+use crate::store::log::to_record;
 use crate::testing::history;
-use crate::types::{LogEntry, LogId, Payload};
 use crate::{Trail, replay};
 
 const CLUSTER: ClusterId = ClusterId(7);

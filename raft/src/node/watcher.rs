@@ -7,8 +7,8 @@ use openraft::errors::Fatal as Stopped;
 use tokio::sync::watch;
 
 use crate::LeaderView;
-use crate::alarm::Alarm;
-use crate::machine::Consensus;
+use crate::health::alarm::Alarm;
+use crate::store::machine::Consensus;
 
 /// Publishes the leader until consensus ends. Raises the alarm if it ended because of a fault.
 pub(crate) async fn follow(consensus: Consensus, own: u64, leader: watch::Sender<LeaderView>, alarm: Alarm) {

@@ -17,17 +17,17 @@ use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderRequest, V
 use openraft::vote::RaftLeaderId;
 
 use crate::PeerNode;
-use crate::log::to_record;
+use crate::adapter::mirror::{LogIdV1, SnapshotMetaV1, VoteV1, to_disk};
+use crate::adapter::types::{LogEntry, LogId, Membership, Payload, SnapshotMeta, StoredMembership, TypeConfig, Vote};
 use crate::members::{FIRST_PROTOCOL, Hello, MAGIC, NodeIdentity, Purpose, Refusal, SeenStart, Verdict, Welcome};
-use crate::mirror::{LogIdV1, SnapshotMetaV1, VoteV1, to_disk};
-use crate::types::{LogEntry, LogId, Membership, Payload, SnapshotMeta, StoredMembership, TypeConfig, Vote};
+use crate::store::log::to_record;
 use crate::wire::{
     Admitted, Append, Appended, BootstrapInfo, CallBody, CallRequest, CallResponse, Confirmed, ControlRequest, ControlResponse,
     HeldHistory, JoinRequest, JoinResponse, MemberAnswer, MemberReply, MemberRequest, Pong, SnapshotDone, SnapshotPart, framed, pack,
 };
 use crate::{LinkFault, MemberError, RecordList, RecordStatus};
 
-const FIXTURE: &str = include_str!("../tests/fixtures/format-v1.txt");
+const FIXTURE: &str = include_str!("../../tests/fixtures/format-v1.txt");
 
 fn id(index: u64) -> LogId {
     LogId::new(RaftLeaderId::new(3, 2), index)

@@ -8,7 +8,7 @@ use holdfast_storage::CpuTime;
 use openraft::{AsyncRuntime, OptionalSend};
 use openraft_rt_tokio::TokioRuntime;
 
-use crate::chance;
+use crate::system::chance;
 
 /// The processor time that this process has spent in openraft's core: the one task through which every entry passes.
 pub static CONSENSUS_TIME: CpuTime = CpuTime::zero();

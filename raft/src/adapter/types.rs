@@ -14,7 +14,7 @@ use openraft::vote::RaftLeaderId;
 use openraft::{ChangeMembers, EntryPayload, OptionalSend, RaftTypeConfig};
 
 use crate::PeerNode;
-use crate::runtime::Runtime;
+use crate::adapter::runtime::Runtime;
 
 /// The content of a log entry: version, stamp, encoded command. Clones share the bytes.
 #[derive(Clone, PartialEq, Eq)]

@@ -13,10 +13,10 @@ use holdfast_inventory::{LogIndex, codec};
 use holdfast_storage::{Missing, OrderLog, PageBlock};
 use tokio::sync::watch;
 
-use crate::alarm::Alarm;
-use crate::blocking::blocking;
+use crate::health::alarm::Alarm;
 use crate::members::Dialer;
 use crate::network::Calls;
+use crate::system::blocking::blocking;
 use crate::wire::{CallBody, MemberAnswer, MemberReply, MemberRequest};
 use crate::{LeaderView, limits};
 

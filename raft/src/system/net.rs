@@ -1,9 +1,9 @@
 //! The sockets of peer connections: TCP, or those of a simulation.
 
 #[cfg(feature = "simulation")]
-pub use crate::simulated::PeerListener;
+pub use crate::system::simulated::PeerListener;
 #[cfg(feature = "simulation")]
-pub(crate) use crate::simulated::{Listener, Names, Source, Stream, tune};
+pub(crate) use crate::system::simulated::{Listener, Names, Source, Stream, tune};
 
 #[cfg(not(feature = "simulation"))]
 pub use tcp::PeerListener;
@@ -19,8 +19,9 @@ mod tcp {
     use socket2::{SockRef, TcpKeepalive};
     pub(crate) use tokio::net::{TcpListener as Listener, TcpStream as Stream};
 
-    pub(crate) use crate::names::Names;
-    use crate::{limits, platform};
+    use crate::limits;
+    pub(crate) use crate::system::names::Names;
+    use crate::system::platform;
 
     /// A bound socket that peers connect to.
     #[derive(Debug)]

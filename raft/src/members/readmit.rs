@@ -10,9 +10,9 @@ use std::sync::mpsc;
 use holdfast_inventory::NodeId;
 use holdfast_storage::{DataDir, OpenError};
 
-use crate::mirror::{VoteV1, to_disk};
-use crate::stores::stored_term;
-use crate::types::Vote;
+use crate::adapter::mirror::{VoteV1, to_disk};
+use crate::adapter::types::Vote;
+use crate::store::stores::stored_term;
 use crate::{StartError, limits};
 
 /// Readmits the directory, and returns the id of its node. Blocks. If this call is interrupted, the cluster still refuses the directory.

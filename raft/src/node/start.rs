@@ -19,30 +19,30 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::alarm::Alarm;
 use crate::backup::LogSource;
-use crate::blocking::blocking;
 use crate::changes::keep::{self, Keeper};
 use crate::changes::{NodeMembers, level, membership_reconciler, stuck};
-use crate::clean::Cleaner;
 use crate::elections::Starvation;
-use crate::files::Files;
-use crate::machine::{Consensus, Machine};
+use crate::health::alarm::Alarm;
 use crate::members::bootstrap::{self, Founders};
 use crate::members::strangers::{self, Strangers};
 use crate::members::{ClusterKeys, Dialer, Gate, Known, Roll, Vetting, join};
 use crate::network::{Calls, Network, Newcomers, Spares, Transfers, Waiting};
-use crate::node::{Handle, RaftNode};
+use crate::node::handle::{Handle, RaftNode};
+use crate::node::tenure::Tenure;
+use crate::node::watcher;
 use crate::pings::Pings;
-use crate::replica::Replica;
 use crate::server::{self, Host, Running};
-use crate::stores::Stores;
-use crate::tenure::Tenure;
-use crate::trim::Trimmer;
+use crate::store::machine::{Consensus, Machine};
+use crate::store::replica::Replica;
+use crate::store::stores::Stores;
+use crate::system::blocking::blocking;
+use crate::upkeep::clean::Cleaner;
+use crate::upkeep::files::Files;
+use crate::upkeep::trim::Trimmer;
+use crate::upkeep::{backfill, hold_notes};
 use crate::wire::{Admitted, BootstrapInfo, Tls};
-use crate::{
-    Fatal, LeaderView, Observer, PeerNode, RaftConfig, Service, StampSource, StartError, backfill, elections, hold_notes, limits, watcher,
-};
+use crate::{Fatal, LeaderView, Observer, PeerNode, RaftConfig, Service, StampSource, StartError, elections, limits};
 
 impl RaftNode {
     /// Resumes from the data directory, or founds a new cluster with the other members. Returns when consensus runs. With `bootstrap` that

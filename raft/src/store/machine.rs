@@ -39,12 +39,14 @@ use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
 use tokio::time::Instant;
 
+use crate::adapter::types::{LogEntry, LogId, Response, SnapshotMeta, StoredMembership, TypeConfig, apply_to, log_index, to_state_entry};
+use crate::limits;
 use crate::members::Known;
 use crate::planted::{self, Planted};
-use crate::replica::Replica;
-use crate::snapshot::{self, SnapshotBuilder, SnapshotFile};
-use crate::types::{LogEntry, LogId, Response, SnapshotMeta, StoredMembership, TypeConfig, apply_to, log_index, to_state_entry};
-use crate::{blocking, limits, retention};
+use crate::store::replica::Replica;
+use crate::store::retention;
+use crate::store::snapshot::{self, SnapshotBuilder, SnapshotFile};
+use crate::system::blocking;
 
 /// The processor time that this process has spent on applying entries, including the calls of the observer.
 pub static APPLY_TIME: CpuTime = CpuTime::zero();

@@ -13,15 +13,15 @@ use openraft::vote::RaftLeaderId;
 use openraft::{EntryPayload, StorageError};
 
 use crate::Observer;
-use crate::alarm::Alarm;
-use crate::config::SnapshotPolicy;
-use crate::log::Log;
-use crate::machine::Machine;
+use crate::adapter::types::{LogEntry, LogId, Payload, TypeConfig, log_index};
+use crate::health::alarm::Alarm;
+use crate::interface::config::SnapshotPolicy;
 use crate::members::Levels;
-use crate::replica::Replica;
-use crate::snapshot::SnapshotFile;
-use crate::stores::Stores;
-use crate::types::{LogEntry, LogId, Payload, TypeConfig, log_index};
+use crate::store::log::Log;
+use crate::store::machine::Machine;
+use crate::store::replica::Replica;
+use crate::store::snapshot::SnapshotFile;
+use crate::store::stores::Stores;
 use crate::{limits, testing};
 
 struct NoObserver;

@@ -18,13 +18,13 @@ use openraft::{LogState, OptionalSend};
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 
-use crate::blocking::blocking;
-use crate::entry_ages::EntryAges;
+use crate::adapter::mirror::{BodyV1, LogIdV1, VoteV1, from_disk, to_disk};
+use crate::adapter::types::{LogEntry, LogId, TypeConfig, Vote};
+use crate::health::entry_ages::EntryAges;
+use crate::health::sync_times::SyncTimes;
 use crate::limits;
-use crate::mirror::{BodyV1, LogIdV1, VoteV1, from_disk, to_disk};
 use crate::planted::{self, Planted};
-use crate::sync_times::SyncTimes;
-use crate::types::{LogEntry, LogId, TypeConfig, Vote};
+use crate::system::blocking::blocking;
 
 /// The log; a cheap handle.
 #[derive(Clone)]

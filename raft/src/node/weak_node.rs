@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Weak};
 
-use crate::node::{Handle, RaftNode};
+use crate::node::handle::{Handle, RaftNode};
 
 /// A handle that does not keep the node running.
 pub(crate) struct WeakNode(Weak<Handle>);

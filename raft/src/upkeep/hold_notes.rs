@@ -11,8 +11,9 @@ use holdfast_inventory::MissingNotes;
 use holdfast_storage::{OrderLog, is_damage};
 use tokio::time::timeout;
 
-use crate::replica::Replica;
-use crate::{blocking, limits};
+use crate::limits;
+use crate::store::replica::Replica;
+use crate::system::blocking;
 
 /// Gives these holds their notes, except those whose page is missing or damaged. Reads each page once. Blocks.
 pub fn read_hold_notes(orders: &OrderLog, mut holds: Vec<MissingNotes>) -> io::Result<()> {

@@ -16,8 +16,8 @@ use holdfast_inventory::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use crate::adapter::types::Membership;
 use crate::planted::{self, Planted};
-use crate::types::Membership;
 use crate::{Timing, limits};
 
 /// What is wrong with a link. The serialized layout is frozen: append variants, never add fields.

@@ -7,7 +7,7 @@ use holdfast_inventory::{Addresses, NodeId, Params};
 use holdfast_storage::ClusterId;
 
 use crate::limits;
-use crate::net::PeerListener;
+use crate::system::net::PeerListener;
 
 /// Addresses and disk of a member. Membership entries contain it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -14,12 +14,13 @@ use openraft::alias::SnapshotOf;
 use openraft::storage::RaftSnapshotBuilder;
 use tokio_util::sync::CancellationToken;
 
-use crate::blocking::blocking;
-use crate::mirror::{SnapshotMetaV1, from_disk, to_disk};
+use crate::adapter::mirror::{SnapshotMetaV1, from_disk, to_disk};
+use crate::adapter::types::{SnapshotMeta, TypeConfig, log_index};
 use crate::planted::{self, Planted};
-use crate::replica::Replica;
-use crate::types::{SnapshotMeta, TypeConfig, log_index};
-use crate::{Fatal, limits, threads};
+use crate::store::replica::Replica;
+use crate::system::blocking::blocking;
+use crate::system::threads;
+use crate::{Fatal, limits};
 
 /// A snapshot as openraft carries it: a file, never its bytes.
 #[derive(Debug)]

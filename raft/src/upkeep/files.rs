@@ -7,10 +7,10 @@ use std::time::Duration;
 use holdfast_storage::{DataDir, FileWatch};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::blocking::blocking;
 use crate::limits::{FILES_ALARM_MS, FILES_LOOK_MS, FILES_NAMED, FILES_RETRY_MS, FILES_SETTLE_MS, FILES_STOP_MS};
 use crate::members::Levels;
-use crate::replica::Replica;
+use crate::store::replica::Replica;
+use crate::system::blocking::blocking;
 
 const MANUAL: &str = "docs/operating/failures.md#files-were-deleted";
 

@@ -1,7 +1,7 @@
 //! Random numbers: from the operating system, or in a simulation from its seed.
 
 #[cfg(feature = "simulation")]
-pub(crate) use crate::simulated::{Rng, random, rng};
+pub(crate) use crate::system::simulated::{Rng, random, rng};
 
 #[cfg(not(feature = "simulation"))]
 pub(crate) use rand::{random, rng, rngs::ThreadRng as Rng};

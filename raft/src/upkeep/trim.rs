@@ -23,15 +23,15 @@ use std::time::Duration;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{Instant, timeout};
 
+use crate::adapter::types::LogId;
 use crate::backup::LogSource;
-use crate::clean::{Cleaner, Need};
 use crate::limits;
-use crate::machine::Consensus;
 use crate::network::Transfers;
 use crate::planted::{self, Planted};
-use crate::replica::Replica;
-use crate::retention::{keep_bytes, tail_bytes, unneeded};
-use crate::types::LogId;
+use crate::store::machine::Consensus;
+use crate::store::replica::Replica;
+use crate::store::retention::{keep_bytes, tail_bytes, unneeded};
+use crate::upkeep::clean::{Cleaner, Need};
 
 /// The task that purges the Raft log and triggers snapshots.
 pub(crate) struct Trimmer {

@@ -22,11 +22,11 @@ use holdfast_storage::{CleaningNote, DataDir, Renewal, set_aside_in};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use crate::blocking::blocking;
-use crate::cleanliness::up_to_date;
 use crate::limits::{CLEAN_QUIET_MOST_MS, CLEAN_QUIET_MS};
-use crate::replica::Replica;
-use crate::stores::last_purged;
+use crate::store::cleanliness::up_to_date;
+use crate::store::replica::Replica;
+use crate::store::stores::last_purged;
+use crate::system::blocking::blocking;
 
 /// What the removal of erased texts needs openraft to do next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

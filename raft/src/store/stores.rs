@@ -5,14 +5,15 @@
 use holdfast_inventory::{Inventory, LogIndex, NodeId};
 use holdfast_storage::{DATABASE_HANGS, DataDir, DiskId, Identity, Loaded, LogStore, OpenError, OrderLog, Snapshots};
 
-use crate::alarm::Alarm;
-use crate::blocking::blocking;
-use crate::log::purge_if_shorter;
-use crate::mirror::{SnapshotMetaV1, VoteV1, from_disk};
-use crate::snapshot::{newest, read_state};
-use crate::types::Vote;
+use crate::adapter::mirror::{SnapshotMetaV1, VoteV1, from_disk};
+use crate::adapter::types::Vote;
+use crate::health::alarm::Alarm;
+use crate::store::log::purge_if_shorter;
+use crate::store::snapshot::{newest, read_state};
+use crate::system::blocking::blocking;
+use crate::system::threads;
 use crate::wire::Confirmed;
-use crate::{Fatal, StartError, threads};
+use crate::{Fatal, StartError};
 
 pub(crate) struct Stores {
     pub(crate) log: LogStore,

@@ -30,19 +30,19 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::alarm::Alarm;
+use crate::adapter::types::{Callback, LogId, Payload, TypeConfig, log_index};
 use crate::backup::LogSource;
-use crate::cleanliness::{Cleaning, Cleanliness};
 use crate::elections::Starvation;
-use crate::entry_ages::EntryAges;
-use crate::files::Files;
-use crate::machine::Consensus;
+use crate::health::alarm::Alarm;
+use crate::health::entry_ages::EntryAges;
+use crate::health::sync_times::SyncTimes;
 use crate::members::{Dialer, Roll, membership};
 use crate::network::{Calls, Waiting};
+use crate::node::tenure::Tenure;
 use crate::pings::Pings;
-use crate::sync_times::SyncTimes;
-use crate::tenure::Tenure;
-use crate::types::{Callback, LogId, Payload, TypeConfig, log_index};
+use crate::store::cleanliness::{Cleaning, Cleanliness};
+use crate::store::machine::Consensus;
+use crate::upkeep::files::Files;
 use crate::wire::CallBody;
 use crate::{CallError, Fatal, LeaderView, PeerNode, ProposeError, RaftRole, RaftStatus, Service, StampSource, Timing, Trail, limits};
 

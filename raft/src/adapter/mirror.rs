@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::PeerNode;
-use crate::types::{LogEntry, LogId, Membership, Payload, SnapshotMeta, StoredMembership, Vote};
+use crate::adapter::types::{LogEntry, LogId, Membership, Payload, SnapshotMeta, StoredMembership, Vote};
 
 /// Version of everything that [`to_disk`] writes.
 const DISK_VERSION: u8 = 1;

@@ -3,7 +3,7 @@
 use holdfast_inventory::Stamp;
 use holdfast_storage::{LogStore, Snapshots};
 
-use crate::config::SnapshotPolicy;
+use crate::interface::config::SnapshotPolicy;
 use crate::limits;
 
 /// How many bytes may be logged after the newest snapshot, whose size is `newest`, before another snapshot is due.

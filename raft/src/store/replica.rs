@@ -7,12 +7,12 @@ use holdfast_inventory::{Inventory, LogIndex};
 use holdfast_storage::{OrderLog, Snapshots};
 use tokio::sync::{Notify, watch};
 
-use crate::alarm::Alarm;
-use crate::cleanliness::Cleaning;
-use crate::config::SnapshotPolicy;
-use crate::log::Log;
+use crate::health::alarm::Alarm;
+use crate::interface::config::SnapshotPolicy;
 use crate::members::{Levels, Roll};
-use crate::stores::Stores;
+use crate::store::cleanliness::Cleaning;
+use crate::store::log::Log;
+use crate::store::stores::Stores;
 use crate::{Observer, Trail};
 
 /// The state, the stores and the observers of one node. Clones share everything.
