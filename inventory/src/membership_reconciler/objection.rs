@@ -8,7 +8,7 @@ use std::fmt;
 
 use super::pending::State;
 use super::{Change, MembershipReconciler, Pending, View, Wait, WayOut};
-use crate::{Level, MemberCommand, MemberRecords, MemberRefusal, MonotonicTime, NodeId, RecordChange};
+use crate::{MemberCommand, MemberRecords, MemberRefusal, MonotonicTime, NodeId, RecordChange};
 
 /// The smallest number of voters that tolerates the failure of one.
 const SPARE_VOTERS: usize = 3;
@@ -69,21 +69,10 @@ impl MembershipReconciler {
         }
     }
 
-    /// Validates a member command for a cluster at `level`, and returns the level that the command needs. That is [`Level::L5_REPAIRS`]
-    /// only if the older rules refuse to revert a change, and waiting would not help. `no_spare` allows the command to leave fewer than
-    /// three voters.
-    pub fn vet(&self, view: &View<'_>, level: Level, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
+    /// Validates a member command. `no_spare` allows it to leave fewer than three voters.
+    pub fn vet(&self, view: &View<'_>, command: &MemberCommand, no_spare: bool) -> Result<(), Objection> {
         let (records, node) = (view.records, command.node());
-        let (next, needed) = match records.after_at(level, command) {
-            Ok(next) => (next, Level::MEMBER_RECORDS),
-            Err(refusal) => match self.explain(view, refusal) {
-                objection if objection.way_out() == WayOut::Wait => return Err(objection),
-                _ => (
-                    records.after_at(Level::MEMBER_CHANGES_REVERT, command).map_err(|refusal| self.explain(view, refusal))?,
-                    Level::MEMBER_CHANGES_REVERT,
-                ),
-            },
-        };
+        let next = records.after(command).map_err(|refusal| self.explain(view, refusal))?;
         if records.sellers().next().is_some() && next.sellers().next().is_none() {
             return Err(Objection::LastSeller { node });
         }
@@ -100,7 +89,7 @@ impl MembershipReconciler {
                 return Err(joint.map_or(Objection::Blocked(Pending { node, change: Change::Leave, wait }), Objection::Busy));
             }
         }
-        Ok(needed)
+        Ok(())
     }
 
     /// If another change of votes caused the refusal, adds the progress of that change.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use holdfast_inventory::membership_reconciler::{MembershipReconciler, Objection};
-use holdfast_inventory::{Command, CommandOutcome, Level, MemberCommand, MemberDone, Who, codec};
+use holdfast_inventory::{Command, CommandOutcome, MemberCommand, MemberDone, Who, codec};
 
 use tokio::time::{Instant, sleep};
 
@@ -61,9 +61,9 @@ impl RaftNode {
             let records = self.current_records();
             let with_history = MembershipReconciler::needs_history(&records, Some(command));
             let look = self.look_with(records, with_history).await;
-            match self.membership_reconciler().vet(&look.view(), Level::PREVIOUS, command, no_spare) {
+            match self.membership_reconciler().vet(&look.view(), command, no_spare) {
                 Err(Objection::Blocked(_)) if Instant::now() < until => sleep(Duration::from_millis(limits::MEMBER_RETRY_MS)).await,
-                vetted => return vetted.map(drop),
+                vetted => return vetted,
             }
         }
     }

@@ -48,7 +48,7 @@ impl World {
     pub(super) fn vet(&self, leader: usize, command: &MemberCommand, no_spare: bool) -> Result<(), Objection> {
         let node = &self.nodes[leader];
         let view = View { leader: node.id, records: node.inventory.member_records(), peers: &self.peers(leader, Some(command)) };
-        node.membership_reconciler.vet(&view, node.inventory.level(), command, no_spare).map(drop)
+        node.membership_reconciler.vet(&view, command, no_spare)
     }
 
     /// The members as a leader knows them from their reports. The history of orders is left out: each member that is asked has it.

@@ -12,27 +12,25 @@ use self::states::{Reach, founded, join, taken};
 use super::{Objection, Step, WayOut};
 use crate::{Level, MemberCommand, MemberRecords, MemberRefusal, NodeId, RecordChange};
 
-/// Checks that the operator recovers from every loss of members in every state within `reach`. Returns the number of cases, and in how many
-/// of them the cluster level had to rise.
-fn all_get_out(reach: Reach, level: Level) -> (usize, usize) {
-    let (mut tried, mut raised, mut stuck) = (0, 0, Vec::new());
+/// Checks that the operator recovers from every loss of members in every state within `reach`. The states are reached by the rules of
+/// `level`. Returns the number of cases.
+fn all_get_out(reach: Reach, level: Level) -> usize {
+    let (mut tried, mut stuck) = (0, Vec::new());
     for (records, way) in reach.states(level) {
         for trouble in Trouble::all_of(&records) {
             for style in Style::ALL {
-                let mut operator = Operator::new(records.clone(), level, trouble.clone());
+                let mut operator = Operator::new(records.clone(), trouble.clone());
                 if let Err(why) = operator.get_out(style) {
                     stuck.push(format!("{why} after {way:?}, with {trouble:?} and {style:?}: {:#?}", operator.diary()));
                 }
                 tried += 1;
-                raised += usize::from(operator.level > level);
             }
         }
     }
     stuck.sort_by_key(String::len);
     let told: Vec<&str> = stuck.iter().step_by(stuck.len() / 4 + 1).map(String::as_str).collect();
     assert!(stuck.is_empty(), "{reach:?}: stuck in {} of {tried} cases, such as:\n{}", stuck.len(), told.join("\n"));
-    println!("{reach:?} at level {level}: {tried} cases, of which {raised} raise the level");
-    (tried, raised)
+    tried
 }
 
 /// The search depth, in commands. A build with `HOLDFAST_DEEPER` searches one command deeper, which takes minutes.
@@ -43,19 +41,17 @@ fn commands(usual: usize) -> usize {
 #[test]
 fn every_change_can_be_finished_or_taken_back_whoever_is_lost() {
     for (founders, usual, drains) in [(1, 3, false), (2, 2, true), (3, 2, true), (4, 1, true), (5, 1, true), (7, 1, false)] {
-        let (tried, _) = all_get_out(Reach { founders, commands: commands(usual), drains }, Level::L5_REPAIRS);
+        let tried = all_get_out(Reach { founders, commands: commands(usual), drains }, Level::L5_REPAIRS);
         assert!(tried > 500, "only {tried} cases with {founders} founders");
     }
 }
 
 #[test]
-fn a_cluster_of_an_older_level_gets_out_too_and_seldom_has_to_raise_it() {
+fn so_can_a_change_that_an_older_release_has_left() {
     for (founders, usual) in [(1, 3), (3, 2)] {
-        let (tried, raised) = all_get_out(Reach { founders, commands: commands(usual), drains: false }, Level::L2_MEMBERS);
-        assert!(raised < tried / 20, "the level rose in {raised} of {tried} cases");
+        let tried = all_get_out(Reach { founders, commands: commands(usual), drains: false }, Level::L2_MEMBERS);
+        assert!(tried > 100, "only {tried} cases with {founders} founders");
     }
-    let (_, raised) = all_get_out(Reach { founders: 3, commands: 1, drains: true }, Level::L2_MEMBERS);
-    assert_eq!(raised, 0, "a single change never needs the newer rules");
 }
 
 const OLD: NodeId = NodeId(3);
@@ -67,18 +63,18 @@ fn replacing() -> MemberRecords {
 }
 
 #[test]
-fn a_replacement_that_is_lost_before_it_votes_is_removed_at_once_at_any_level() {
+fn a_replacement_that_is_lost_before_it_votes_is_removed_at_once() {
     let trouble = Trouble { lost: vec![OLD, NEW], leader: NodeId(1), has_gap: false };
-    let operator = Operator::new(replacing(), Level::L2_MEMBERS, trouble);
+    let operator = Operator::new(replacing(), trouble);
     let again = operator.vet(&join(&replacing(), false, Some(OLD)), false).unwrap_err();
     assert_eq!(again.to_string(), "node 4 is taking the place of node 3: remove node 4 to take that back");
-    assert_eq!(operator.vet(&MemberCommand::Remove { node: NEW }, false), Ok(Level::L2_MEMBERS));
+    assert_eq!(operator.vet(&MemberCommand::Remove { node: NEW }, false), Ok(()));
 }
 
-/// Checks that the leader asks for a higher level where the older rules leave the operator stuck. The reconciler's step that makes node 4 a
+/// The older rules, which still replay, leave the operator stuck here. The reconciler's step that makes node 4 a
 /// voter is logged only after the operator has reverted that replacement and begun another, with node 5.
 #[test]
-fn the_older_rules_stay_and_the_level_rises_where_they_leave_no_way_out() {
+fn the_older_rules_stay_and_the_newer_ones_have_a_way_out() {
     let records = replacing().after(&MemberCommand::Remove { node: NEW }).unwrap();
     let records = records.after(&join(&records, false, Some(OLD))).unwrap();
     let steps = [Step::SetVoters([1, 2, 4].map(NodeId).into()), Step::EndJoint, Step::AddLearner(NodeId(5))];
@@ -88,13 +84,13 @@ fn the_older_rules_stay_and_the_level_rises_where_they_leave_no_way_out() {
     let demote = MemberCommand::Set { node: OLD, change: RecordChange::Vote(false) };
     assert_eq!(records.after_at(Level::L4_LINES, &demote), Err(MemberRefusal::Replaced { node: OLD, by: NodeId(5) }));
 
-    let operator = Operator::new(records, Level::L4_LINES, Trouble { lost: vec![OLD, NodeId(5)], leader: NodeId(1), has_gap: false });
-    assert_eq!(operator.vet(&remove, false), Ok(Level::L5_REPAIRS));
+    let operator = Operator::new(records, Trouble { lost: vec![OLD, NodeId(5)], leader: NodeId(1), has_gap: false });
+    assert_eq!(operator.vet(&remove, false), Ok(()));
 }
 
 #[test]
 fn a_vote_that_a_member_has_is_still_guarded() {
-    let operator = Operator::new(founded(3), Level::L5_REPAIRS, Trouble { lost: vec![OLD], leader: NodeId(1), has_gap: false });
+    let operator = Operator::new(founded(3), Trouble { lost: vec![OLD], leader: NodeId(1), has_gap: false });
     let remove = MemberCommand::Remove { node: NodeId(2) };
     assert_eq!(operator.vet(&remove, false), Err(Objection::NoSpare { node: NodeId(2) }));
     assert_eq!(operator.vet(&remove, true).map_err(|objection| objection.way_out()), Err(WayOut::Remove(OLD)));

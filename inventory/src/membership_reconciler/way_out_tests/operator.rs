@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::states::{LOST, WELL, join, membership_reconciler, short, taken};
 use crate::membership_reconciler::{MembershipPlan, MembershipReconciler, Objection, Peer, Pending, Step, View, WayOut};
-use crate::{Level, MemberCommand, MemberRecords, MonotonicTime, NodeId, RecordChange, Stay};
+use crate::{MemberCommand, MemberRecords, MonotonicTime, NodeId, RecordChange, Stay};
 
 /// After more refusals than this, the advice is assumed to go in circles.
 const MOST_REFUSALS: usize = 24;
@@ -66,7 +66,6 @@ enum Entry {
 
 pub(super) struct Operator {
     records: MemberRecords,
-    pub(super) level: Level,
     trouble: Trouble,
     wants_spare: bool,
     refusals: usize,
@@ -76,8 +75,8 @@ pub(super) struct Operator {
 type GotOut = Result<(), &'static str>;
 
 impl Operator {
-    pub(super) fn new(records: MemberRecords, level: Level, trouble: Trouble) -> Self {
-        Self { records, level, trouble, wants_spare: false, refusals: 0, diary: Vec::new() }
+    pub(super) fn new(records: MemberRecords, trouble: Trouble) -> Self {
+        Self { records, trouble, wants_spare: false, refusals: 0, diary: Vec::new() }
     }
 
     /// A log of the commands, refusals and waits so far, without repeated lines, for the message of a failed test.
@@ -127,9 +126,9 @@ impl Operator {
         members.iter().map(|node| (*node, if lost.contains(node) { LOST } else { Peer { history, ..WELL } })).collect()
     }
 
-    pub(super) fn vet(&self, command: &MemberCommand, no_spare: bool) -> Result<Level, Objection> {
+    pub(super) fn vet(&self, command: &MemberCommand, no_spare: bool) -> Result<(), Objection> {
         let view = View { leader: self.trouble.leader, records: &self.records, peers: &self.peers(Some(command)) };
-        membership_reconciler().vet(&view, self.level, command, no_spare)
+        membership_reconciler().vet(&view, command, no_spare)
     }
 
     fn plan(&self) -> MembershipPlan {
@@ -195,7 +194,7 @@ impl Operator {
                 WayOut::AddSeller => join(&self.records, false, None),
             };
             let objection = match self.vet(&command, no_spare) {
-                Ok(needed) => return self.log(command, needed),
+                Ok(()) => return self.log(command),
                 Err(objection) => objection,
             };
             self.diary.push(Entry::Read(objection));
@@ -210,9 +209,8 @@ impl Operator {
         }
     }
 
-    fn log(&mut self, command: MemberCommand, needed: Level) -> GotOut {
-        self.level = self.level.max(needed);
-        self.records = self.records.after_at(self.level, &command).map_err(|_| "apply refuses what the leader lets pass")?;
+    fn log(&mut self, command: MemberCommand) -> GotOut {
+        self.records = self.records.after(&command).map_err(|_| "apply refuses what the leader lets pass")?;
         self.diary.push(Entry::Did(command));
         self.wait().map(drop)
     }
