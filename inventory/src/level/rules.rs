@@ -1,7 +1,7 @@
 //! The name of each rule that a level has changed, with that level.
 //!
 //! Code compares a level only with these names, which `tests/tidy` checks. So one search finds a rule in `apply`, in snapshots and in its
-//! handler. A rule's level never changes after its release, and no rule is ever deleted, because stored logs replay through it.
+//! handler. A rule's level never changes after its release, and no rule of `apply` is deleted, because stored logs replay through it.
 
 use super::Level;
 
@@ -27,8 +27,6 @@ impl Level {
 
     /// The state has member records, and members can change.
     pub const MEMBER_RECORDS: Self = Self::L2_MEMBERS;
-    /// A build answers when a peer asks which history it has.
-    pub const PEERS_TELL_HISTORY: Self = Self::L2_MEMBERS;
 
     /// The state has an access policy.
     pub const ACCESS_POLICY: Self = Self::L3_ACCESS;
@@ -42,8 +40,6 @@ impl Level {
     pub const MEMBER_CHANGES_REVERT: Self = Self::L5_REPAIRS;
     /// An operator can accept a gap in history, and the order log counts the SKUs before a gap.
     pub const ACCEPTED_GAPS: Self = Self::L5_REPAIRS;
-    /// A build answers when a peer asks for its health.
-    pub const PEERS_TELL_HEALTH: Self = Self::L5_REPAIRS;
 
     /// Any request and any SKU has a list of options, and an operator's command needs no author.
     pub const OPTION_LISTS: Self = Self::L6_SAFEGUARDS;
@@ -53,8 +49,6 @@ impl Level {
     pub const REQUEST_AUTHORS: Self = Self::L6_SAFEGUARDS;
     /// A buyer's name may be longer.
     pub const LONG_BUYER_NAMES: Self = Self::L6_SAFEGUARDS;
-    /// The policy remembers the secrets that it has replaced.
-    pub const REPLACED_SECRETS: Self = Self::L6_SAFEGUARDS;
     /// The event of a restock says whether the SKU is on sale.
     pub const RESTOCK_NAMES_STATE: Self = Self::L6_SAFEGUARDS;
     /// A place can be removed or lowered.
@@ -79,9 +73,6 @@ impl Level {
     /// A SKU may have presales.
     pub const PRESALES: Self = Self::L7_SALES;
 
-    /// An API key may have the role `merchant`.
-    pub const MERCHANT_KEYS: Self = Self::L8_MERCHANTS;
-
     /// A forgotten order can be cancelled, so the state keeps cancel slots.
     pub const CANCEL_AT_ANY_AGE: Self = Self::L9_YEARS;
     /// Operators can change the parameters.
@@ -90,12 +81,8 @@ impl Level {
     pub const RETIRING: Self = Self::L9_YEARS;
     /// Buyers can be erased.
     pub const ERASURE: Self = Self::L9_YEARS;
-    /// An API key may have the role `backup`.
-    pub const BACKUP_KEYS: Self = Self::L9_YEARS;
     /// The state records the newest backup.
     pub const BACKUPS_ARE_NOTED: Self = Self::L9_YEARS;
-    /// Nodes with a cluster secret refuse unencrypted connections.
-    pub const PEERS_NEED_TLS: Self = Self::L9_YEARS;
 
     /// A SKU may have a seating plan, and seats can be blocked.
     pub const SEATS: Self = Self::L10_SEATS;
@@ -116,10 +103,6 @@ impl Level {
     pub const APART_SITS_CLOSE: Self = Self::L11_CHANGES;
     /// The order log packs many pages or keys into one item.
     pub const PACKED_HISTORY: Self = Self::L11_CHANGES;
-    /// A build measures its links with pings, and reports whether it can lead.
-    pub const PEER_PINGS: Self = Self::L11_CHANGES;
-    /// Nodes of two different clusters both send their verdict in a handshake.
-    pub const PEERS_EXCHANGE_VERDICTS: Self = Self::L11_CHANGES;
 
     /// A replaced order records a late payment.
     pub const REPLACED_TAKES_PAYMENT: Self = Self::L12_CHAINS;
@@ -147,8 +130,6 @@ impl Level {
     pub const VOLUMES: Self = Self::L12_CHAINS;
     /// Nodes keep applied entries for a continuous backup.
     pub const CONTINUOUS_BACKUPS: Self = Self::L12_CHAINS;
-    /// A running node scrubs erased buyers from its order log.
-    pub const LIVE_SCRUB: Self = Self::L12_CHAINS;
 
     /// The order log writes a journal.
     pub const JOURNALS: Self = Self::L13_JOURNALS;
@@ -207,10 +188,6 @@ impl Level {
     pub const WINNERS_CAN_BE_BARRED: Self = Self::L14_REMEDIES;
     /// A line counts whatever changes its draw after the freeze.
     pub const DRAWS_ARE_WATCHED: Self = Self::L14_REMEDIES;
-    /// An API key may have the role `door`.
-    pub const DOOR_KEYS: Self = Self::L14_REMEDIES;
-    /// A build reports when it is short of memory, and when that ends.
-    pub const PEERS_TELL_MEMORY: Self = Self::L14_REMEDIES;
 
     /// A gap between two stamps stops the clock of every hold.
     pub const OUTAGES: Self = Self::L15_PAYMENTS;
