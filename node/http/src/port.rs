@@ -212,8 +212,6 @@ pub type Readiness = Box<dyn Fn() -> Result<(), String> + Send + Sync>;
 pub enum HealthReply {
     /// It did not answer in time.
     Missing,
-    /// It runs an older build, which does not support the request.
-    OlderBuild,
     /// It has answered.
     Received(Condition),
 }

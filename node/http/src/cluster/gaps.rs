@@ -42,7 +42,7 @@ async fn run<P: Port>(caller: &Caller<P>) -> Result<GapList, Reply> {
 
 fn may_have_it(node: NodeId) -> Reply {
     let detail = format!(
-        "Node {node} is down or runs an older build, and may still have the missing history. Start or upgrade it. If it is lost for good, \
+        "Node {node} is down, and may still have the missing history. Start it. If it is lost for good, \
          remove or replace it. Then repeat the request."
     );
     Reply::new(ProblemType::OlderMember, detail)

@@ -44,6 +44,10 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     (health.monitors, health.now) = (super::monitors::read(app), Some(Time(app.port.time().now.0)));
     health.last_erasure = app.port.inventory().last_erasure().map(|last| LastErasure::new(last.index.0, Time(last.stamp.0)));
     health.warnings = super::warnings::of(&health);
+    // A node that has applied nothing does not know the level.
+    let level = Some(app.port.inventory()).filter(|state| state.is_bootstrapped()).map(|state| state.level());
+    let troubles = level.map_or_default(|level| health.upgrade_troubles(level.0));
+    health.warnings.extend(troubles.into_iter().map(|(problem, fix)| format!("{problem}: {fix}")));
     health
 }
 

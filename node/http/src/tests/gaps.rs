@@ -69,12 +69,10 @@ fn lacks(missing: &[Missing]) -> HealthReply {
 async fn only_what_no_member_has_is_accepted_and_only_if_all_answer() {
     let Gapped { shop, gap, .. } = gapped().await;
     let other = |heard| *shop.node.others.lock().unwrap() = vec![(NodeId(2), heard)];
-    for unheard in [HealthReply::Missing, HealthReply::OlderBuild] {
-        other(unheard);
-        let refused = accept(&shop).await;
-        assert!(refused.problem() == "older-member" && refused.body["detail"].as_str().unwrap().starts_with("Node 2 "), "{refused:?}");
-        assert!(!alarms(&shop).await.contains("no node has"));
-    }
+    other(HealthReply::Missing);
+    let refused = accept(&shop).await;
+    assert!(refused.problem() == "older-member" && refused.body["detail"].as_str().unwrap().starts_with("Node 2 "), "{refused:?}");
+    assert!(!alarms(&shop).await.contains("no node has"));
     other(lacks(&[]));
     assert_eq!(accept(&shop).await.body, value!({ "gaps": [] }));
     assert!(alarms(&shop).await.contains("node 1 lacks the history of orders of index 8 to 9"));
@@ -176,8 +174,11 @@ async fn a_gap_does_not_block_the_lists_of_a_later_sku_nor_the_newest_events() {
 async fn any_reason_of_any_member_is_an_alarm_and_that_member_does_not_sell() {
     let shop = Shop::selling(9);
     let unready = Condition { unready: Some("it rains".into()), alarms: vec!["it drips".into()], ..Condition::default() };
-    *shop.node.others.lock().unwrap() =
-        vec![(NodeId(2), HealthReply::Received(unready)), (NodeId(3), HealthReply::OlderBuild), (NodeId(4), HealthReply::Missing)];
+    *shop.node.others.lock().unwrap() = vec![
+        (NodeId(2), HealthReply::Received(unready)),
+        (NodeId(3), HealthReply::Received(Condition::default())),
+        (NodeId(4), HealthReply::Missing),
+    ];
     let told = shop.get("/v1/overview").await.body["alarms"].clone();
     let silent = "node 4 does not answer node 1: check that it is running and can be reached";
     assert_eq!(told, value!(["node 2: it drips", "node 2 is not ready: it rains", silent]));

@@ -83,7 +83,7 @@ async fn the_longest_times_overflow_nothing() {
 #[tokio::test]
 async fn health_has_the_facts_of_the_members_that_send_them() {
     let shop = Shop::selling(9);
-    *shop.node.others.lock().unwrap() = vec![(NodeId(2), HealthReply::OlderBuild)];
+    *shop.node.others.lock().unwrap() = vec![(NodeId(2), HealthReply::Missing)];
     let health = shop.get("/v1/cluster/health").await.body;
     assert_eq!((&health["members"][0]["facts"]["newest_level"], &health["last_erasure"]), (&value!(Level::NEWEST.0), &Value::Null));
     assert_eq!(rows(&health["members"], "id facts")[1], value!([2, null]));
