@@ -26,7 +26,8 @@ def generating(cluster: Cluster, rate: int, checks: Checks) -> Iterator[None]:
         skus = call(f"{cluster.url(1, 'admin')}/v1/skus", credential=cluster.operator_key)["skus"]
         return any(sku["held"] + sku["confirmed"] for sku in skus if sku["sku"].startswith("bench-"))
 
-    generator = cluster.start("load", "env", "-i", *map("=".join, cluster.environment().items()), cluster.program, *GENERATOR, f"--rate={rate}")
+    environment = map("=".join, cluster.environment().items())
+    generator = cluster.start("load", "env", "-i", *environment, cluster.program, *GENERATOR, f"--rate={rate}")
     # It gives up if a node restarts before it has connected.
     until("the load", has_sold)
     yield
@@ -63,7 +64,7 @@ def purchasing(cluster: Cluster, key: str, checks: Checks) -> Iterator[None]:
         list(threads)
         stored = {order.id: order.status for thread in range(SHOP_THREADS) for order in shop.orders.list(buyer=f"shopper-{thread}")}
     checks.none(failed, f"failures beside {len(paid)} purchases")
-    checks.that(stored == paid and set(paid.values()) == {"confirmed"}, f"the cluster has those as its {len(stored)} orders of the shop, all confirmed")
+    checks.that(stored == paid and set(paid.values()) == {"confirmed"}, f"they are the shop's {len(stored)} orders, all confirmed")
 
 
 @contextmanager
