@@ -103,7 +103,7 @@ fn a_sheet_has_ranges_of_seats_and_of_rows() {
     let sheet =
         "Our hall\n\nSection;Row;Seats;Category;Note\nS;A;5-1 odd, 2 – 4 even | W1;x;wheelchair\nS;1..2;C-A;y\nT;3 to 3;08..10 12a;x\n";
     assert_eq!(read(sheet), ["x/S-A:5 3 1 2 4", "x/S-A:W1", "x/T-3:08 09 10 12a", "y/S-1:C B A", "y/S-2:C B A"]);
-    assert_eq!(parse(sheet, None).unwrap().notes, ["Columns that were not read: \"Note\"."]);
+    assert_eq!(parse(sheet, None).unwrap().notes, ["The file was read as UTF-8.", "Columns that were not read: \"Note\"."]);
     assert_eq!(read("seats,row\n1-2,A..B"), ["seats/A:1 2", "seats/B:1 2"]);
     assert_eq!(read("row,from,to\nA-1,1,3\nrow,from,to\nB,7,7"), ["seats/A-1:1 2 3", "seats/B:7"]);
 }

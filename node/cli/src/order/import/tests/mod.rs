@@ -237,7 +237,7 @@ fn the_encoding_of_a_long_file_is_judged_by_all_of_it() {
         assert_eq!(outline("", bytes).last(), Some(&last));
     }
     let joined = outline("", [&western[..], "y,paid,cy,mütze,1\n".as_bytes()].concat());
-    assert!(joined.iter().any(|line| line.contains("garbled")), "{:?}", joined.last());
+    assert_eq!(joined.last(), Some(&format!("{} y wrong", BLOCK_BYTES / 16 + 3)), "its UTF-8 is garbled in the file's encoding");
 }
 
 #[test]
