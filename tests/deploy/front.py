@@ -48,6 +48,7 @@ class StandIns(ExitStack):
         self.cluster = cluster
         self.seen: list[tuple[int, str]] = []
         self.drained: set[int] = set()
+        self.health = 200
         self.turns = threading.Semaphore(0)
         self.ports = {node: self.serve(node) for node in NODES}
         self.callback(self.turns.release, 10 * CROWD)
@@ -60,7 +61,7 @@ class StandIns(ExitStack):
 
             def do_GET(self) -> None:
                 self.rfile.read(int(self.headers.get("content-length", 0)))
-                status = 200 if self.path == "/readyz" else stand_ins.status(node, self)
+                status = stand_ins.health if self.path == "/readyz" else stand_ins.status(node, self)
                 self.close_connection = not status
                 if status:
                     self.send_response_only(status)
@@ -254,6 +255,9 @@ def before_stand_ins(checks: Checks, cluster: SecureCluster) -> None:
         a_crowd_is_queued(checks, cluster, public, shops, nodes)
         the_excess_is_refused(checks, cluster, shops, nodes)
         polls_and_feeds_take_no_place(checks, cluster, public, nodes)
+        nodes.health = 503
+        until("all checks to fail", lambda: "Running on backup" in cluster.log("haproxy"))
+        checks.that("got" in public.post("/v1/orders").headers, "an order reaches a node although all health checks fail")
         servers = f"server {HOST}:{nodes.serve(1, has_tls=False)};"
         with (
             nginx.in_front_of(cluster, servers, file="shop.conf", port=cluster.base_port + 2) as port,

@@ -21,6 +21,8 @@ PAGES = 6000
 LARGEST_WAVE = 12_000
 # Pages a second. With TLS each needs a handshake. If loading fell behind, it would count as polling.
 LOAD_RATE, TLS_LOAD_RATE = 1000, 400
+# HAProxy shares its core with the browsers, and a handshake with P-384 takes both some milliseconds.
+HAPROXY_LOAD_RATE = 150
 # Nobody orders for this long before an opening.
 QUIET_SECONDS = 60
 # The longest wait is at most this factor × the control's plus this time, and this share of that with the files of 0.8.0.
@@ -65,7 +67,7 @@ def ms(quantiles: dict[str, float] | None, name: str) -> float:
 
 
 def press(shop: Shop, pages: int, *more: str, at_opening: Callable[[], None] | None = None) -> dict[str, Phase]:
-    rate = TLS_LOAD_RATE if shop.front.startswith("https") else LOAD_RATE
+    rate = HAPROXY_LOAD_RATE if shop.front.startswith("https") else LOAD_RATE
     return shop.bench("opening", f"--pages={pages}", f"--load-rate={rate}", *more, at_opening=at_opening)
 
 
@@ -80,7 +82,7 @@ def opening(trial: Trial) -> None:
     for _ in trial.rounds:
         with trial.shop() as shop:
             shop.start_haproxy()
-            rounds["HAProxy"].append(press(shop, PAGES, f"--seconds={QUIET_SECONDS - PAGES // TLS_LOAD_RATE}"))
+            rounds["HAProxy"].append(press(shop, PAGES, f"--seconds={QUIET_SECONDS - PAGES // HAPROXY_LOAD_RATE}"))
         with trial.shop(lambda config: config.replace("only = true", "only = false")) as shop:
             shop.start_bare_nginx()
             rounds["bare nginx"].append(press(shop, PAGES))

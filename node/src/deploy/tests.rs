@@ -34,7 +34,7 @@ fn every_file_uses_tls_and_only_secret_ones_have_a_key() {
     assert!(authority::is_for(certificate, "stock.internal") && !authority::is_for(certificate, SHARED_NAME));
     assert!(haproxy.lines().filter(|line| line.trim().starts_with("bind ")).all(|line| line.contains(" ssl crt ")));
     assert!(haproxy.contains(" verifyhost shared.internal\n") && !haproxy.contains("10.0.0.1"));
-    for server in ["node-1 a:7110 weight 256", "node-3 c:7110 weight 128", "node-4 [::1]:7110 weight 1"] {
+    for server in ["node-1 a:7110 weight 256", "node-3 c:7110 weight 128", "node-4-anyway [::1]:7110 weight 1 backup"] {
         assert_eq!(haproxy.matches(server).count(), haproxy.matches(" from nodes\n").count(), "{server}");
     }
     assert!(haproxy.contains("weight 128 track orders/node-3\n") && !haproxy.contains("far:"), "a standby sells nothing");
