@@ -8,8 +8,10 @@ use holdfast_storage::{ClusterId, DataDir, OpenMode, Succession};
 use super::{End, World};
 use crate::cluster::host;
 use crate::limits::ROTATION_AWAY;
+use crate::outcome::Counts;
 use crate::plan::{Fault, Planned, Target};
 use crate::secrets::{LAST_STEP, Secrets};
+use crate::trace;
 
 impl World {
     /// Kills the founders, lets true time pass without simulating it, and starts them again.
