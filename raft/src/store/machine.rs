@@ -46,7 +46,7 @@ use crate::planted::{self, Planted};
 use crate::store::replica::Replica;
 use crate::store::retention;
 use crate::store::snapshot::{self, SnapshotBuilder, SnapshotFile};
-use crate::system::blocking;
+use crate::system::blocking::blocking;
 
 /// The processor time that this process has spent on applying entries, including the calls of the observer.
 pub static APPLY_TIME: CpuTime = CpuTime::zero();

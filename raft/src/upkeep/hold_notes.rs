@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use crate::limits;
 use crate::store::replica::Replica;
-use crate::system::blocking;
+use crate::system::blocking::blocking;
 
 /// Gives these holds their notes, except those whose page is missing or damaged. Reads each page once. Blocks.
 pub fn read_hold_notes(orders: &OrderLog, mut holds: Vec<MissingNotes>) -> io::Result<()> {
