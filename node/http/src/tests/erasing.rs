@@ -167,7 +167,7 @@ async fn a_gap_refuses_until_it_is_accepted_and_is_then_named() {
     let shop = Shop::selling(9);
     let id = paid(&shop).await;
     shop.node.without_pages(shop.buy("k", &one("bob"))).await;
-    super::any_age::age(&shop);
+    age(&shop);
     assert_eq!(erase(&shop, false).await.problem(), "stale");
     shop.admin(json("POST", "/v1/cluster/gaps", &[], "")).await;
     let done = erase(&shop, false).await.body;
