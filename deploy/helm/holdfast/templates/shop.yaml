@@ -26,7 +26,9 @@ haproxy.cfg: |
 {{- end }}
 
 {{- if .Values.shop.enabled }}
-{{- if contains "nginx" .Values.shop.image }}
+{{- /* `helm upgrade --reuse-values` brings the default of 0.8.0. */}}
+{{- $image := .Values.shop.image | replace "docker.io/library/nginx:1.28" "docker.io/library/haproxy:3.2" }}
+{{- if contains "nginx" $image }}
 {{- fail "the shop page is now served by HAProxy: remove shop.image from your values, or name an image of HAProxy 2.6 or later" }}
 {{- end }}
 {{- $release := include "holdfast.name" . }}
@@ -57,7 +59,7 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: haproxy
-          image: {{ .Values.shop.image }}
+          image: {{ $image }}
           command:
             - sh
             - -ec
