@@ -292,7 +292,9 @@ class Log(Features):
 
     def change_forgotten_orders(self) -> None:
         self.resume(LATER_MS)
-        until("the orders to be forgotten", lambda: self.cluster.metric(1, "holdfast_remembered_orders") < len(self.paid))
+        # The jump of the clocks is an outage, which open holds outlast. Each has at least one unit.
+        holds = sum(sku["held"] for sku in self.cluster.ask("sku", "list") if sku.get("kind") != "sale")
+        until("the orders to be forgotten", lambda: self.cluster.metric(1, "holdfast_remembered_orders") - holds < len(self.paid))
         for order in (self.paid[12], self.tickets[0]["id"]):
             self.ask(f"orders/{order}/cancel", any_age=True)
         self.ask("orders", **order_of("heir"), replaces=self.paid[13], confirm=True, any_age=True)

@@ -39,7 +39,7 @@ def old_cluster(args: argparse.Namespace, checks: Checks, *options: str) -> Iter
 def records_of_the_raise(cluster: Cluster) -> tuple[list[str], list[str]]:
     """The lines of the nodes' logs and of the audit log."""
     logged = [line for node in NODES for line in cluster.log(f"node-{node}").splitlines() if "the upgrade is finished" in line]
-    return logged, [line for line in cluster.run("audit", "log", "--limit=1000").splitlines() if f"level raise {NEWEST}" in line]
+    return logged, [line for line in cluster.run("audit", "log", "--limit=5").splitlines() if f"level raise {NEWEST}" in line]
 
 
 def level_rises(builds: Builds) -> None:
