@@ -89,7 +89,7 @@ impl<'a> Top<'a> {
         read_pem(&file).map_err(|error| unreadable(&file, &error))
     }
 
-    /// A name that the certificates of all `members` list. HAProxy checks one name for all nodes, and no addresses.
+    /// A name that the certificates of all `members` list. `HAProxy` checks one name for all nodes, and no addresses.
     pub(crate) fn shared_name(&self, members: &[Member]) -> Result<&str, Failure> {
         let lacking = |name: &str| -> Vec<NodeId> {
             members.iter().map(|member| member.id).filter(|id| !authority::lists(&self.folder(*id).join(CERTIFICATE), name)).collect()

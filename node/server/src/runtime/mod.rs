@@ -88,6 +88,7 @@ pub use port::Serving;
 
 /// Configuration of the runtime.
 #[derive(Clone, Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "independent keys of the configuration")]
 pub struct RuntimeConfig {
     /// This node's id.
     pub node: NodeId,
