@@ -11,8 +11,8 @@ from buyers import Buyers, buying
 from harness import PATIENCE_SECONDS, SKU, Checks, Cluster, call, until
 from holdfast import Holdfast, HoldfastError
 
-# It runs until it is interrupted.
-GENERATOR = ("bench", "mix", "--check", "--json", "--skus=4", "--connections=18", "--seconds=1h")
+# It runs until it is interrupted. It has an operator's key, so its releases would bury the raise in the audit log.
+GENERATOR = ("bench", "mix", "--check", "--json", "--skus=4", "--release=0", "--connections=18", "--seconds=1h")
 SHOP_THREADS, PURCHASE_PAUSE_SECONDS = 4, 0.05
 
 
