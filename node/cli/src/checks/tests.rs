@@ -28,7 +28,7 @@ fn sound() -> Case {
     let mut facts = NodeFacts::default();
     (facts.access, facts.certificate_ends_at, facts.last_backup_at) =
         (AccessMode::Keys, Some(Time(NOW + 32 * DAY)), Some(Time(NOW - 300_000)));
-    (facts.tls_only, facts.has_cluster_secret, facts.peers_encrypted, facts.newest_level) = (true, true, true, Level::NEWEST.0);
+    (facts.tls_only, facts.has_cluster_secret, facts.newest_level) = (true, true, Level::NEWEST.0);
     (facts.sync_us, facts.round_trips) = (Some(50_000), vec![RoundTrip::new(2, 50_000), RoundTrip::new(3, 300)]);
     (facts.memory_free_bytes, facts.disk_free_bytes, facts.disk_reserve_bytes) = (Some(470_000_000), 1_210_000_000, 100_000_000);
     (facts.remembered_orders, facts.max_orders, facts.is_journaled) = (5, 1_000_005, true);
@@ -96,7 +96,6 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
         ("traffic: node 2: no TLS", |case| facts(case).certificate_ends_at = None),
         ("traffic: node 2: plain HTTP", |case| facts(case).tls_only = false),
         ("traffic: there is no cluster secret", |case| facts(case).has_cluster_secret = false),
-        ("traffic: the nodes still accept plain", |case| facts(case).peers_encrypted = false),
         ("traffic: node 2: a second cluster secret", |case| facts(case).accepts_other_secret = true),
         ("certificates: node 2: its certificate ends", |case| facts(case).certificate_ends_at = Some(Time(NOW + 29 * DAY))),
         ("certificates: node 2: its certificate ended", |case| facts(case).certificate_ends_at = Some(Time(NOW - 1))),
