@@ -133,6 +133,7 @@ def largest(trial: Trial) -> None:
     for _ in trial.rounds:
         with trial.shop() as shop:
             shop.start_haproxy()
+            shop.confirm_through_haproxy()
             phases.append(press(shop, pages)["the opening"])
     all_hold(trial, f"{pages} pages", pages, phases)
 
@@ -143,6 +144,7 @@ def excess(trial: Trial) -> None:
     for _ in trial.rounds:
         with trial.shop() as shop:
             shop.start_haproxy(lambda text: re.sub(r' ssl crt "\$HOLDFAST_CERTIFICATE".*', "", text), "http")
+            shop.confirm_through_haproxy()
             shop.slow_down()
             rounds.append(shop.bench("visits", "--at=500", "--seconds=20"))
     crowds = [(each["500 %"], each["capacity"]["succeeded_per_second"]) for each in rounds]

@@ -72,7 +72,11 @@ class Shop(haproxy.SecureCluster):
 
     def start_haproxy(self, edit: Callable[[str], str] = str, scheme: str = "https") -> None:
         self.front_pid = self.enter_context(haproxy.in_front_of(self, edit, on(OTHER_CORES))).pid
-        self.front, self.shops_front = f"{scheme}://{HOST}:{FIRST_PORT}", f"https://{HOST}:{FIRST_PORT + 1}"
+        self.front = f"{scheme}://{HOST}:{FIRST_PORT}"
+
+    def confirm_through_haproxy(self) -> None:
+        """The handshakes of the shop's new clients then count as work of the front, which would distort a comparison of fronts."""
+        self.shops_front = f"https://{HOST}:{FIRST_PORT + 1}"
 
     def start_own_front(self) -> None:
         """That of the program. Release 0.8.0 writes files for nginx."""
