@@ -133,7 +133,7 @@ export interface Availability {
   from?: string | null;
   /** Set while it or a sale above it is paused or called off. */
   halt?: Halt | null;
-  /** How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale, and from older builds. */
+  /** How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale. */
   hold_ttl_ms?: number | null;
   /** Whether it is a sale. Absent for goods. */
   kind?: SkuKind;
@@ -264,7 +264,7 @@ export interface ClusterHealth {
    * buyers.
    */
   alarms?: string[];
-  /** How full each capacity is. Empty from an older build. */
+  /** How full each capacity is. */
   capacities?: CapacityUse[];
   /** Where history begins, if an operator has dropped its oldest part. */
   history_begin?: HistoryBegin | null;
@@ -272,11 +272,11 @@ export interface ClusterHealth {
   last_erasure?: LastErasure | null;
   /** The latest outage, if it ended within the last day. */
   last_outage?: Outage | null;
-  /** What backups and webhook senders have reported, by kind and name. Empty below level 13. */
+  /** What backups and webhook senders have reported, by kind and name. */
   monitors?: Monitor[];
-  /** Cluster time at the answer. Absent from an older build. */
+  /** Cluster time at the answer. */
   now?: Time | null;
-  /** What may lose orders or stop sales, as sentences: an overdue backup, an unsafe level, lasting overload. Absent if there is none. */
+  /** What may lose orders or stop sales, as sentences: an overdue backup, lasting overload. Absent if there is none. */
   warnings?: string[];
 }
 
@@ -302,15 +302,15 @@ export interface ClusterSettings {
   skus: number;
   /** Log index at which the answer was true. */
   index: number;
-  /** How full each capacity is. Empty from an older build. */
+  /** How full each capacity is. */
   capacities?: CapacityUse[];
-  /** The level of the cluster, which `POST /v1/cluster/level` raises. Absent from an older build. */
+  /** The level of the cluster. */
   level?: number | null;
-  /** Most orders whose buyer is erased. Absent from an older build. */
+  /** Most orders whose buyer is erased. */
   max_erased_orders?: number | null;
-  /** Most bytes of all maps of seats together. Absent from an older build. */
+  /** Most bytes of all maps of seats together. */
   max_maps_bytes?: number | null;
-  /** Most bytes of all seating plans together. Absent from an older build. */
+  /** Most bytes of all seating plans together. */
   max_plans_bytes?: number | null;
 }
 
@@ -334,7 +334,7 @@ export interface ClusterStatus {
   disk: Disk;
   /** The leader; `null` if no leader answers, or if no majority of the members has confirmed this node's state lately. */
   leader?: number | null;
-  /** The level of the cluster, which decides the formats and rules that the nodes use. `POST /v1/cluster/level` raises it. */
+  /** The level of the cluster, which decides the formats and rules that the nodes use. */
   level?: number;
   /** Whether the members have room for more orders. */
   space?: Space;
@@ -441,7 +441,7 @@ export interface CreateOrders {
   orders: KeyedOrder[];
   /**
    * For clients that join single calls. Each result then says what the single answer would: a replayed `order` has `"replayed":true`
-   * beside it, and a problem has the single call's pointer and puzzle. A node before 0.5.0 refuses the whole batch.
+   * beside it, and a problem has the single call's pointer and puzzle.
    */
   joined?: boolean;
 }
@@ -637,7 +637,10 @@ export interface EventBackInStock {
    * order has its own field `retired`.
    */
   retired?: boolean;
-  /** Whether the SKU was on sale at that moment. Only if it was `open` could the units be bought. Absent below level 6. */
+  /**
+   * Whether the SKU was on sale at that moment. Only if it was `open` could the units be bought. Absent from events that were stored
+   * below level 6.
+   */
   state?: SaleState | null;
 }
 
@@ -1177,7 +1180,7 @@ export interface ExportStockQuery {
 export interface ExtendOrder {
   /**
    * For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
-   * chain, plus one extension. Default: one extension, once. A node before 0.8.0 refuses it.
+   * chain, plus one extension. Default: one extension, once.
    */
   until?: Time | Date | null;
 }
@@ -1583,7 +1586,7 @@ export interface LineBoard {
   /**
    * What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
    * `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0, and
-   * may gain others. Absent before the draw closes, and below level 14.
+   * may gain others. Absent before the draw closes, and if it closed below level 14.
    */
   changes?: Record<string, unknown> | null;
   /** In the line of a sale: all its goods, in order of creation. */
@@ -1822,11 +1825,11 @@ export interface MemberHealth {
   answered: boolean;
   /** What else an operator should look at on this member, as sentences. */
   alarms?: string[];
-  /** Its set-up and its machine. Absent if it did not answer, or runs an older build. */
+  /** Its set-up and its machine. Absent if it did not answer. */
   facts?: NodeFacts | null;
   /** The history that it lacks, oldest first. */
   gaps?: HistoryGap[];
-  /** As its `/readyz` says; `null` if it did not answer, or runs an older build. */
+  /** As its `/readyz` says; `null` if it did not answer. */
   ready?: boolean | null;
   /** Why it is not ready. */
   reason?: string | null;
@@ -1928,7 +1931,7 @@ export interface NodeFacts {
   access?: AccessMode;
   /** The room that the further bases of a continuous backup will take; `null` if none shares its file system. */
   backup_growth_bytes?: number | null;
-  /** From when that end is an alarm: 14 days before, or later for a short-lived certificate. `null` before release 0.7.0. */
+  /** From when that end is an alarm: 14 days before, or later for a short-lived certificate. */
   certificate_alarm_at?: Time | null;
   /** When the certificate of its HTTP listeners ends, or an authority above it; `null` without TLS. */
   certificate_ends_at?: Time | null;
@@ -1942,13 +1945,15 @@ export interface NodeFacts {
   election_timeout_ms?: number;
   /** Whether it has a cluster secret. */
   has_cluster_secret?: boolean;
-  /** Whether all its history is safe from a power cut. That needs level 13, and the older history sealed. */
+  /** Whether its configuration keeps the cluster at the level of the previous release. */
+  holds_upgrade?: boolean;
+  /** Whether all its history is safe from a power cut. After an upgrade from below level 13, the older history must be sealed first. */
   is_journaled?: boolean;
   /** Whether those texts are only of dropped history, and the node is cleaning them on schedule. */
   is_scrubbing_drop?: boolean;
   /** How far the other members are behind. Only the leader knows that. */
   lags?: MemberLag[];
-  /** Cluster time at which the cluster last recorded a whole backup. Recorded from level 9 on. */
+  /** Cluster time at which the cluster last recorded a whole backup. */
   last_backup_at?: Time | null;
   /** The kinds of requests that it has kept refusing for half a minute or more, as sentences. */
   lasting_refusals?: string[];
@@ -1958,11 +1963,11 @@ export interface NodeFacts {
   max_orders?: number;
   /** Memory that it may still take, if known. */
   memory_free_bytes?: number | null;
-  /** About how many more confirmed orders fit into its memory, if known. `null` before release 0.7.0. */
+  /** About how many more confirmed orders fit into its memory, if known. */
   memory_room_orders?: number | null;
   /** The newest level that its build knows. */
   newest_level?: number;
-  /** Whether its order log may still have such texts. Below level 12 only `holdfast scrub` cleans it. */
+  /** Whether its order log may still have such texts. */
   orders_unscrubbed?: boolean;
   /** Whether it neither has nor accepts a plain connection with another node. */
   peers_encrypted?: boolean;
@@ -1970,13 +1975,18 @@ export interface NodeFacts {
   remembered_orders?: number;
   /** The round-trip times to the members that answer. Only the leader measures them. */
   round_trips?: RoundTrip[];
+  /**
+   * For each shop's key that has called it since its start, by name: the milliseconds since the last call. `null` before release
+   * 0.9.0.
+   */
+  shop_keys_idle_ms?: Record<string, unknown> | null;
   /** Typical time of a recent sync of its Raft log, in microseconds, if measured. */
   sync_us?: number | null;
   /** Whether its certificate or key file has changed and cannot be used, so that it would not start again. */
   tls_files_unusable?: boolean;
   /** Whether its HTTP listeners refuse plain requests. */
   tls_only?: boolean;
-  /** What else may stop its callers soon, as sentences, such as a replaced key that is still in use. Empty before release 0.8.0. */
+  /** What else may stop its callers soon, as sentences, such as a replaced key that is still in use. */
   warnings?: string[];
 }
 
@@ -2108,7 +2118,7 @@ export interface OverviewWithHealth {
   alarms: string[];
   /** The changes of members that are not complete. */
   changes: MemberChange[];
-  /** The counters of the members that answered in time. Older builds have none. */
+  /** The counters of the members that answered in time. */
   nodes: NodeCounters[];
   /** The matching SKUs, newest first and closed ones last. Of too many, those that changed last. */
   skus: SkuOverview[];
@@ -2605,7 +2615,7 @@ export interface Removals {
   applied: boolean;
   /** One result for each buyer of the request, in the same order. */
   results: RemovalResult[];
-  /** Whether a buyer with the result `served` cannot join again either. That needs level 14. */
+  /** Whether a buyer with the result `served` cannot join again either. Always true. */
   keeps_served_out?: boolean;
 }
 
@@ -3211,7 +3221,7 @@ export interface TagGroups {
   groups: TagGroup[];
   /** Places that have any tag. */
   tagged: number;
-  /** False below level 14, where a join succeeds but loses its tag. */
+  /** Always true. */
   keeps_tags: boolean;
 }
 

@@ -282,7 +282,7 @@ class Availability(Model):
     halt: Halt | None = None
     """Set while it or a sale above it is paused or called off."""
     hold_ttl_ms: int | None = None
-    """How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale, and from older builds."""
+    """How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale."""
     kind: SkuKind | None = None
     """Whether it is a sale. Absent for goods."""
     opens_at: datetime | None = None
@@ -566,15 +566,15 @@ class ClusterSettings(Model):
     index: int
     """Log index at which the answer was true."""
     capacities: list[CapacityUse] = field(default_factory=list)
-    """How full each capacity is. Empty from an older build."""
+    """How full each capacity is."""
     level: int | None = None
-    """The level of the cluster, which `POST /v1/cluster/level` raises. Absent from an older build."""
+    """The level of the cluster."""
     max_erased_orders: int | None = None
-    """Most orders whose buyer is erased. Absent from an older build."""
+    """Most orders whose buyer is erased."""
     max_maps_bytes: int | None = None
-    """Most bytes of all maps of seats together. Absent from an older build."""
+    """Most bytes of all maps of seats together."""
     max_plans_bytes: int | None = None
-    """Most bytes of all seating plans together. Absent from an older build."""
+    """Most bytes of all seating plans together."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -636,7 +636,8 @@ class EventBackInStock(Model):
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
     state: SaleState | None = None
-    """Whether the SKU was on sale at that moment. Only if it was `open` could the units be bought. Absent below level 6."""
+    """Whether the SKU was on sale at that moment. Only if it was `open` could the units be bought. Absent from events that were stored
+    below level 6."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1227,7 +1228,7 @@ class LineBoard(Model):
     changes: dict[str, Any] | None = None
     """What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
     `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0,
-    and may gain others. Absent before the draw closes, and below level 14."""
+    and may gain others. Absent before the draw closes, and if it closed below level 14."""
     choices: list[ChoiceBoard] = field(default_factory=list)
     """In the line of a sale: all its goods, in order of creation."""
     choices_changed: int | None = None
@@ -1409,7 +1410,7 @@ class NodeFacts(Model):
     backup_growth_bytes: int | None = None
     """The room that the further bases of a continuous backup will take; `null` if none shares its file system."""
     certificate_alarm_at: datetime | None = None
-    """From when that end is an alarm: 14 days before, or later for a short-lived certificate. `null` before release 0.7.0."""
+    """From when that end is an alarm: 14 days before, or later for a short-lived certificate."""
     certificate_ends_at: datetime | None = None
     """When the certificate of its HTTP listeners ends, or an authority above it; `null` without TLS."""
     differing_settings: list[str] = field(default_factory=list)
@@ -1422,14 +1423,16 @@ class NodeFacts(Model):
     """Its shortest election timeout."""
     has_cluster_secret: bool | None = None
     """Whether it has a cluster secret."""
+    holds_upgrade: bool | None = None
+    """Whether its configuration keeps the cluster at the level of the previous release."""
     is_journaled: bool | None = None
-    """Whether all its history is safe from a power cut. That needs level 13, and the older history sealed."""
+    """Whether all its history is safe from a power cut. After an upgrade from below level 13, the older history must be sealed first."""
     is_scrubbing_drop: bool | None = None
     """Whether those texts are only of dropped history, and the node is cleaning them on schedule."""
     lags: list[MemberLag] = field(default_factory=list)
     """How far the other members are behind. Only the leader knows that."""
     last_backup_at: datetime | None = None
-    """Cluster time at which the cluster last recorded a whole backup. Recorded from level 9 on."""
+    """Cluster time at which the cluster last recorded a whole backup."""
     lasting_refusals: list[str] = field(default_factory=list)
     """The kinds of requests that it has kept refusing for half a minute or more, as sentences."""
     log_unscrubbed: bool | None = None
@@ -1439,17 +1442,20 @@ class NodeFacts(Model):
     memory_free_bytes: int | None = None
     """Memory that it may still take, if known."""
     memory_room_orders: int | None = None
-    """About how many more confirmed orders fit into its memory, if known. `null` before release 0.7.0."""
+    """About how many more confirmed orders fit into its memory, if known."""
     newest_level: int | None = None
     """The newest level that its build knows."""
     orders_unscrubbed: bool | None = None
-    """Whether its order log may still have such texts. Below level 12 only `holdfast scrub` cleans it."""
+    """Whether its order log may still have such texts."""
     peers_encrypted: bool | None = None
     """Whether it neither has nor accepts a plain connection with another node."""
     remembered_orders: int | None = None
     """Orders that count towards `max_orders`."""
     round_trips: list[RoundTrip] = field(default_factory=list)
     """The round-trip times to the members that answer. Only the leader measures them."""
+    shop_keys_idle_ms: dict[str, Any] | None = None
+    """For each shop's key that has called it since its start, by name: the milliseconds since the last call. `null` before release
+    0.9.0."""
     sync_us: int | None = None
     """Typical time of a recent sync of its Raft log, in microseconds, if measured."""
     tls_files_unusable: bool | None = None
@@ -1457,7 +1463,7 @@ class NodeFacts(Model):
     tls_only: bool | None = None
     """Whether its HTTP listeners refuse plain requests."""
     warnings: list[str] = field(default_factory=list)
-    """What else may stop its callers soon, as sentences, such as a replaced key that is still in use. Empty before release 0.8.0."""
+    """What else may stop its callers soon, as sentences, such as a replaced key that is still in use."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1471,11 +1477,11 @@ class MemberHealth(Model):
     alarms: list[str] = field(default_factory=list)
     """What else an operator should look at on this member, as sentences."""
     facts: NodeFacts | None = None
-    """Its set-up and its machine. Absent if it did not answer, or runs an older build."""
+    """Its set-up and its machine. Absent if it did not answer."""
     gaps: list[HistoryGap] = field(default_factory=list)
     """The history that it lacks, oldest first."""
     ready: bool | None = None
-    """As its `/readyz` says; `null` if it did not answer, or runs an older build."""
+    """As its `/readyz` says; `null` if it did not answer."""
     reason: str | None = None
     """Why it is not ready."""
 
@@ -1548,7 +1554,7 @@ class ClusterHealth(Model):
     """What an operator should look at in the sales, as sentences: draws that are overdue or can serve nobody, and capacities that
     refuse buyers."""
     capacities: list[CapacityUse] = field(default_factory=list)
-    """How full each capacity is. Empty from an older build."""
+    """How full each capacity is."""
     history_begin: HistoryBegin | None = None
     """Where history begins, if an operator has dropped its oldest part."""
     last_erasure: LastErasure | None = None
@@ -1556,11 +1562,11 @@ class ClusterHealth(Model):
     last_outage: Outage | None = None
     """The latest outage, if it ended within the last day."""
     monitors: list[Monitor] = field(default_factory=list)
-    """What backups and webhook senders have reported, by kind and name. Empty below level 13."""
+    """What backups and webhook senders have reported, by kind and name."""
     now: datetime | None = None
-    """Cluster time at the answer. Absent from an older build."""
+    """Cluster time at the answer."""
     warnings: list[str] = field(default_factory=list)
-    """What may lose orders or stop sales, as sentences: an overdue backup, an unsafe level, lasting overload. Absent if there is none."""
+    """What may lose orders or stop sales, as sentences: an overdue backup, lasting overload. Absent if there is none."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1658,7 +1664,7 @@ class ClusterStatus(Model):
     leader: int | None = None
     """The leader; `null` if no leader answers, or if no majority of the members has confirmed this node's state lately."""
     level: int | None = None
-    """The level of the cluster, which decides the formats and rules that the nodes use. `POST /v1/cluster/level` raises it."""
+    """The level of the cluster, which decides the formats and rules that the nodes use."""
     space: Space | None = None
     """Whether the members have room for more orders."""
 
@@ -1880,7 +1886,7 @@ class OverviewWithHealth(Model):
     changes: list[MemberChange]
     """The changes of members that are not complete."""
     nodes: list[NodeCounters]
-    """The counters of the members that answered in time. Older builds have none."""
+    """The counters of the members that answered in time."""
     skus: list[SkuOverview]
     """The matching SKUs, newest first and closed ones last. Of too many, those that changed last."""
     matching: int
@@ -2083,7 +2089,7 @@ class Removals(Model):
     results: list[RemovalResult]
     """One result for each buyer of the request, in the same order."""
     keeps_served_out: bool | None = None
-    """Whether a buyer with the result `served` cannot join again either. That needs level 14."""
+    """Whether a buyer with the result `served` cannot join again either. Always true."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -2628,7 +2634,7 @@ class TagGroups(Model):
     tagged: int
     """Places that have any tag."""
     keeps_tags: bool
-    """False below level 14, where a join succeeds but loses its tag."""
+    """Always true."""
 
 
 @dataclass(frozen=True, kw_only=True)

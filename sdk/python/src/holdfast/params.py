@@ -223,7 +223,7 @@ class CreateOrders(TypedDict):
     """1–8,192 orders. Each is accepted or refused by itself."""
     joined: NotRequired[bool]
     """For clients that join single calls. Each result then says what the single answer would: a replayed `order` has `\"replayed\":true`
-    beside it, and a problem has the single call's pointer and puzzle. A node before 0.5.0 refuses the whole batch."""
+    beside it, and a problem has the single call's pointer and puzzle."""
 
 
 LateConfirm: TypeAlias = Literal["refuse", "reacquire"]
@@ -394,7 +394,7 @@ class ExtendOrder(TypedDict):
 
     until: NotRequired[datetime | str | None]
     """For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
-    chain, plus one extension. Default: one extension, once. A node before 0.8.0 refuses it."""
+    chain, plus one extension. Default: one extension, once."""
 
 
 class FollowEventsQuery(TypedDict):
