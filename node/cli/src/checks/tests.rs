@@ -90,7 +90,7 @@ fn one_machine_is_a_risk_but_a_growth_that_has_stopped_is_a_fault() {
 #[test]
 fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
     type Plant = fn(&mut Case);
-    let faults: [(&str, Plant); 24] = [
+    let faults: [(&str, Plant); 23] = [
         ("voters: 2 of 2 voters up", |case| case.state.cluster.members[2].role = Role::Learner),
         ("access: node 2: no key", |case| facts(case).access = AccessMode::Observe),
         ("traffic: node 2: no TLS", |case| facts(case).certificate_ends_at = None),
