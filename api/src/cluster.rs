@@ -35,13 +35,6 @@ pub struct ClusterStatus {
     pub space: Space,
 }
 
-/// Answer to `POST /v1/cluster/level`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct ClusterLevel {
-    /// The level of the cluster now. Older builds that do not know it are refused.
-    pub level: u16,
-}
-
 /// One member as the answering node sees it. Fields that only the leader knows are `null` if the leader does not answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]

@@ -130,8 +130,6 @@ pub const HISTORY_DROP: &str = "/v1/cluster/history/drop";
 pub const HISTORY_FILL: &str = "/v1/cluster/history/fill";
 /// Read and change the replicated settings.
 pub const SETTINGS: &str = "/v1/cluster/settings";
-/// Raise the level of the cluster.
-pub const LEVEL: &str = "/v1/cluster/level";
 /// The members of the cluster, with their changes.
 pub const MEMBERS: &str = "/v1/cluster/members";
 /// Change and remove a member.

@@ -283,7 +283,7 @@ impl Client {
         let deadline = Instant::now() + self.shared.config.attempt_timeout + call.wait;
         let endpoints = self.shared.endpoints(call.listener);
         let Some((node_index, node)) = endpoints.current() else {
-            return Err(ClientError::Usage { detail: format!("no address of an {} listener is configured", listener_name(call.listener)) });
+            return Err(ClientError::Usage { detail: format!("no address of an {} listener is configured", call.listener.name()) });
         };
         let _turn = match turn {
             Ok(turn) => turn,
@@ -392,11 +392,4 @@ pub(crate) fn read_problem(reply: &Reply) -> Problem {
     });
     problem.status = reply.status.as_u16();
     problem
-}
-
-fn listener_name(listener: Listener) -> &'static str {
-    match listener {
-        Listener::Api => "api",
-        Listener::Admin => "admin",
-    }
 }

@@ -19,6 +19,15 @@ pub(crate) enum Listener {
     Admin,
 }
 
+impl Listener {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Api => "api",
+            Self::Admin => "admin",
+        }
+    }
+}
+
 /// A node's address.
 #[derive(Clone, Debug)]
 pub(crate) struct Authority {

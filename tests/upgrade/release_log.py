@@ -53,7 +53,6 @@ class Log(Features):
         self.level = 0
         self.data = cluster.dir / "node-1"
         self.paid: list[str] = []
-        self.has_dropped = False
         self.keys: dict[str, str] = {}
         self.walk = Walk(self.calls("walk"))
         self.aging = Aging(self.calls("aging"))
@@ -302,7 +301,6 @@ class Log(Features):
         self.aging.end()
         self.walk.go(self.level, WALK_CALLS)
         self.ask("cluster/history/drop", before=self.tickets[0]["created_at"], all_skus=True)
-        self.has_dropped = True
 
 
 @contextmanager

@@ -50,8 +50,9 @@ def compare(log: Log, newer: Path, what: str) -> Parts:
     assert any(log.data.glob("snapshots/*.snap"))
     whole = replay(log.cluster.program, log.data, is_log_alone=False)
     print(f"{what}: {index} entries up to level {log.level}; bytes:", {name: len(part) for name, part in whole.items()})
-    # After a drop of history, the release itself may make other pages from the log alone than from its order log.
-    alone = whole | {"pages": replay(log.cluster.program, log.data, is_log_alone=True)["pages"]} if log.has_dropped else whole
+    # The release itself may make other pages from the log alone than it has in its order log, so each input has its own standard.
+    alone = whole | {"pages": replay(log.cluster.program, log.data, is_log_alone=True)["pages"]}
+    print(f"from the log alone, the release differs from its own directory in {differences(whole, alone) or 'nothing'}")
     for start, is_log_alone, due in (("the log alone", True, alone), ("the release's snapshot", False, whole)):
         wrong = differences(due, replay(newer, log.data, is_log_alone))
         log.checks.that(not wrong, f"from {start}, the new program differs in {wrong or 'nothing'}")

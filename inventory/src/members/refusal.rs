@@ -14,7 +14,7 @@ const BEGIN_ANEW: &str = "removed members count too, so restore a backup as a ne
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 pub enum MemberRefusal {
     /// The cluster's level is too low to have member records.
-    #[error("the members of this cluster are fixed until its level is raised: run 'holdfast level raise'")]
+    #[error("the cluster has no member records yet: repeat this when its nodes are ready")]
     Level,
     /// No member ever had this id.
     #[error("node {node} is not a member: 'holdfast member list' shows the ids")]

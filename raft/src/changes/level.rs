@@ -106,8 +106,10 @@ impl RaftNode {
         // The next entry must follow at once, so wait for cluster time.
         self.0.stamps.stamp().ok_or_else(|| self.not_yet())?;
         let (from, clock) = self.read(|state| (state.level(), state.clock()));
+        // The age of a backup is no outage. A restored state is known by having no session, not even a closed one.
+        let has_served = self.read(|state| state.members().iter().any(|node| state.session_of(*node).is_some()));
         let raise = Command::RaiseWithMembers { to: Level::PREVIOUS, records: self.first_members() };
-        self.write(&codec::encode(&raise), Some(clock)).await?;
+        self.write(&codec::encode(&raise), has_served.then_some(clock)).await?;
         tracing::info!(%from, level = %Level::PREVIOUS, "the level of an older release's data is raised");
         Ok(())
     }

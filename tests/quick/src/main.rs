@@ -51,7 +51,7 @@ fn cargo_test(role: &str) -> Result<Command> {
     let own = env::current_exe()?.to_string_lossy().replace('\\', r"\\").replace('"', r#"\""#);
     let mut cargo = Command::new(env::var_os("CARGO").ok_or("start this program with `cargo quick`")?);
     cargo.args(["test", "--locked", "--config", &format!(r#"target.'cfg(unix)'.runner=["{own}", "{role}"]"#)]);
-    // `cargo run` has set these. The build script of ring watches them, so all that uses ring would be compiled again.
+    // `cargo run` has set these. A build script that watches them would have all that depends on it compiled again.
     for (name, _) in env::vars_os() {
         if name.to_str().is_some_and(|name| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_")) {
             cargo.env_remove(name);

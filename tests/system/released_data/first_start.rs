@@ -18,7 +18,7 @@ use super::going_on::sell_on;
 use super::journals::SIXTH;
 use super::records::EIGHTH;
 use super::remedies::SEVENTH;
-use super::starting::{await_level, clock_after, prepare, spawn_all, start, unpack};
+use super::starting::{await_level, clock_after, prepare, restore, spawn_all, start, unpack};
 use super::volumes::FIFTH;
 use super::{FIRST, FOURTH, Release, SECOND, THIRD, Written, ensure_verified, ensure_whole, get};
 
@@ -89,11 +89,28 @@ async fn holds_outlast_the_stop(release: Release) -> Result<()> {
     let mut cluster = prepare(&turn, &dir)?;
     spawn_all(&mut cluster, &clock_after(&dir, LONG_STOP)?).await?;
     await_level(&cluster, Level::NEWEST).await?;
-    let mut holds = written.orders.iter().filter(|(_, order)| order.status == "held" && order.lines[0].0 == "plain");
-    let path = format!("/v1/orders/{}", holds.next().context("no hold")?.0);
+    let path = path_of_a_hold(&written)?;
     let hold = get(cluster.admin(1), &path).await?;
     ensure!(hold["status"] == "held", "{hold}");
     let confirm = Call::post(format!("{path}/confirm"), &json!({ "payment": "paid-in-time" }));
     http::definite(cluster.api(1), &confirm, AGREED_WITHIN).await?.expect(200)?;
     cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_age_of_an_older_backup_is_no_outage() -> Result<()> {
+    let (turn, room) = (Turn::share().await?, unpack(SEVENTH).await?);
+    let (written, dir) = (Written::read(room.path(), "clean")?, room.path().join("clean"));
+    restore(&dir, "../clean.backup").await?;
+    let mut cluster = prepare(&turn, &dir)?;
+    spawn_all(&mut cluster, &clock_after(&dir, LONG_STOP)?).await?;
+    let hold = get(cluster.admin(1), &path_of_a_hold(&written)?).await?;
+    let health = get(cluster.admin(1), "/v1/cluster/health").await?;
+    ensure!(hold["status"] == "expired" && health["last_outage"].is_null(), "{hold} {health}");
+    cluster.end().await
+}
+
+fn path_of_a_hold(written: &Written) -> Result<String> {
+    let mut holds = written.orders.iter().filter(|(_, order)| order.status == "held" && order.lines[0].0 == "plain");
+    Ok(format!("/v1/orders/{}", holds.next().context("no hold")?.0))
 }
