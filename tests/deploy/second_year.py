@@ -202,7 +202,7 @@ def all_replaced(year: Year) -> None:
     year.begin(1, 2, 3, 4, 5, 6)
     told: set[str] = set()
     url = receive(year.network.site, lambda body, _: told.add(json.loads(body)["data"].get("order", {}).get("buyer", "")), address(OWN))
-    year.types(f"holdfast setup {THREE} --webhook {url}\ncluster/holdfast sku create {SKU} --stock 100000")
+    year.types(f"holdfast setup {THREE} --webhook {url}\ncluster/holdfast sku create {SKU} --stock 100000 --per-buyer-limit 1")
     year.sells_out()
     shop, (join, remove) = Shop(year, 1), blocks(MACHINES_PAGE, "Replace a machine")[0].splitlines()
     year.refuses(remove, "2 voters would be left")
