@@ -41,6 +41,7 @@ fn the_reference_file_explains_every_key_and_no_other() {
     (config.tls.certificate, config.tls.key) = (Some("cert.pem".into()), Some("key.pem".into()));
     config.cluster.bind_host = Some([0, 0, 0, 0].into());
     config.cluster.ignore_successor = Some("cd75f394ddee7cbd30530ec8a3fe9144".into());
+    config.cluster.hold_upgrade = true;
     config.access.secret_file = Some("access.secret".into());
     let known: BTreeSet<_> = keys_of(&toml::Table::try_from(&config).unwrap());
     let explained: BTreeSet<_> = rows().into_iter().filter(|row| !row.meaning.is_empty()).map(|row| row.key).collect();
@@ -134,7 +135,7 @@ fn every_refusal_names_file_key_and_reason() {
         ),
         (
             with("heartbeat_ms = 50", "heartbeat_ms\u{a0}= 50"),
-            "raft.heartbeat_ms: invalid unquoted key, expected letters, numbers, `-`, `_` (line 57): write a plain space instead of the \
+            "raft.heartbeat_ms: invalid unquoted key, expected letters, numbers, `-`, `_` (line 60): write a plain space instead of the \
              character U+00A0",
         ),
         (String::new(), "members: must be 1 to 64 members; there are 0"),

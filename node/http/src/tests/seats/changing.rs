@@ -107,6 +107,7 @@ async fn a_place_shows_the_whole_order_that_its_winner_has_changed() {
     for place in [place, shop.get("/v1/skus/fair/line/places").await.body["places"][0].clone()] {
         assert_eq!(fields(&place["order"], "id lines replaces"), value!([changed.body["id"], lines, won["order"]["id"]]));
         let read = serde_json::from_value::<holdfast_api::LinePlace>(place.clone()).unwrap();
-        assert!(read.place.order.as_ref().unwrap().lines[0].seats == ["A-1", "A-2"] && value!(read) == place, "{read:?}");
+        let seats: Vec<_> = read.place.order.iter().flat_map(|order| &order.lines).flat_map(|line| &line.seats).collect();
+        assert!(seats == ["A-1", "A-2"] && value!(read) == place, "{read:?}");
     }
 }
