@@ -9,11 +9,15 @@ use super::{Release, is_restored_whole, list, opens_whole_and_sells_on};
 
 pub(super) const EIGHTH: Release = "f3c44ea";
 
-/// The one order that the release's file does not name: that of a buyer who was served after she had changed her choices.
-pub(super) async fn order_of_changed_choices(admin: SocketAddr) -> Result<String> {
-    let orders = list(admin, "&sku=right").await?;
-    ensure!(orders.len() == 1 && orders[0]["buyer"] == "n1" && orders[0]["status"] == "confirmed", "{orders:?}");
-    orders[0]["id"].as_str().map(str::to_owned).context("an order without an id")
+/// The two orders that the release's file does not name: those of the line in which the second buyer has changed her choices.
+pub(super) async fn orders_of_changed_choices(admin: SocketAddr) -> Result<Vec<String>> {
+    let mut ids = Vec::new();
+    for (sku, buyer) in [("left", "n0"), ("right", "n1")] {
+        let orders = list(admin, &format!("&sku={sku}")).await?;
+        ensure!(orders.len() == 1 && orders[0]["buyer"] == buyer && orders[0]["status"] == "confirmed", "{orders:?}");
+        ids.push(orders[0]["id"].as_str().context("an order without an id")?.to_owned());
+    }
+    Ok(ids)
 }
 
 #[tokio::test(flavor = "multi_thread")]
