@@ -69,6 +69,11 @@ impl Dialer {
         }
     }
 
+    /// This dialer for connections that carry only pings: see [`Tls::for_probes`].
+    pub(crate) fn for_probes(&self) -> Self {
+        Self { tls: self.tls.for_probes(), ..self.clone() }
+    }
+
     /// All other members that this node knows.
     pub(crate) fn others(&self) -> Vec<u64> {
         let known = self.roll.now();

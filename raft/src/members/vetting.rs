@@ -137,7 +137,7 @@ impl Dialer {
     /// Makes an inquiry: dials the address of `to` to learn which start (one run of a node) answers there, and returns that start. Stops
     /// this node if the peer finds that this node's disk is an older copy, or refuses the disk for another reason.
     pub(crate) async fn inquire(&self, to: u64, fallback: &str) -> Result<SeenStart, HandshakeError> {
-        let (mut connection, peer) = self.dial_once(to, fallback, Purpose::Inquiry).await?;
+        let (mut connection, peer) = self.for_probes().dial_once(to, fallback, Purpose::Inquiry).await?;
         let vetting = &self.gate.vetting;
         if vetting.passed(to).is_none() && !planted::is(Planted::RecordBeforeAsking) {
             match wire::ping(&mut connection, 0).await {

@@ -158,8 +158,8 @@ impl Pings {
         let mut connection = if let Some(connection) = kept.take().filter(|_| !must_dial) {
             connection
         } else {
-            let address = self.address(peer);
-            let dialled = self.timed(peer, LinkFault::Unreachable, Box::pin(self.spares.dialer.dial(peer, &address, Purpose::Control)));
+            let (address, dialer) = (self.address(peer), self.spares.dialer.for_probes());
+            let dialled = self.timed(peer, LinkFault::Unreachable, Box::pin(dialer.dial(peer, &address, Purpose::Control)));
             dialled.await?.0.0
         };
         let (pong, small) = self.timed(peer, LinkFault::Unreachable, ping(&mut connection, 0)).await?;

@@ -5,7 +5,7 @@
 //! cluster secret is the only credential, and no certificate expires.
 //!
 //! There is one cipher suite and one signature scheme, and no session resumption. The key exchange is the post-quantum `X25519MLKEM768`,
-//! or X25519 with a node of 0.8.0, which knows no other. Every message of the TLS handshake then has a fixed length, so a simulation test
+//! or X25519 for probes and with a node of 0.8.0. Every message of the TLS handshake then has a fixed length, so a simulation test
 //! repeats the same order of events although the bytes are random.
 
 use std::io;
@@ -39,6 +39,8 @@ const KEY_HEAD: [u8; 16] = [0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03
 #[derive(Clone)]
 pub(crate) struct Tls {
     connector: TlsConnector,
+    /// Offers only X25519.
+    small_connector: TlsConnector,
     acceptor: TlsAcceptor,
 }
 
@@ -65,15 +67,14 @@ impl Tls {
             .with_no_client_auth()
             .with_cert_resolver(Arc::new(presented));
         server.send_tls13_tickets = 0;
-        let verifier = Arc::new(AnyKey(provider.signature_verification_algorithms));
-        let mut client = ClientConfig::builder_with_provider(provider)
-            .with_protocol_versions(&[&version::TLS13])?
-            .dangerous()
-            .with_custom_certificate_verifier(verifier)
-            .with_no_client_auth();
-        client.resumption = Resumption::disabled();
-        client.enable_sni = false;
-        Ok(Self { connector: Arc::new(client).into(), acceptor: Arc::new(server).into() })
+        let small = Arc::new(CryptoProvider { kx_groups: vec![aws_lc_rs::kx_group::X25519], ..CryptoProvider::clone(&provider) });
+        Ok(Self { connector: connector(provider)?, small_connector: connector(small)?, acceptor: Arc::new(server).into() })
+    }
+
+    /// The same, but its calls have a handshake of small packets, which is not post-quantum. That is for connections that carry no entry, and
+    /// that must get through a link that loses large packets: otherwise nothing could name that fault.
+    pub(crate) fn for_probes(&self) -> Self {
+        Self { connector: self.small_connector.clone(), ..self.clone() }
     }
 
     /// Runs the client side of the TLS handshake.
@@ -98,6 +99,18 @@ impl Tls {
         let exporter = prepare(tls.get_mut().1)?;
         Ok(over(Link::encrypted(tls.into(), exporter)))
     }
+}
+
+fn connector(provider: Arc<CryptoProvider>) -> Result<TlsConnector, Error> {
+    let verifier = Arc::new(AnyKey(provider.signature_verification_algorithms));
+    let mut client = ClientConfig::builder_with_provider(provider)
+        .with_protocol_versions(&[&version::TLS13])?
+        .dangerous()
+        .with_custom_certificate_verifier(verifier)
+        .with_no_client_auth();
+    client.resumption = Resumption::disabled();
+    client.enable_sni = false;
+    Ok(Arc::new(client).into())
 }
 
 /// Sets the size of TLS's send buffer, so that a full write buffer of frames is sent in one system call, as it is without TLS. Returns the
