@@ -270,7 +270,7 @@ async fn ensure_whole(cluster: &Cluster, id: u64, written: &Written) -> Result<(
     let refunded = written.records.iter().filter_map(|record| record["order"].as_str());
     others.extend(refunded.filter(|order| !written.orders.contains_key(*order)).map(str::to_owned));
     if !written.records.is_empty() {
-        others.extend(records::orders_of_changed_choices(admin).await?);
+        others.extend(records::unnamed_orders(admin).await?);
     }
     for (sku, units) in &written.skus {
         ensure!(units_of(cluster, id, sku).await? == *units, "{sku} had {units:?}");

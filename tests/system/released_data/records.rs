@@ -9,12 +9,12 @@ use super::{Release, is_restored_whole, list, opens_whole_and_sells_on};
 
 pub(super) const EIGHTH: Release = "f3c44ea";
 
-/// The two orders that the release's file does not name: those of the line in which the second buyer has changed her choices.
-pub(super) async fn orders_of_changed_choices(admin: SocketAddr) -> Result<Vec<String>> {
+/// The orders that the release's file does not name: the two of the line with changed choices, and the hold until a time.
+pub(super) async fn unnamed_orders(admin: SocketAddr) -> Result<Vec<String>> {
     let mut ids = Vec::new();
-    for (sku, buyer) in [("left", "n0"), ("right", "n1")] {
-        let orders = list(admin, &format!("&sku={sku}")).await?;
-        ensure!(orders.len() == 1 && orders[0]["buyer"] == buyer && orders[0]["status"] == "confirmed", "{orders:?}");
+    for (buyer, sku, status) in [("n0", "left", "confirmed"), ("n1", "right", "confirmed"), ("m3", "slow", "held")] {
+        let orders = list(admin, &format!("&buyer={buyer}")).await?;
+        ensure!(orders.len() == 1 && orders[0]["lines"][0]["sku"] == sku && orders[0]["status"] == status, "{orders:?}");
         ids.push(orders[0]["id"].as_str().context("an order without an id")?.to_owned());
     }
     Ok(ids)
