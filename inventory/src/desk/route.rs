@@ -86,7 +86,10 @@ impl<W> Desk<W> {
         let left = |sku| self.sku_cache.get(sku).map_or(0, |cached| cached.view.available().saturating_sub(cached.provisional));
         let competes = match placement {
             Placement::Fits => pending.lines().any(|line| left(line.sku) < SCARCE_UNITS + u64::from(line.units)),
-            Placement::WaitForUnits(_) => true,
+            // Another order line may be sold out, in a state that is not confirmed yet. Such an order gets no entry.
+            Placement::WaitForUnits(_) => {
+                !pending.lines().any(|line| self.sku_cache.get(line.sku).is_some_and(|cached| cached.view.available() == 0))
+            }
             Placement::WaitForReadIndex(_) | Placement::Refuse(_) => false,
         };
         if !competes || recorded(pending, records).is_none() {

@@ -23,6 +23,7 @@ pub const SEEDS: &[(u64, &str)] = &[
     (2_000_001_981, "without a read index, an order of a sale itself claimed that sale's units, twice if it named goods of it too"),
     (46_342, "a leader without a vote dropped itself, instead of handing over"),
     (13_004, "the ledger did not know that a later opening stops the clock of an offer"),
+    (1_963, "an order with a known key got an entry, although one of its order lines was sold out"),
 ];
 
 /// So many of the first seeds are older than the simulator's payments, safeguards and sales.
