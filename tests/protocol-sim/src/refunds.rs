@@ -38,6 +38,8 @@ pub(super) struct Refunds {
     orders: BTreeSet<OrderRef>,
     /// The last entry that has written a record.
     latest: LogIndex,
+    /// The entry that has replaced each order. It writes no record, but outdates a read of that order too.
+    replaced: BTreeMap<OrderRef, LogIndex>,
     /// The attempts whose reads were outdated when they were applied, by their deadlines.
     outdated: BTreeSet<Stamp>,
 }
@@ -80,10 +82,12 @@ impl Refunds {
                         tally.saw(Seen::RefundNamesPayment);
                     }
                 }
+                Outcome::Accepted { .. } => self.replaced.extend(options.replaces().map(|old| (old, applied.index))),
                 Outcome::Refused(Refusal::OrderChanged) => {
                     let is_outdated = match (request.bare(), options.payments()) {
                         (Request::Confirm(step), _) => {
-                            self.orders.contains(&step.order) && options.history_read().is_none_or(|(read_at, _)| read_at < self.latest)
+                            let latest = self.replaced.get(&step.order).map_or(self.latest, |at| self.latest.max(*at));
+                            self.orders.contains(&step.order) && options.history_read().is_none_or(|(read_at, _)| read_at < latest)
                         }
                         (_, Some(read)) => {
                             read.unpaid.iter().any(|order| head.has_payment(*order))

@@ -24,6 +24,7 @@ pub const SEEDS: &[(u64, &str)] = &[
     (46_342, "a leader without a vote dropped itself, instead of handing over"),
     (13_004, "the ledger did not know that a later opening stops the clock of an offer"),
     (1_963, "an order with a known key got an entry, although one of its order lines was sold out"),
+    (2_569, "the ledger did not know that a replacement outdates a read of the order's history"),
 ];
 
 /// So many of the first seeds are older than the simulator's payments, safeguards and sales.
