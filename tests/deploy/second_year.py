@@ -4,17 +4,16 @@
 Needs what `going_live.py` needs for its machines.
 """
 
+import argparse
 import itertools
 import json
 import re
 import shutil
 import ssl
-import threading
+import sys
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
-from http.client import HTTPException
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +22,7 @@ from going_live import API, MACHINES_PAGE, PAGE, Operator, process_of
 from harness import SKU, Checks, Site, arguments, blocks, http, isolate, order_of, run, until
 from machines import LOG, Machine, Network, address
 from receiver import receive
+from sdk_shop import Shop, run_again_with_workers
 
 # The life of a shortened certificate.
 SECONDS = 40
@@ -32,10 +32,10 @@ THREE = "10.0.0.1 10.0.0.2 10.0.0.3"
 class Year:
     """An operator, and the machines by the last part of their address."""
 
-    def __init__(self, site: Site, checks: Checks, released: Path) -> None:
+    def __init__(self, site: Site, checks: Checks, released: Path, workers: dict[str, list[str]]) -> None:
         self.network, self.that, self.dir, self.released = Network(site), checks.that, site.dir, released
         self.operator, self.numbers = Operator(site, self.network), itertools.count(101)
-        self.types = self.operator.types
+        self.types, self.workers = self.operator.types, workers
         self.machines: dict[int, Machine] = {}
 
     def boot(self, *places: int) -> None:
@@ -173,28 +173,6 @@ def three_machines(year: Year) -> None:
     year.that(not list(year.dir.glob("cluster/restor*")), "no copy of the data stays in the folder")
 
 
-class Shop(threading.Thread):
-    """Buys at one machine, and never repeats a request."""
-
-    def __init__(self, year: Year, place: int) -> None:
-        super().__init__(daemon=True)
-        self.place, self.key = place, year.types("cluster/holdfast key create web --role shop")
-        self.tls, self.done = ssl.create_default_context(cafile=year.dir / "cluster/ca.pem"), threading.Event()
-        self.statuses: dict[str, int] = {}
-        self.start()
-
-    def run(self) -> None:
-        while not self.done.wait(0.1):
-            buyer, status = f"buyer-{len(self.statuses)}", 0
-            with suppress(OSError, HTTPException):
-                status = http("POST", f"https://{address(self.place)}:{API}/v1/orders", order_of(buyer), self.key, tls=self.tls).status
-            self.statuses[buyer] = status
-
-    def calls(self, place: int) -> None:
-        self.place, wanted = place, len(self.statuses) + 2
-        until("an order at the new address", lambda: len(self.statuses) >= wanted)
-
-
 def all_replaced(year: Year) -> None:
     def running(unit: str) -> list[int]:
         return [place for place, machine in year.machines.items() if machine.types(f"systemctl is-active {unit} || true") == "active"]
@@ -204,7 +182,8 @@ def all_replaced(year: Year) -> None:
     url = receive(year.network.site, lambda body, _: told.add(json.loads(body)["data"].get("order", {}).get("buyer", "")), address(OWN))
     year.types(f"holdfast setup {THREE} --webhook {url}\ncluster/holdfast sku create {SKU} --stock 100000 --per-buyer-limit 1")
     year.sells_out()
-    shop, (join, remove) = Shop(year, 1), blocks(MACHINES_PAGE, "Replace a machine")[0].splitlines()
+    shop = Shop(year.workers, year.types("cluster/holdfast key create web --role shop"), year.dir / "cluster/ca.pem", 1)
+    join, remove = blocks(MACHINES_PAGE, "Replace a machine")[0].splitlines()
     year.refuses(remove, "2 voters would be left")
     year.types(join)
     year.refuses(remove, "key web calls node 1 and no other")
@@ -221,12 +200,12 @@ def all_replaced(year: Year) -> None:
         year.machines[place].types("systemctl restart holdfast-webhook@shop")
     year.machines[keeper].types("systemctl restart holdfast-backup")
     shop.calls(5 if keeper == 4 else 4)
-    shop.done.set()
-    shop.join()
-    year.that(set(shop.statuses.values()) == {201}, f"no purchase has failed: {dict(Counter(shop.statuses.values()))}")
+    shop.stop()
+    counts = Counter(f"{buyer.partition('-')[0]} {outcome}" for buyer, outcome in shop.outcomes.items())
+    year.that(set(shop.outcomes.values()) == {"ok"}, f"no purchase has failed: {dict(counts)}")
     year.machines[keeper].types("systemctl stop 'holdfast@*'")
     order = json.loads(year.operator.awaits(f"cluster/holdfast buy {SKU} --buyer last --json"))
-    until("a webhook for every order", lambda: {"last", *shop.statuses} <= told)
+    until("a webhook for every order", lambda: {"last", *shop.outcomes} <= told)
     await_backup(year.operator, year.machines[keeper], order)
     said = year.machines[keeper].types("holdfast restore --check /var/lib/holdfast-backups")
     year.that(said.count("can restore:") == 1, "the backup has no gap, and goes on while its own node is stopped")
@@ -307,10 +286,13 @@ def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("--released", type=Path, default=Path("holdfast-previous"), help="the program of the previous release, for released_folder")
     parser.add_argument("--only", choices=cases, nargs="+", default=cases)
+    parser.add_argument("--workers", type=json.loads, default={}, help=argparse.SUPPRESS)
     args = parser.parse_args()
+    if "all_replaced" in args.only and not args.workers:
+        sys.exit(run_again_with_workers())
     isolate()
     with Site(args.holdfast, args.base_port) as site:
-        year = Year(site, checks, args.released.resolve())
+        year = Year(site, checks, args.released.resolve(), args.workers)
         for name in args.only:
             cases[name](year)
     checks.end()

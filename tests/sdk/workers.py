@@ -8,6 +8,7 @@ import subprocess
 import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from pathlib import Path
 from typing import Any
 
 from harness import PATIENCE_SECONDS
@@ -58,9 +59,11 @@ class Worker:
 
 
 @asynccontextmanager
-async def working(command: list[str], urls: list[str], retry_for: float, key: str = "", joins: bool = True) -> AsyncIterator[Worker]:
+async def working(
+    command: list[str], urls: list[str], retry_for: float, key: str = "", joins: bool = True, authority: Path | None = None
+) -> AsyncIterator[Worker]:
     words = [*command[:2], ",".join(urls), str(retry_for), *command[2:]]
-    env = os.environ | {"HOLDFAST_KEY": key, "JOIN_CALLS": "on" if joins else "off"}
+    env = os.environ | {"HOLDFAST_KEY": key, "JOIN_CALLS": "on" if joins else "off"} | ({"HOLDFAST_CA": str(authority)} if authority else {})
     worker = Worker(await asyncio.create_subprocess_exec(*words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=env))
     try:
         async with asyncio.TaskGroup() as tasks:
