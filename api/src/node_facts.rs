@@ -71,7 +71,8 @@ pub struct NodeFacts {
     pub is_journaled: bool,
     /// The replicated settings that its configuration file sets to another value than the cluster has. The cluster's value counts.
     pub differing_settings: Vec<String>,
-    /// For each shop's key that has called it since its start, by name: the milliseconds since the last call. `null` before release 0.9.0.
+    /// For each shop's key that has called it since its start, by name: the milliseconds since the last call. Calls with its
+    /// buyers' tokens count under `NAME (tokens)`. `null` before release 0.9.0.
     pub shop_keys_idle_ms: Option<BTreeMap<String, u64>>,
 }
 

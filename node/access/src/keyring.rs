@@ -70,8 +70,14 @@ pub(crate) struct HeldKey {
     entry: KeyEntry,
     /// Only if a rotation has replaced it.
     grace: Option<Grace>,
-    /// When it or one of its tokens was last used at this node; 0 if never.
-    used_ms: Arc<AtomicU64>,
+    uses: Arc<Uses>,
+}
+
+/// When a key, and when one of its tokens, was last used at this node; 0 if never. Buyers may have other addresses than the shop's servers.
+#[derive(Default)]
+struct Uses {
+    key_ms: AtomicU64,
+    token_ms: AtomicU64,
 }
 
 impl Keyring {
@@ -106,7 +112,7 @@ impl Keyring {
     pub fn after(mut self, earlier: &Self) -> Self {
         for (name, key) in &mut self.keys {
             if let Some(earlier) = earlier.keys.get(name) {
-                key.used_ms = Arc::clone(&earlier.used_ms);
+                key.uses = Arc::clone(&earlier.uses);
             }
         }
         self
@@ -116,9 +122,11 @@ impl Keyring {
     pub fn shop_keys_idle_ms(&self, now_ms: u64) -> BTreeMap<String, u64> {
         let mut idle = BTreeMap::new();
         for key in self.keys.values().filter(|key| key.role == Some(Role::Shop) && key.entry.is_valid_at(now_ms)) {
-            if let used @ 1.. = key.used_ms.load(Relaxed) {
-                let least = idle.entry(key.entry.name.clone()).or_insert(u64::MAX);
-                *least = now_ms.saturating_sub(used).min(*least);
+            for (used_ms, suffix) in [(&key.uses.key_ms, ""), (&key.uses.token_ms, " (tokens)")] {
+                if let used @ 1.. = used_ms.load(Relaxed) {
+                    let least = idle.entry(format!("{}{suffix}", key.entry.name)).or_insert(u64::MAX);
+                    *least = now_ms.saturating_sub(used).min(*least);
+                }
             }
         }
         idle
@@ -217,7 +225,7 @@ impl Keyring {
         if key.proof != *proof {
             return Err(Refused::BadProof);
         }
-        key.note_use(now_ms);
+        key.note_use(&key.uses.key_ms, now_ms);
         key.check_valid(now_ms)?;
         Ok((Identity::Key { name: Arc::clone(&key.name), role: key.role.ok_or(Refused::UnknownKey)? }, key.entry.ends_ms))
     }
@@ -250,7 +258,7 @@ impl Keyring {
             return Err(Refused::BadProof);
         }
         // A token that has expired anyway says nothing about the key that its shop uses now.
-        let token = token::buyer(claims, now_ms).inspect(|_| key.note_use(now_ms));
+        let token = token::buyer(claims, now_ms).inspect(|_| key.note_use(&key.uses.token_ms, now_ms));
         key.check_valid(now_ms)?;
         let Token { buyer, standing, presale, sale, tag, ends_ms } = token?;
         if self.refused_buyers.contains(&buyer) {
@@ -273,13 +281,13 @@ impl HeldKey {
         // The shop signs with the text that it has, not with the bytes behind it.
         let signer = Prover::new(proof::encode(&proof).as_bytes());
         let (role, grace) = (entry.role.known(), Grace::of(policy, entry));
-        Some(Self { name: name.into(), role, proof, signer, entry: entry.clone(), grace, used_ms: Arc::default() })
+        Some(Self { name: name.into(), role, proof, signer, entry: entry.clone(), grace, uses: Arc::default() })
     }
 
     /// Call it only for a request that has proved the key.
-    fn note_use(&self, now_ms: u64) {
-        if now_ms.abs_diff(self.used_ms.load(Relaxed)) >= KEY_USE_NOTED_EVERY_MS {
-            self.used_ms.store(now_ms, Relaxed);
+    fn note_use(&self, used_ms: &AtomicU64, now_ms: u64) {
+        if now_ms.abs_diff(used_ms.load(Relaxed)) >= KEY_USE_NOTED_EVERY_MS {
+            used_ms.store(now_ms, Relaxed);
         }
         self.grace.iter().for_each(|grace| grace.note_use(now_ms));
     }

@@ -59,6 +59,15 @@ fn a_replaced_key_in_use_is_named_late_in_its_grace_and_after_it_until_its_use_e
 }
 
 #[test]
+fn a_buyers_token_is_no_call_of_the_shops_servers() {
+    let (policy, [first, ..]) = policy();
+    let keyring = Keyring::new(&policy, Some(&root()));
+    identify(&keyring, first.key.reveal(), NOW).unwrap();
+    identify(&keyring, token("good"), NOW + 20_000).unwrap();
+    assert_eq!(keyring.shop_keys_idle_ms(NOW + 20_000), [("shop-web".into(), 20_000), ("shop-web (tokens)".into(), 0)].into());
+}
+
+#[test]
 fn an_invented_key_and_a_revoked_one_are_never_named() {
     let (policy, [first, second, _]) = policy();
     let named = |policy: &PolicyDoc, credential: &str| in_use(&Keyring::new(policy, Some(&root())), credential, 60..=90).len();
