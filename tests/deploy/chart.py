@@ -167,6 +167,7 @@ def wrong_values_are_refused() -> None:
         ("members: { 5: { id: 5 } }", "lacks pod 4"),
         ("webhooks: { a: {} }", "url"),
         ("job: { toleration: [] }", "toleration"),
+        ("shop: { enabled: true, ingress: { host: shop.example } }", "tlsSecret"),
         ("config: { raft: { hartbeat_ms: 60 } }", "raft.hartbeat_ms"),
         ("config: { cluster: { heartbeat_ms: 60 } }", "cluster.heartbeat_ms"),
         ("config: { orders: { max_orders: 10M } }", "must be a number"),

@@ -128,5 +128,6 @@ shop:
   settings: {}
   resources:
     requests: { cpu: 100m, memory: 128Mi }
-  # With a host, an Ingress sends its paths /shop/ and /v1/ to that Service.
-  ingress: { host: "", className: "", tlsSecret: "", annotations: {} }
+  # With a host, an Ingress sends its paths /shop/ and /v1/ to that Service. It needs tlsSecret, or tlsElsewhere if your load balancer or
+  # controller has the certificate. From the Ingress to HAProxy, requests cross the cluster's network without TLS.
+  ingress: { host: "", className: "", tlsSecret: "", tlsElsewhere: false, annotations: {} }

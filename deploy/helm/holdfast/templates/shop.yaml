@@ -96,6 +96,9 @@ spec:
     - { name: http, port: 80, targetPort: http }
 {{- with .Values.shop.ingress }}
 {{- if .host }}
+{{- if not (or .tlsSecret .tlsElsewhere) }}
+{{- fail "buyers' tokens would cross the internet in clear: set shop.ingress.tlsSecret, or shop.ingress.tlsElsewhere=true if your load balancer or controller has the certificate" }}
+{{- end }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress
