@@ -81,7 +81,7 @@ Architecture: $architecture
 Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$root/usr" | cut -f 1)
 Depends: ${libraries#shlibs:Depends=}, passwd, procps
-Recommends: ca-certificates
+Recommends: ca-certificates, cron
 Section: database
 Priority: optional
 Description: inventory for flash sales

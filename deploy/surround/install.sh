@@ -13,6 +13,10 @@ for part; do
 done
 
 for part; do
+    if grep -qs '=holdfast@[0-9]*$' "/etc/holdfast/$part.env"; then
+        echo "holdfast setup keeps the $part on this machine, so it stays as it is"
+        continue
+    fi
     case $part in
     haproxy)
         command -v haproxy >/dev/null || { echo "install Debian's package haproxy first" >&2 && exit 1; }

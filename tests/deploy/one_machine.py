@@ -161,7 +161,6 @@ def two_senders_run(checks: Checks, first: Machine, second: Machine) -> None:
 def the_monthly_job_renews(checks: Checks, first: Machine, second: Machine) -> None:
     certificate = "cat /etc/holdfast/cert.pem"
     before = second.types(certificate)
-    first.types(*blocks(PAGE, "Renew the certificates"))
     # A certificate that is a minute old is renewed only for a longer life.
     first.types('cd / && sh -c "$(cut -d " " -f 7- /etc/cron.d/holdfast-setup) --days 730"')
     checks.that(second.types(certificate) != before, "the command of the cron job renews another machine's certificate")

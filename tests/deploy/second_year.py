@@ -189,6 +189,7 @@ def all_replaced(year: Year) -> None:
     year.refuses(remove, "key web calls node 1 and no other")
     year.refuses("holdfast setup --join --replace 1 10.0.0.5", "key web calls node 1 and no other")
     shop.calls(4)
+    year.refuses(f"{remove} --user nobody", "node 1 runs, so nothing was changed")
     year.mends("the machine with the backup is removed, twice", remove, *blocks(MACHINES_PAGE, "Remove a machine"))
     year.mends("the second is replaced in one command", "holdfast setup --join --replace 2 10.0.0.5")
     year.lose(3)

@@ -15,8 +15,8 @@ pub(super) const FOLDERS: [(&str, &str); 6] = [
     ("keepalived", "/etc/keepalived, once, with the address that the load balancers share"),
     ("prometheus", "/etc/prometheus"),
     ("alertmanager", "/etc/prometheus, once, with your receivers"),
-    ("backup", "/etc/holdfast, and the units in /etc/systemd/system"),
-    ("webhook", "/etc/holdfast"),
+    ("backup", "/etc/holdfast and /etc/systemd/system, for a further backup on a machine without a node"),
+    ("webhook", "/etc/holdfast, for a further sender on such a machine"),
 ];
 
 /// The scripts beside those folders.

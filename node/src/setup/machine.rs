@@ -41,6 +41,10 @@ impl<'a> Machine<'a> {
         Self { host: host::of_address(&node.peer).to_owned(), login: (!is_here).then_some(user) }
     }
 
+    pub(super) fn is_here(&self) -> bool {
+        self.login.is_none()
+    }
+
     /// Fails if [`install`](Self::install) would refuse, or if the machine knows no steps. Changes nothing.
     pub(super) fn check(&self, top: &Top<'_>, node: NodeId, flags: &str) -> Result<(), Failure> {
         let words = format!("install --stdin {} {flags} --check", node_folder(node));

@@ -9,6 +9,7 @@
 //! | `remove` | takes a machine out, and moves what runs beside its node |
 //! | `restore` | a cluster from a backup |
 //! | `upkeep`, `node`, `backups`, `senders` | how every run ends: addresses, names, certificates, a backup and the webhook senders |
+//! | `schedule` | the monthly run that renews the certificates of several machines |
 //! | `access` | the variables and monitors of a service beside a node |
 //! | `survey` | which nodes answer, and for which cluster |
 //! | `machine` | runs a step as root, here or through SSH |
@@ -21,6 +22,7 @@ mod machine;
 mod node;
 mod remove;
 mod restore;
+mod schedule;
 mod senders;
 mod survey;
 mod upkeep;

@@ -83,7 +83,13 @@ impl<'a> Leaving<'a> {
             return Err(Failure::Failed(format!("nothing was changed. {why}{grow}")));
         }
         let machine = Machine::new(member, &args.user);
-        let installed = machine.inspect().ok().flatten();
+        let installed = match machine.inspect() {
+            // The machine is not lost, so its backup and its senders would stay behind.
+            Err(failure) if contact.runs(id) => {
+                return Err(Failure::Failed(format!("node {id} runs, so nothing was changed. {}", failure.detail())));
+            }
+            inspected => inspected.ok().flatten(),
+        };
         let Some(installed) = installed.filter(|own| own.member.id == id && own.cluster.as_ref() == Some(&contact.status.cluster_id))
         else {
             output::warning(&format!(

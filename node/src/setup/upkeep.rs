@@ -16,7 +16,7 @@ use holdfast_node_server::config::{Config, Member};
 
 use super::node::Node;
 use super::survey::Survey;
-use super::{SetupArgs, backups, senders, until};
+use super::{SetupArgs, backups, schedule, senders, until};
 use crate::failure::of_node;
 use crate::init::folder::{CONFIG, read, rewrite};
 use crate::init::install::step::Step;
@@ -50,6 +50,9 @@ pub(super) async fn run(args: &SetupArgs) -> Result<Vec<Member>, Failure> {
     upkeep.find_others(&top, &synced.members);
     upkeep.nodes[known..].iter_mut().try_for_each(|node| node.update(&top, &synced.members, false, args.life))?;
     upkeep.keep_certificates(&contact.client, synced.members.len() == 1).await?;
+    if synced.members.len() > 1 {
+        schedule::keep(args, &upkeep.nodes)?;
+    }
     backups::keep(args, &contact, &upkeep.nodes).await?;
     senders::keep(args, &contact, &upkeep.nodes, &[]).await?;
     upkeep.add_names(&top, &contact.client).await?;
