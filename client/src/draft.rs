@@ -7,6 +7,7 @@ use std::time::Duration;
 use holdfast_api::{Entered, KeyError, Metadata, NewKeyedOrder, NewLine, NewOrder, key_header, parse_key};
 use thiserror::Error;
 
+use crate::ClientError;
 use crate::cluster_clock::millis;
 use crate::fate::Fate;
 use crate::successes::{Identity, Successes};
@@ -56,6 +57,7 @@ impl fmt::Display for IdempotencyKey {
 #[derive(Debug)]
 pub struct OrderDraft {
     pub(crate) key: IdempotencyKey,
+    has_given_key: bool,
     pub(crate) order: NewOrder<'static>,
     pub(crate) fate: Fate,
 }
@@ -64,7 +66,7 @@ impl OrderDraft {
     /// Creates a draft for `buyer` with no lines and a new random idempotency key. By default the order will be a hold.
     pub fn new(buyer: impl Into<String>) -> Self {
         let buyer: String = buyer.into();
-        Self { key: IdempotencyKey::random(), order: NewOrder::new(buyer, Vec::new()), fate: Fate::Settled }
+        Self { key: IdempotencyKey::random(), has_given_key: false, order: NewOrder::new(buyer, Vec::new()), fate: Fate::Settled }
     }
 
     /// Adds an order line. If the SKU has a seating plan, the line gets the best seats side by side, on a train for the whole route.
@@ -81,7 +83,7 @@ impl OrderDraft {
         self
     }
 
-    /// Sells the order at once instead of holding it.
+    /// Sells the order at once instead of holding it. Such a draft needs [your own idempotency key](Self::under).
     #[must_use]
     pub fn confirmed(mut self) -> Self {
         self.order.confirm = true;
@@ -171,12 +173,23 @@ impl OrderDraft {
     #[must_use]
     pub fn under(mut self, key: IdempotencyKey) -> Self {
         self.key = key;
+        self.has_given_key = true;
         self
     }
 
     /// Its idempotency key.
     pub fn key(&self) -> &IdempotencyKey {
         &self.key
+    }
+
+    /// Refuses a purchase under the random key. A program that makes the draft again, as after a restart, would buy twice, whereas a second
+    /// hold expires.
+    pub(crate) fn check_key(&self) -> Result<(), ClientError> {
+        if !self.has_given_key && (self.order.confirm || self.order.hold_ttl_ms == Some(0)) {
+            let detail = "an order that is confirmed at once needs your own idempotency key, such as the cart's id: pass it to `under`";
+            return Err(ClientError::Usage { detail: detail.into() });
+        }
+        Ok(())
     }
 
     /// Identifies the order by its buyer and idempotency key, as the cluster does. So an order has the same identity whether it is sent
@@ -209,6 +222,16 @@ mod tests {
     fn every_draft_has_its_own_key() {
         assert_ne!(OrderDraft::new("b").key(), OrderDraft::new("b").key());
         assert_eq!(IdempotencyKey::random().as_str().len(), 32);
+    }
+
+    #[test]
+    fn only_a_hold_may_have_the_random_key() {
+        let hold = || OrderDraft::new("b").line("tee", 1);
+        assert!(hold().check_key().is_ok());
+        for purchase in [hold().confirmed(), hold().held_for(Duration::ZERO)] {
+            assert!(matches!(purchase.check_key(), Err(ClientError::Usage { .. })));
+            assert!(purchase.under(IdempotencyKey::new("cart-1").unwrap()).check_key().is_ok());
+        }
     }
 
     #[test]

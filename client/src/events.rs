@@ -21,10 +21,16 @@ use crate::sse::FeedReader;
 use crate::transport::{Fault, Reply, gather};
 use crate::{Client, ClientError};
 
+const IMPORTED: &str =
+    "the next event is of an imported order: call without_imported if you ship, refund or send mail, and otherwise with_imported";
+
 /// The change feed. When a connection ends, the next one continues after the last event that was returned.
 ///
 /// The stream does not know whether your work on an event has failed. So keep the id of the last event that you have handled, and begin a new
 /// stream [`after`](Self::after) it. [`Feed`](crate::Feed) has an example.
+///
+/// It stops before an imported order with [`ClientError::Usage`], unless you have chosen [`with_imported`](Self::with_imported) or
+/// [`without_imported`](Self::without_imported). A reader that ships must not get such an order, and one that counts must not miss it.
 #[derive(Debug)]
 pub struct EventStream {
     client: Client,
@@ -78,6 +84,14 @@ impl EventStream {
     #[must_use]
     pub fn without_imported(mut self) -> Self {
         self.query.imported = Some(false);
+        self.restart();
+        self
+    }
+
+    /// Returns the events that are marked as [`imported`](holdfast_api::ChangeEvent::imported) too.
+    #[must_use]
+    pub fn with_imported(mut self) -> Self {
+        self.query.imported = Some(true);
         self.restart();
         self
     }
@@ -139,6 +153,10 @@ impl EventStream {
         loop {
             while let Some(event) = self.ready.pop_front() {
                 if self.last.is_none_or(|last| event.id() > last) {
+                    if self.query.imported.is_none() && matches!(&event, FeedEvent::Change(change) if change.imported) {
+                        self.ready.push_front(event);
+                        return Err(ClientError::Usage { detail: IMPORTED.into() }.into());
+                    }
                     self.last = Some(event.id());
                     return Ok(Some(event));
                 }

@@ -25,6 +25,7 @@ impl Client {
     /// Returns [`ClientError::Refused`] only if no attempt of this draft, in this call or an earlier one, can still take effect. After
     /// [`ClientError::Unknown`], or if the call was dropped, place the same draft again.
     pub async fn place_info(&self, draft: &mut OrderDraft) -> Result<PlacedInfo, ClientError> {
+        draft.check_key()?;
         let (identity, fits_batch) = (draft.identity(&self.shared.successes), draft.fits_batch());
         let item = || fits_batch.then(|| join::item(Kind::Order, draft.key.as_str(), &draft.order))?;
         let single = || {

@@ -54,6 +54,7 @@ impl Client {
             let detail = format!("a batch has 1 to {MAX_BATCH_ORDERS} orders, not {}", drafts.len());
             return Err(ClientError::Usage { detail });
         }
+        drafts.iter().try_for_each(OrderDraft::check_key)?;
         let mut pace = Pace::start(&self.shared.config, self.shared.flow(Traffic::NewOrders));
         let mut batch = Batch::new(drafts, &self.shared.open_steps, &self.shared.successes);
         loop {

@@ -52,7 +52,9 @@ async fn a_reader_leaves_out_imports_catches_up_at_any_node_and_goes_on() -> Res
     let cluster = Cluster::shared(crate::options()).await?;
     create(&cluster).await?;
     send(&cluster, buy(&cluster, "a", true).await?, 200).await?;
-    assert_eq!(rest(&mut feed(&cluster, 2, None)?, "imported").await?, json!([true, true, null]));
+    let mut undecided = feed(&cluster, 2, None)?;
+    assert!(undecided.next().await.unwrap_err().to_string().contains("without_imported"));
+    assert_eq!(rest(&mut undecided.with_imported(), "imported").await?, json!([true, true, null]));
     let mut feeds = [feed(&cluster, 2, None)?.without_imported(), feed(&cluster, 3, Some("ann"))?.without_imported()];
     for feed in &mut feeds {
         assert_eq!([rest(feed, "type").await?, rest(feed, "type").await?], [json!(["order-cancelled"]), json!([])]);

@@ -140,7 +140,7 @@ async fn receive(listener: &TcpListener) -> Result<Value> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn only_a_sender_that_asks_delivers_refunds() -> Result<()> {
+async fn a_sender_delivers_refunds_unless_it_names_other_types() -> Result<()> {
     let cluster = start().await?;
     let shop = Operator(&cluster, "");
     let id = buy(&shop, "gig:2 --buyer ann --confirm --payment p-ann").await?;
@@ -148,8 +148,9 @@ async fn only_a_sender_that_asks_delivers_refunds() -> Result<()> {
     // The events of one order arrive in sequence, so this last one follows any refund.
     shop.run(&format!("order cancel {id}")).await?;
     std::fs::write(cluster.dir().join("secret"), "QUJD".repeat(8))?;
-    let cases: [(&str, &[&str]); 3] = [
-        ("", &["order-confirmed", "order-reduced", "order-cancelled"]),
+    let cases: [(&str, &[&str]); 4] = [
+        ("", &["order-confirmed", "order-reduced", "refund-due", "order-cancelled"]),
+        (" --only order-reduced,order-cancelled", &["order-reduced", "order-cancelled"]),
         (" --refunds", &["order-confirmed", "order-reduced", "refund-due", "order-cancelled"]),
         (" --only refund-due,order-cancelled", &["refund-due", "order-cancelled"]),
     ];
@@ -168,5 +169,15 @@ async fn only_a_sender_that_asks_delivers_refunds() -> Result<()> {
         let first = got.iter().find(|event| event["type"] == "refund-due").map(|event| &event["data"]["refund"]);
         assert_eq!(first, expected.contains(&"refund-due").then_some(&refund), "{options}");
     }
+    // A lost cursor would skip the order. The cursor of the second case has sent no refunds.
+    for (cursor, way_out) in [("lost", "--from 0"), ("1", "--refunds")] {
+        let receiver = TcpListener::bind("127.0.0.1:0").await?;
+        let line = format!("webhook --url http://{} --secret-file secret --cursor {cursor}", receiver.local_addr()?);
+        let mut sender = command_line::against(&cluster.options().program, &[cluster.node(1)], &line.split(' ').collect::<Vec<_>>());
+        let ended = timeout(READY_WITHIN, sender.current_dir(cluster.dir()).kill_on_drop(true).output()).await??;
+        let said = String::from_utf8_lossy(&ended.stderr);
+        assert!(ended.status.code() == Some(2) && said.contains(way_out), "{said}");
+    }
+    assert!(!cluster.dir().join("lost").exists());
     cluster.end().await
 }

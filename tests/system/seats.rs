@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use anyhow::{Context, Result, ensure};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use holdfast_api::{Credential, EventQuery, FeedEvent, LineInfo, NewLine, ProblemKind, ProblemType};
-use holdfast_client::{Client, ClientConfig, ClientError, OrderDraft};
+use holdfast_client::{Client, ClientConfig, ClientError, IdempotencyKey, OrderDraft};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::keys::{self, SECRET_FILE};
 use holdfast_tests::limits::READY_WITHIN;
@@ -107,7 +107,7 @@ async fn buy(client: &Client, number: usize) -> Result<Option<LineInfo>> {
         line = NewLine::new("g1", 1);
         (line.from, line.to) = (Some(STOPS[from].into()), Some(STOPS[(from + 1 + number % 3).min(4)].into()));
     }
-    let mut draft = OrderDraft::new(format!("buyer-{number}")).with_line(line).confirmed();
+    let mut draft = OrderDraft::new(format!("buyer-{number}")).with_line(line).confirmed().under(IdempotencyKey::random());
     let no_room = [ProblemType::SoldOut.into(), ProblemType::InsufficientStock.into(), ProblemKind::NotTogether];
     let answered = async {
         loop {

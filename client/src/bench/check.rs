@@ -86,7 +86,7 @@ async fn mark_the_end(session: &Session<'_>, recorder: &Recorder, own: &OwnSku) 
 }
 
 async fn read_ledger(session: &Session<'_>, recorder: &Recorder, last: &str) -> Result<Ledger, BenchError> {
-    let mut feed = session.client.events(&EventQuery { from: Some(session.log_index), buyer: None });
+    let mut feed = session.client.events(&EventQuery { from: Some(session.log_index), buyer: None }).with_imported();
     let mut ledger = Ledger::default();
     let reading = async {
         loop {

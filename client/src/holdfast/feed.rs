@@ -7,6 +7,9 @@ use crate::{ClientError, EventStream};
 
 /// The change feed. It reconnects to another node when its connection ends.
 ///
+/// It stops before an imported order with [`ClientError::Usage`], unless you have chosen [`with_imported`](Self::with_imported) or
+/// [`without_imported`](Self::without_imported).
+///
 /// ```no_run
 /// # use holdfast_client::{Holdfast, api::{EventId, EventQuery, FeedEvent}};
 /// # async fn handle(_: &FeedEvent) -> std::io::Result<()> { Ok(()) }
@@ -64,6 +67,12 @@ impl Feed {
     #[must_use]
     pub fn without_imported(self) -> Self {
         Self { stream: self.stream.without_imported(), ..self }
+    }
+
+    /// Returns the events that are marked as [`imported`](holdfast_api::ChangeEvent::imported) too.
+    #[must_use]
+    pub fn with_imported(self) -> Self {
+        Self { stream: self.stream.with_imported(), ..self }
     }
 
     /// Adds pauses, postponements and call-offs. A node refuses that for the feed of a buyer.

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::pin::Pin;
 
+use holdfast_api::HistoryGap;
+
 use crate::ClientError;
 
 /// The entries of a page, and the cursor of the next one.
@@ -43,6 +45,14 @@ impl<'a, T> List<'a, T> {
         }
         Ok(all)
     }
+}
+
+/// The page, unless lost history may have taken entries from it.
+pub(super) fn complete<T>(entries: Vec<T>, next: Option<String>, gaps: &[HistoryGap]) -> Page<T> {
+    if gaps.is_empty() {
+        return Ok((entries, next));
+    }
+    Err(ClientError::Usage { detail: "the list is incomplete, because a part of history is lost: `page` reads it as it is".into() })
 }
 
 impl<T> fmt::Debug for List<'_, T> {

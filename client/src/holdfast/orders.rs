@@ -3,6 +3,7 @@
 use holdfast_api::{CancelOrder, ConfirmOrder, HonourOrder, OrderHistory, OrderInfo, OrderPage, OrderQuery, ReturnLine, Time};
 
 use super::List;
+use super::list::complete;
 use crate::{Client, ClientError, ConfirmError, IdempotencyKey, OrderDraft, PlacedInfo};
 
 /// The calls of orders. After [`ClientError::Unknown`] make the same call again: none of them happens twice.
@@ -49,12 +50,11 @@ impl<'a> Orders<'a> {
         self.0.search_orders(&query.clone().into()).await
     }
 
-    /// Iterates over all orders that match `query`. If history was lost, it silently omits the lost orders and those whose status is
-    /// unknown. [`page`](Self::page) reports such gaps.
+    /// Iterates over all orders that match `query`. Fails if history is lost: [`page`](Self::page) reads the list as it is.
     pub fn list(self, query: OrderQuery) -> List<'a, OrderInfo> {
         List::new(query.cursor.clone(), move |cursor| {
             let query = OrderQuery { cursor, ..query.clone() };
-            async move { self.page(&query).await.map(|page| (page.orders, page.next)) }
+            async move { self.page(&query).await.and_then(|page| complete(page.orders, page.next, &page.gaps)) }
         })
     }
 

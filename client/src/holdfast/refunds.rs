@@ -3,6 +3,7 @@
 use holdfast_api::{RefundRecord, RefundRecords, RefundSearch};
 
 use super::List;
+use super::list::complete;
 use crate::{Client, ClientError};
 
 /// The refunds that are due. Refund each record once, by its id.
@@ -17,13 +18,12 @@ impl<'a> Refunds<'a> {
         self.0.refund_records(query).await
     }
 
-    /// Iterates over all refunds that match `query`. If history was lost, it silently omits the lost refunds. [`page`](Self::page) reports
-    /// such gaps.
+    /// Iterates over all refunds that match `query`. Fails if history is lost: [`page`](Self::page) reads the list as it is.
     pub fn list(self, query: RefundSearch) -> List<'a, RefundRecord> {
         List::new(query.cursor.clone(), move |cursor| {
             let mut query = query.clone();
             query.cursor = cursor;
-            async move { self.page(&query).await.map(|page| (page.refunds, page.next)) }
+            async move { self.page(&query).await.and_then(|page| complete(page.refunds, page.next, &page.gaps)) }
         })
     }
 }

@@ -1,7 +1,8 @@
 //! Tests the client's calls about payments and refunds.
 
 use holdfast_client::api::{
-    ChangeChoices, ConfirmOrder, EventQuery, HonourOrder, LineOrder, LineSettings, OpenSku, ProblemType, RefundSearch, Time, paths,
+    ChangeChoices, ConfirmOrder, EventQuery, HonourOrder, LineOrder, LineSettings, OpenSku, OrderQuery, ProblemType, RefundSearch, Time,
+    paths,
 };
 use holdfast_client::{ClientConfig, ClientError, Holdfast};
 use serde_json::{Value, json};
@@ -114,4 +115,14 @@ async fn the_beacon_drand_becomes_a_round_unless_buyers_have_joined_under_that_w
         let body = &requests(&node)[1][1];
         assert_eq!(json!([body["beacon"], body["beacon_format"]]), sent);
     }
+}
+
+#[tokio::test]
+async fn a_list_does_not_pass_over_lost_history() {
+    let page = json!({ "orders": [], "refunds": [], "first_index": 1, "next_index": 10, "gaps": [{ "from": 3, "through": 4 }] });
+    let node = Node::start([answer(200, &page.to_string()), answer(200, &page.to_string())]).await;
+    let holdfast = Holdfast::from(client(&[&node]));
+    let orders = holdfast.orders().list(OrderQuery::default()).collect().await.unwrap_err();
+    let refunds = holdfast.refunds().list(RefundSearch::default()).collect().await.unwrap_err();
+    assert!([orders, refunds].iter().all(|error| error.to_string().contains("history is lost")));
 }

@@ -106,7 +106,8 @@ backup:
     requests: { cpu: 100m, memory: 256Mi }
 
 # One sender for each entry. It signs with the key `secret` of the Secret NAME-webhook-ENTRY, which the Job makes if it is missing.
-#   shop: { url: "https://shop.example/hooks", options: ["--only", "order-confirmed"], storageClass: "" }
+# If the cluster already has orders, a new sender needs --from: "0" sends all their events.
+#   shop: { url: "https://shop.example/hooks", options: [], storageClass: "" }
 webhooks: {}
 
 # A PodMonitor and a PrometheusRule, for the Prometheus Operator.

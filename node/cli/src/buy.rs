@@ -190,10 +190,7 @@ fn draft(args: BuyArgs, lines: Vec<NewLine<'static>>) -> OrderDraft {
     if args.replacement.no_restock {
         draft = draft.without_restock();
     }
-    if let Some(key) = args.key {
-        draft = draft.under(key);
-    }
-    draft
+    draft.under(args.key.unwrap_or_else(IdempotencyKey::random))
 }
 
 fn read_metadata(text: &str) -> Result<Metadata, MetadataError> {

@@ -30,7 +30,7 @@ pub(super) struct KitArgs {
     /// Let `POST /clock/advance` at the base port move the time of this temporary cluster forward.
     #[arg(long, conflicts_with_all = ["data", "demo", "restart"])]
     pub(super) test_clock: bool,
-    /// With --webhook: also post the events refund-due.
+    /// With --webhook: post the events refund-due too. That is the default.
     #[arg(long, requires = "webhook")]
     webhook_refunds: bool,
     /// Post every event to this address, signed with the secret in the file `webhook.secret` beside the logs.
@@ -58,7 +58,7 @@ pub(super) struct Kit {
 impl Kit {
     /// Checks the options, so that a mistake is reported before a node starts.
     pub(super) fn prepare(args: &KitArgs, layout: &Layout) -> Result<Self, Failure> {
-        let webhook = args.webhook.as_deref().map(|url| forwarder(url, args.webhook_refunds, layout)).transpose()?;
+        let webhook = args.webhook.as_deref().map(|url| forwarder(url, layout)).transpose()?;
         Ok(Self { clock: None, front: None, webhook, keys: args.keys })
     }
 
@@ -112,13 +112,13 @@ async fn shop_key(client: &Client, layout: &Layout) -> Result<String, Failure> {
     Ok(fs::read_to_string(&file)?.trim().to_owned())
 }
 
-fn forwarder(url: &str, refunds: bool, layout: &Layout) -> Result<(Forwarder, String), Failure> {
+fn forwarder(url: &str, layout: &Layout) -> Result<(Forwarder, String), Failure> {
     let file = layout.dir().join("webhook.secret");
     if !file.exists() {
         write_private(&file, &format!("whsec_{}\n", STANDARD.encode(rand::random::<[u8; 32]>())))?;
     }
     let secret = fs::read_to_string(&file)?.trim().to_owned();
-    let forwarder = Forwarder::new(url, &secret, refunds)?;
+    let forwarder = Forwarder::new(url, &secret)?;
     // The sender logs the requests that the receiver refuses.
     log::start(&LogSection::default(), &[]).map_err(Failure::Failed)?;
     layout.say(&format!("secret of webhooks: {}", file.display()))?;

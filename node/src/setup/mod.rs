@@ -75,9 +75,12 @@ pub(crate) struct SetupArgs {
     /// With --remove: allow that fewer than three voters are left. The cluster then stops when one of them is down.
     #[arg(long, requires = "remove")]
     no_spare: bool,
-    /// Send webhooks with refunds to this address from now on, from two of the machines. Later runs keep that up.
+    /// Send webhooks to this address, from two of the machines. Later runs keep that up.
     #[arg(long, value_name = "URL", value_parser = webhook::checked_url, conflicts_with_all = ["restore", "replace"])]
     webhook: Option<String>,
+    /// Log index at which a sender without a cursor begins; 0 sends all history. Required if the cluster has orders, and has had no sender.
+    #[arg(long, value_name = "INDEX", requires = "webhook")]
+    webhook_from: Option<u64>,
     /// Restore the folder's lost cluster onto the machines, from a file or a folder of backups on this machine. No old node may run.
     #[arg(long, value_name = "BACKUP", conflicts_with_all = ["vote", "replace"])]
     restore: Option<PathBuf>,

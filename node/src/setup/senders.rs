@@ -9,7 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use holdfast_api::{AccessRole, Monitor, MonitorKind, NewKey, Standing};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
-use holdfast_node_cli::webhook::SavedCursor;
+use holdfast_node_cli::webhook::{self, SavedCursor};
 
 use super::access::{self, PREFIX, node_of};
 use super::node::Node;
@@ -40,14 +40,7 @@ pub(super) async fn keep(args: &SetupArgs, contact: &Contact, nodes: &[Node<'_>]
         let shops = || staying().filter(|sender| sender.name == SHOP);
         let mut sender = shops().find(is_current).or(shops().next()).cloned().map_or_else(|| first(args), Ok)?;
         if !is_current(&&sender) {
-            let next = contact.status.applied + 1;
-            let index = match &sender.cursor {
-                Some(before_restore) => before_restore.index.min(next),
-                None if monitors.is_empty() => next,
-                // The senders that have reported were lost with their cursors. A repeated event does less harm than a missing one.
-                None => 0,
-            };
-            sender.cursor = Some(SavedCursor::new(&contact.status.cluster_id, index));
+            sender.cursor = Some(new_cursor(args, contact, sender.cursor.as_ref(), !monitors.is_empty()).await?);
         }
         sender.environment = environment::merge(&url_line(url), &sender.environment);
         replace(&args.dir.join(SECRET_FILE), &sender.secret, SECRET)?;
@@ -71,6 +64,26 @@ pub(super) async fn keep(args: &SetupArgs, contact: &Contact, nodes: &[Node<'_>]
         output::line(&format!("Give your shop the secret in {}.", args.dir.join(SECRET_FILE).display()))?;
     }
     Ok(())
+}
+
+/// Where the shop's sender begins in a cluster for which it has no cursor.
+async fn new_cursor(
+    args: &SetupArgs,
+    contact: &Contact,
+    before_restore: Option<&SavedCursor>,
+    had_senders: bool,
+) -> Result<SavedCursor, Failure> {
+    let next = contact.status.applied + 1;
+    let index = match (args.webhook_from, before_restore) {
+        (Some(index), _) => index,
+        (None, Some(old)) => old.index.min(next),
+        // They were lost with their cursors. Their receiver has to take repeated events anyway.
+        (None, None) if had_senders => 0,
+        (None, None) => webhook::first_index(&contact.client, "--webhook-from").await?,
+    };
+    let mut cursor = SavedCursor::new(&contact.status.cluster_id, index);
+    cursor.refunds = before_restore.is_none_or(|old| old.refunds);
+    Ok(cursor)
 }
 
 /// The shop's sender, if no machine has one.

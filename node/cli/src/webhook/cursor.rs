@@ -29,6 +29,9 @@ pub struct Saved {
     /// The log index of the next event.
     pub index: u64,
     position: u16,
+    /// Whether the last sender with this cursor sent `refund-due`.
+    #[serde(default)]
+    pub refunds: bool,
 }
 
 /// A locked file.
@@ -45,7 +48,7 @@ impl Drop for Lock {
 impl Saved {
     /// A cursor before the first event of this log index.
     pub fn new(cluster: &str, index: u64) -> Self {
-        Self { cluster: cluster.into(), index, position: 0 }
+        Self { cluster: cluster.into(), index, position: 0, refunds: true }
     }
 
     /// Writes the file, whole or not at all.
@@ -70,8 +73,8 @@ impl Saved {
 }
 
 impl Cursor {
-    /// Opens and locks the cursor file. If it is missing, creates it with the log index `first` as its position.
-    pub(super) fn open(path: &Path, cluster: &str, first: u64) -> io::Result<Self> {
+    /// Opens and locks the cursor file. If it is missing, creates it with the log index `first` as its position, or fails without one.
+    pub(super) fn open(path: &Path, cluster: &str, first: Option<u64>, refunds: bool) -> io::Result<Self> {
         // Lock a separate file, because each save replaces the cursor file.
         let lock = File::create(path.with_added_extension("lock"))?;
         lock.try_lock().map_err(|error| match error {
@@ -79,23 +82,23 @@ impl Cursor {
             TryLockError::Error(error) => error,
         })?;
         let lock = Lock(lock);
-        let saved = match bounded_file::read(path, MAX_SMALL_FILE_BYTES) {
+        let mut saved = match bounded_file::read(path, MAX_SMALL_FILE_BYTES) {
             Ok(bytes) => Saved::read(&bytes)?,
             Err(error) if error.kind() == io::ErrorKind::FileTooLarge => return Err(not_a_cursor()),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Saved::new(cluster, first),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Saved::new(cluster, first.ok_or(error)?),
             Err(error) => return Err(error),
         };
         saved.check(cluster)?;
-        // Write a new cursor at once. Otherwise, after a crash before the first save, the next start would again find no file, begin at the
-        // then newest event, and skip the events in between.
+        saved.refunds = refunds;
+        // Write a new cursor at once. Otherwise, after a crash before the first save, the next start would not know where to begin.
         saved.write(path)?;
         let next = watch::Sender::new(EventId { index: saved.index, position: saved.position });
         Ok(Self { path: path.to_owned(), saved, next, _lock: lock })
     }
 
-    /// The cluster of the cursor in this file, if there is one.
-    pub(super) fn cluster_of(path: &Path) -> Option<String> {
-        Some(Saved::read(&bounded_file::read(path, MAX_SMALL_FILE_BYTES).ok()?).ok()?.cluster)
+    /// The cursor in this file, if there is one.
+    pub(super) fn peek(path: &Path) -> Option<Saved> {
+        Saved::read(&bounded_file::read(path, MAX_SMALL_FILE_BYTES).ok()?).ok()
     }
 
     /// Fails if the cursor was saved for a cluster other than `cluster`.
@@ -115,7 +118,7 @@ impl Cursor {
 
     pub(super) fn save(&mut self, next: EventId) -> io::Result<()> {
         if next != self.next() {
-            let saved = Saved { cluster: self.saved.cluster.clone(), index: next.index, position: next.position };
+            let saved = Saved { index: next.index, position: next.position, ..self.saved.clone() };
             saved.write(&self.path).map_err(|error| io::Error::other(format!("cannot write {}: {error}", self.path.display())))?;
             self.saved = saved;
             self.next.send_replace(next);
@@ -138,13 +141,26 @@ mod tests {
     fn a_cursor_continues_for_one_process_and_one_cluster() {
         let dir = tempfile::tempdir().unwrap();
         let [path, copy, foreign] = ["cursor", "copy", "foreign"].map(|name| dir.path().join(name));
-        let mut cursor = Cursor::open(&path, "ours", 5).unwrap();
+        let mut cursor = Cursor::open(&path, "ours", Some(5), true).unwrap();
         fs::copy(&path, &foreign).unwrap();
         cursor.save(EventId { index: 7, position: 3 }).unwrap();
         fs::copy(&path, &copy).unwrap();
-        assert_eq!(Cursor::open(&copy, "ours", 99).unwrap().next().to_string(), "7-3");
-        assert!(Cursor::open(&path, "ours", 99).unwrap_err().to_string().contains("another process"));
-        assert!(Cursor::open(&foreign, "theirs", 99).unwrap_err().to_string().ends_with("--from 5"));
+        assert_eq!(Cursor::open(&copy, "ours", Some(99), true).unwrap().next().to_string(), "7-3");
+        assert!(Cursor::open(&path, "ours", Some(99), true).unwrap_err().to_string().contains("another process"));
+        assert!(Cursor::open(&foreign, "theirs", Some(99), true).unwrap_err().to_string().ends_with("--from 5"));
+    }
+
+    #[test]
+    fn a_cursor_remembers_whether_refunds_were_sent() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("cursor");
+        assert_eq!(Cursor::open(&path, "ours", None, true).unwrap_err().kind(), io::ErrorKind::NotFound);
+        fs::write(&path, r#"{"cluster":"ours","index":7,"position":3}"#).unwrap();
+        assert!(!Cursor::peek(&path).unwrap().refunds);
+        for (index, refunds) in [(8, true), (9, false)] {
+            Cursor::open(&path, "ours", None, refunds).unwrap().save(EventId { index, position: 0 }).unwrap();
+            assert_eq!(Cursor::peek(&path), Some(Saved { refunds, ..Saved::new("ours", index) }));
+        }
     }
 
     #[test]
@@ -152,7 +168,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("notes");
         fs::write(&path, "notes").unwrap();
-        assert!(Cursor::open(&path, "ours", 1).unwrap_err().to_string().contains("not a cursor"));
+        assert!(Cursor::open(&path, "ours", Some(1), true).unwrap_err().to_string().contains("not a cursor"));
         assert_eq!(fs::read_to_string(&path).unwrap(), "notes");
     }
 }

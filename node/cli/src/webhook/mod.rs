@@ -20,6 +20,7 @@ mod receiver;
 mod relay;
 mod reports;
 mod signer;
+mod start;
 #[cfg(test)]
 mod tests;
 mod window;
@@ -45,6 +46,7 @@ use self::receiver::{Receiver, Route};
 use self::relay::{Relay, Wanted};
 use self::reports::Reports;
 use self::signer::Signer;
+pub use self::start::first_index;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::list::{self, List};
@@ -88,10 +90,10 @@ pub(crate) struct WebhookArgs {
     /// File that remembers where to continue. It is created if it is missing. `FILE.members` remembers the nodes' addresses.
     #[arg(long, value_name = "FILE")]
     cursor: PathBuf,
-    /// Log index at which a new cursor begins; 0 sends all history. Default: only new events.
+    /// Log index at which a new cursor begins; 0 sends all history. Required if the cursor is missing and the cluster has orders.
     #[arg(long, value_name = "INDEX")]
     from: Option<u64>,
-    /// Send only these types of events, such as order-confirmed,sold-out.
+    /// Send only these types of events, such as order-confirmed,refund-due.
     #[arg(long, value_name = "TYPES", value_parser = |text: &str| list::read(text, read_type))]
     only: Vec<List<String>>,
     /// Also send the arrival and the take-back of imported orders and of their units. Their other changes are sent in any case.
@@ -100,7 +102,7 @@ pub(crate) struct WebhookArgs {
     /// Also send pauses, postponements and call-offs. With --only, name their types instead.
     #[arg(long, conflicts_with = "only")]
     sales: bool,
-    /// Also send refund-due, with the record of each refund. With --only, name the type instead.
+    /// Send refund-due, with the record of each refund. That is the default, but a cursor that has sent none needs this once.
     #[arg(long, conflicts_with = "only")]
     refunds: bool,
     /// Pauses between the attempts of an event that the receiver refuses. The last one repeats. SIGHUP ends the current pauses.
@@ -152,38 +154,37 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     let format = if args.json() { LogFormat::Json } else { LogFormat::Text };
     holdfast_node_process::log::start(&LogSection { format, ..LogSection::default() }, &[]).map_err(Failure::Failed)?;
 
-    let (file, cluster) = (args.cursor.with_added_extension("members"), Cursor::cluster_of(&args.cursor));
+    let only = list::all(&args.only);
+    let sales = args.sales || only.iter().any(|name| name.starts_with("sale-"));
+    let refunds = only.is_empty() || only.iter().any(|name| name == REFUND_DUE);
+    let found = Cursor::peek(&args.cursor);
+    if only.is_empty() && !args.refunds && found.as_ref().is_some_and(|found| !found.refunds) {
+        return Err(Failure::usage(start::REFUNDS_ARE_NEW));
+    }
+    let (file, cluster) = (args.cursor.with_added_extension("members"), found.map(|found| found.cluster));
     let members = MemberAddresses::start(args.endpoints.config(), file, cluster, |text| tracing::warn!("{text}")).await?;
     let (client, later_clients) = (members.client(), members.clone().later_clients());
     let cluster = client.cluster().await?;
-    if args.from.is_some() && args.cursor.exists() {
-        tracing::warn!("--from has no effect, because the cursor exists: to begin there, remove {}", args.cursor.display());
-    }
-    if args.from.is_none() && !args.cursor.exists() {
-        tracing::warn!(
-            "a new cursor skips all earlier events: if you have sold before, stop, remove {}, and start with --from 0",
-            args.cursor.display()
-        );
-    }
-    let cursor = Cursor::open(&args.cursor, &cluster.cluster_id, args.from.unwrap_or(cluster.applied + 1)).map_err(about(&args.cursor))?;
+    let first = if args.cursor.exists() {
+        if args.from.is_some() {
+            tracing::warn!("--from has no effect, because the cursor exists: to begin there, remove {}", args.cursor.display());
+        }
+        None
+    } else if args.from.is_some() {
+        args.from
+    } else {
+        Some(first_index(&client, "--from").await?)
+    };
+    let cursor = Cursor::open(&args.cursor, &cluster.cluster_id, first, refunds).map_err(about(&args.cursor))?;
     let aside = args.set_aside.as_deref().map(|file| open_aside(file, &args)).transpose()?;
     tracing::info!(receiver = url.host(), proxy = through, next = %cursor.next(), "following the feed");
     let name = args.name.clone().unwrap_or_else(|| monitor::default_name(Some(&args.cursor)));
-    let only = list::all(&args.only);
-    let sales = args.sales || only.iter().any(|name| name.starts_with("sale-"));
-    let refunds = args.refunds || only.iter().any(|name| name == REFUND_DUE);
     let (reports, saved) = (Reports { name, cluster: cluster.cluster_id, within: args.within, sales, refunds }, cursor.watch());
     let ended = tokio::select! {
         ended = Box::pin(Relay::new(courier, cursor, Wanted { only, imported: args.imported, sales, refunds }, aside).run(client, later_clients)) => ended,
         never = Box::pin(reports.run(&members, saved)) => never,
     };
     ended.map_err(|failure| match &failure {
-        Failure::Client(error) if error.problem().is_some_and(|problem| problem.pointer.as_deref() == Some("query/sales")) => {
-            Failure::Failed("a node is too old to report pauses and call-offs: upgrade all nodes first".into())
-        }
-        Failure::Client(error) if error.problem().is_some_and(|problem| problem.pointer.as_deref() == Some("query/refunds")) => {
-            Failure::Failed("a node is too old to report refunds: upgrade all nodes first".into())
-        }
         Failure::Client(error) if error.problem().is_some_and(|problem| problem.kind() == Some(ProblemType::Malformed)) => {
             // The node has refused the cursor because it is ahead of the cluster's log. Exit with a usage error, so that
             // systemd does not restart the sender. Restarts would fail until the log has grown to the cursor, and the events

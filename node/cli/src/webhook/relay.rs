@@ -85,7 +85,7 @@ impl Relay {
 
     /// Cancel safe.
     async fn follow(&mut self, client: &Client) -> Result<(), Failure> {
-        let feed = client.events(&EventQuery { from: Some(self.from), buyer: None }).after(self.last);
+        let feed = client.events(&EventQuery { from: Some(self.from), buyer: None }).with_imported().after(self.last);
         let feed = if self.wanted.sales { feed.with_sales() } else { feed };
         let feed = if self.wanted.refunds { feed.with_refunds() } else { feed };
         // A stream keeps its unfinished read when another branch of `select!` wins. A plain future would be dropped and started again, so

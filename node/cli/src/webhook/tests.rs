@@ -68,7 +68,7 @@ impl Sender {
         let courier = Arc::new(Courier::new(receiver, vec![Duration::ZERO], 4, most_refusals, CancellationToken::new()));
         let dir = tempfile::tempdir().unwrap();
         let (cursor, aside) =
-            (Cursor::open(&dir.path().join("cursor"), "ours", 1).unwrap(), Aside::open(&dir.path().join("aside")).unwrap());
+            (Cursor::open(&dir.path().join("cursor"), "ours", Some(1), true).unwrap(), Aside::open(&dir.path().join("aside")).unwrap());
         let client = Client::new(ClientConfig::with_api([node.clone()]).and_admin([node])).unwrap();
         let relay = Relay::new(Arc::clone(&courier), cursor, Wanted::default(), Some(aside));
         Self { courier, running: tokio::spawn(relay.run(client, futures_util::stream::empty())), attempts, dir }

@@ -4,7 +4,7 @@ use std::process::Stdio;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use holdfast_client::api::{Credential, NewLine, NewPlace, Time};
-use holdfast_client::{ClientConfig, Holdfast, OrderDraft};
+use holdfast_client::{ClientConfig, Holdfast, IdempotencyKey, OrderDraft};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_process::confined::own_program;
 use tokio::io::AsyncWriteExt as _;
@@ -100,7 +100,10 @@ impl Sales {
     }
 
     async fn sell(&self, line: NewLine<'static>) -> Result<(), Failure> {
-        self.holdfast.orders().create(&mut OrderDraft::new("box-office").with_line(line).confirmed()).await?;
+        self.holdfast
+            .orders()
+            .create(&mut OrderDraft::new("box-office").with_line(line).confirmed().under(IdempotencyKey::random()))
+            .await?;
         Ok(())
     }
 

@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 
 use futures_util::{StreamExt as _, stream};
 use holdfast_api::{Entered, ImportId, LineInfo, NewLine, ProblemType, Rule};
-use holdfast_client::{Client, ClientError, OrderDraft};
+use holdfast_client::{Client, ClientError, IdempotencyKey, OrderDraft};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep};
 
@@ -114,7 +114,7 @@ impl Job<'_> {
         if let Some(old) = &entry.replaces {
             draft = draft.replacing(old).any_age();
         }
-        draft
+        draft.under(IdempotencyKey::random())
     }
 }
 

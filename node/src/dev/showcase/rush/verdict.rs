@@ -86,7 +86,7 @@ async fn read_patiently(node: &Node, sku: &SkuInfo) -> Reading {
 /// Reads the map first, so that the feed covers it. A feed that ends has all that any node has acknowledged.
 async fn read(node: &Node, sku: &SkuInfo) -> Reading {
     let map = node.holdfast.skus().map(&sku.sku, &MapQuery::default()).await?;
-    let (mut feed, mut events) = (node.holdfast.events(&EventQuery { from: Some(sku.index), buyer: None }), Vec::new());
+    let (mut feed, mut events) = (node.holdfast.events(&EventQuery { from: Some(sku.index), buyer: None }).with_imported(), Vec::new());
     while let Some(event) = feed.next_until_caught_up().await? {
         let FeedEvent::Change(event) = event else { return Err("its history has a gap".into()) };
         events.push(event);
