@@ -39,6 +39,9 @@ pub struct ClusterHealth {
     /// The latest outage, if it ended within the last day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_outage: Option<crate::Outage>,
+    /// The first 16 call-offs that are undecided, stuck or running. The first two kinds are also in `alarms`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub call_offs: Vec<crate::CallOffInfo>,
 }
 
 /// What a member says about itself.

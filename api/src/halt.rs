@@ -23,7 +23,7 @@ pub struct Halt {
     /// Whether the paused SKU is also closed, so that it sells again only when it is opened.
     #[serde(default, skip_serializing_if = "is_false")]
     pub stays_closed: bool,
-    /// Whether the SKU was closed during this halt. Opening it then ends only that close.
+    /// Whether the SKU was closed during this halt.
     #[serde(default, skip_serializing_if = "is_false")]
     pub closed_since_halt: bool,
 }
@@ -60,15 +60,23 @@ pub struct Postpone {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct OpenSku {
-    /// End only a close, and leave any pause or call-off. Default: also end a pause or a call-off, unless the SKU was closed during it.
+    /// End only a close, and leave any pause or call-off. From cluster level 16 on, that is the default.
     #[serde(default, skip_serializing_if = "is_false")]
     pub only_close: bool,
+    /// Also end the SKU's call-off. Orders that are not cancelled yet stay valid, and the units of the others are for sale.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub end_call_off: bool,
 }
 
 impl OpenSku {
     /// An opening that ends nothing but a close.
     pub fn only_close() -> Self {
-        Self { only_close: true }
+        Self { only_close: true, end_call_off: false }
+    }
+
+    /// An opening that also ends a call-off.
+    pub fn end_call_off() -> Self {
+        Self { only_close: false, end_call_off: true }
     }
 }
 

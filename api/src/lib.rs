@@ -28,7 +28,7 @@
 //! | `upload`, `export` | the files that it reads and writes |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
 //! | `settings`, `capacity`, `node_facts` | the replicated settings; how full the cluster is; what each node reports of its set-up |
-//! | `halt`, `removal` | pausing, putting off and calling off a sale; removing many buyers from a line |
+//! | `halt`, `call_off`, `removal` | pausing, putting off and calling off a sale; removing many buyers from a line |
 //! | `entered` | orders that staff enter or import |
 //! | `erasure` | erasing a buyer |
 //! | `gap`, `retention` | gaps in the history of orders; dropping its oldest part |
@@ -50,6 +50,7 @@ mod availability;
 mod backup;
 mod batch;
 mod beacon_format;
+mod call_off;
 mod caller;
 mod capacity;
 mod cluster;
@@ -120,6 +121,7 @@ pub use availability::*;
 pub use backup::*;
 pub use batch::*;
 pub use beacon_format::*;
+pub use call_off::*;
 pub use caller::*;
 pub use capacity::*;
 pub use cluster::*;

@@ -20,7 +20,7 @@ pub const PAUSE: &str = "/v1/skus/{sku}/pause";
 pub const RESUME: &str = "/v1/skus/{sku}/resume";
 /// Put a sale off.
 pub const POSTPONE: &str = "/v1/skus/{sku}/postpone";
-/// Call a sale off.
+/// Call a sale off, or read how far that is.
 pub const CALL_OFF: &str = "/v1/skus/{sku}/call-off";
 /// Retire a SKU whose sale is over.
 pub const RETIRE: &str = "/v1/skus/{sku}/retire";

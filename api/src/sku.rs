@@ -217,6 +217,9 @@ pub struct SkuInfo {
     /// Only in the response to a postponement: every time that it moves.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub moved: Vec<MovedTime>,
+    /// Only in the response to a call-off: what happens to the orders.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub call_off: Option<crate::CallOffInfo>,
     /// While it is paused itself: the later hours to set before resuming, if a closing time or a presale's end has passed meanwhile.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overrun: Vec<MovedTime>,

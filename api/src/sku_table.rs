@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{Halt, LineOrder, Seating, SkuOverview, Time, whole};
+use crate::{CallOffState, Halt, LineOrder, Seating, SkuOverview, Time, whole};
 
 /// Query of `GET /v1/overview/skus`. Without `sale` and `sku`, the rows are the SKUs that lie in no sale.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
@@ -143,6 +143,9 @@ pub struct SkuRow {
     /// Set while it or a sale above it is paused or called off.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub halt: Option<Halt>,
+    /// How far its call-off is, while it or a sale above it is called off.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub call_off: Option<CallOffState>,
 }
 
 impl SkuRow {
@@ -161,6 +164,7 @@ impl SkuRow {
             line: None,
             seating: None,
             halt: None,
+            call_off: None,
         }
     }
 }

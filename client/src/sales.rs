@@ -63,10 +63,9 @@ impl Client {
 
     /// Resumes the sale of a SKU at once. The SKU still sells nothing while a sale above it is stopped or outside its opening hours.
     ///
-    /// This also ends a pause or a call-off, unless the SKU was closed during that. To end only a pause, use
-    /// [`unpause_sku`](Self::unpause_sku).
+    /// This ends only a close. [`unpause_sku`](Self::unpause_sku) ends a pause, and [`OpenSku::end_call_off`] a call-off.
     pub async fn resume_sku(&self, sku: &str) -> Result<SkuInfo, ClientError> {
-        self.open_with(sku, OpenSku::default()).await
+        self.open_with(sku, OpenSku::only_close()).await
     }
 
     pub(crate) async fn open_with(&self, sku: &str, open: OpenSku) -> Result<SkuInfo, ClientError> {

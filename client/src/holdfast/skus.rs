@@ -84,12 +84,12 @@ impl<'a> Skus<'a> {
         self.0.stop_sku(sku).await
     }
 
-    /// Opens a closed SKU again, at once. This also ends a pause or a call-off.
+    /// Opens a closed SKU again, at once. A pause or a call-off stays.
     pub async fn open(self, sku: &str) -> Result<SkuInfo, ClientError> {
         self.0.resume_sku(sku).await
     }
 
-    /// Like [`open`](Self::open), with options. After a stock count use [`OpenSku::only_close`], which leaves a pause or a call-off.
+    /// Like [`open`](Self::open), with options. [`OpenSku::end_call_off`] also ends a call-off.
     pub async fn open_with(self, sku: &str, open: OpenSku) -> Result<SkuInfo, ClientError> {
         self.0.open_with(sku, open).await
     }

@@ -98,6 +98,7 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuI
         stopped: own.stopped,
         halt: halt::to_api(inventory, sku.id),
         moved: Vec::new(),
+        call_off: None,
         overrun: moved::planned(inventory, &inventory.overrun(sku, now)),
         counts_forgotten: state != SaleState::Open
             && inventory.skus_under(sku.id).into_iter().chain([sku.id]).any(|sku| inventory.forgets_counts(sku)),

@@ -96,7 +96,10 @@ impl CallOffArgs {
         items.retire_spared(client, self.apply).await?;
         items.warning().filter(|_| self.apply).inspect(|warning| output::warning(&format!("warning: {warning}")));
         if self.apply {
-            client.call_off_sku(&sku.sku).await.map_err(|error| Failure::of_change(error, "Repeat the command: it does nothing twice"))?;
+            client
+                .call_off_sku(&sku.sku, &holdfast_client::api::CallOff::default())
+                .await
+                .map_err(|error| Failure::of_change(error, "Repeat the command: it does nothing twice"))?;
         }
         let failed = |failure: Failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure };
         // Goods may have entered the sale during the question.

@@ -59,7 +59,7 @@ impl AllOrders {
         let goods = goods_of(&sku, under);
         if self.apply {
             // End the sale first, or the returned units would be sold again.
-            client.call_off_sku(&sku.sku).await?;
+            client.call_off_sku(&sku.sku, &holdfast_client::api::CallOff::default()).await?;
         }
         let job = Job { client, sku: &sku.sku, goods: &goods, retired: &retired, whole_orders: self.whole_orders };
         let mut report = job.plan().await.map_err(|failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure })?;
