@@ -41,6 +41,7 @@ impl RaftNode {
         if !self.may_serve() {
             return Err(MemberError::NoLeader);
         }
+        self.keep_hold(&command).await?;
         self.vet(&command, no_spare).await?;
         match self.propose(codec::encode(&Command::Member(command).by(by)).into()).await {
             Ok((_, _, CommandOutcome::Member(Ok(done)))) => Ok(done),

@@ -7,19 +7,23 @@
 //! * **Below that level** nothing is served, and the leader logs nothing else. A majority must do, because a disk may be lost for good. So
 //!   the leader skips a member that stays silent. If that member returns with an older build, its peers refuse it until it is upgraded.
 //!
+//! The last member that holds the upgrade cannot be removed or replaced while it answers, because that would raise the level unasked.
+//!
 //! Every step is decided from the state alone, so the next leader completes what a dead one has begun.
 
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use holdfast_inventory::{Bootstrap, Command, DiskId, FirstMember, Inventory, Level, NodeId, Params, Secret, Who, codec};
+use holdfast_inventory::{
+    Bootstrap, Command, DiskId, FirstMember, Inventory, Level, MemberCommand, NodeId, Params, Secret, Standing, Who, codec,
+};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 
 use crate::node::weak_node::WeakNode;
 use crate::system::chance;
 use crate::wire::{CallBody, MemberAnswer, MemberReply, MemberRequest};
-use crate::{LeaderView, ProposeError, RaftNode, limits};
+use crate::{LeaderView, MemberError, ProposeError, RaftNode, limits};
 
 /// The author of a raise in the audit log.
 const AUTHOR: &str = "upgrade";
@@ -65,6 +69,31 @@ impl RaftNode {
     /// Whether the cluster has reached the lowest level at which a node serves. Takes no lock of the state.
     pub fn may_serve(&self) -> bool {
         self.0.dialer.gate.levels().used() >= Level::PREVIOUS
+    }
+
+    /// Refuses a command that begins to take away the last member that holds the upgrade.
+    pub(super) async fn keep_hold(&self, command: &MemberCommand) -> Result<(), MemberError> {
+        let records = self.current_records();
+        let leaving = match command {
+            MemberCommand::Remove { node } => Some(*node),
+            MemberCommand::Admit(new) if records.get(new.node).is_none() => new.replaces,
+            _ => None,
+        };
+        let stays = |node: &NodeId| matches!(records.standing(*node), Some(Standing::Joining | Standing::Member));
+        let Some(node) = leaving.filter(stays) else { return Ok(()) };
+        // The previous release offers its level too, but it has no key that asks for that.
+        let may_hold = node == self.0.own || self.0.dialer.known_level(node.0) == Some(Level::NEWEST);
+        if self.read(Inventory::level) > Level::PREVIOUS || !may_hold || !self.offers_previous(node).await {
+            return Ok(());
+        }
+        let others: Vec<NodeId> = records.iter().map(|record| record.node).filter(|other| *other != node && stays(other)).collect();
+        let is_still_held = join_all(others.into_iter().map(|other| self.offers_previous(other))).await.contains(&true);
+        if is_still_held { Ok(()) } else { Err(MemberError::LastHolder { node }) }
+    }
+
+    async fn offers_previous(&self, member: NodeId) -> bool {
+        let offer = if member == self.0.own { Some(self.0.offered) } else { self.offer_of(member.0).await };
+        offer == Some(Level::PREVIOUS)
     }
 
     async fn raise_level(&self, params: &Params, led: Duration) -> Result<(), ProposeError> {

@@ -197,6 +197,15 @@ pub enum MemberError {
         /// The member that would stop selling.
         node: NodeId,
     },
+    /// Without this member the level would rise, which cannot be taken back.
+    #[error(
+        "node {node} is the last that holds the upgrade back, so the upgrade would finish for good. First set cluster.hold_upgrade on \
+         another member, or take that key out of this one's file, and restart the member that you changed"
+    )]
+    LastHolder {
+        /// The member that would leave.
+        node: NodeId,
+    },
 }
 
 impl From<Objection> for MemberError {
@@ -223,7 +232,7 @@ impl MemberError {
             | Self::NoLeader
             | Self::Unknown => true,
             Self::Refused(refusal) => matches!(refusal, MemberRefusal::VoteChange { .. }),
-            Self::NoSpare { .. } | Self::NotVoter { .. } | Self::LastSeller { .. } => false,
+            Self::NoSpare { .. } | Self::NotVoter { .. } | Self::LastSeller { .. } | Self::LastHolder { .. } => false,
         }
     }
 }

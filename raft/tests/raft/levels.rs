@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use holdfast_inventory::{Level, NodeId};
+use holdfast_raft::MemberError;
 use holdfast_raft::limits::OFFERS_EVERY_MS;
 
+use crate::harness::members::settled;
 use crate::harness::{Cluster, eventually};
 
 fn levels(cluster: &Cluster) -> Vec<Level> {
@@ -53,4 +55,20 @@ async fn a_member_that_holds_a_finished_upgrade_is_a_member_like_any_other() {
     cluster.try_start(late, false).await.unwrap();
     cluster.everyone_has(cluster.create_sku("after").await).await;
     assert_eq!(levels(&cluster), [Level::NEWEST; 3]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_last_member_that_holds_the_upgrade_is_not_removed_whether_it_leads_or_follows() {
+    let (mut cluster, holder) = (Cluster::new(3), NodeId(3));
+    cluster.holding = vec![NodeId(2), holder];
+    cluster.start_all(true).await;
+    cluster.founded().await;
+    assert_eq!(cluster.node(1).transfer_leader(Some(holder)).await, Ok(holder));
+    cluster.node(1).remove_member(NodeId(2), true, None).await.unwrap();
+    settled(&cluster, &[1, 3], &[1, 3]).await;
+    for leader in [holder, NodeId(1)] {
+        assert_eq!(cluster.node(1).transfer_leader(Some(leader)).await, Ok(leader));
+        assert_eq!(cluster.node(1).remove_member(holder, true, None).await, Err(MemberError::LastHolder { node: holder }));
+    }
+    assert!(levels(&cluster).iter().all(|level| *level == Level::PREVIOUS));
 }

@@ -177,6 +177,7 @@ impl Operator<'_> {
     }
 
     async fn remove(&mut self, id: u64) -> Result<()> {
+        self.site.end_hold_of(id).await?;
         self.change_member(id, Wanted::Gone).await?;
         self.site.farewell(id).await
     }

@@ -137,7 +137,9 @@ fn refused(error: &MemberError) -> Reply {
         MemberError::Refused(MemberRefusal::Unknown { .. }) => ProblemType::UnknownMember,
         MemberError::Refused(MemberRefusal::OutOfBounds) => ProblemType::Malformed,
         MemberError::Refused(MemberRefusal::VoteChange { .. }) | MemberError::Busy(_) => ProblemType::VotesChanging,
-        MemberError::Refused(_) | MemberError::NotVoter { .. } | MemberError::LastSeller { .. } => ProblemType::MemberState,
+        MemberError::Refused(_) | MemberError::NotVoter { .. } | MemberError::LastSeller { .. } | MemberError::LastHolder { .. } => {
+            ProblemType::MemberState
+        }
         MemberError::Blocked(_) => ProblemType::QuorumAtRisk,
         MemberError::NoSpare { .. } => ProblemType::NoSpareVoter,
         MemberError::OlderMembers(_) | MemberError::SilentMembers(_) => ProblemType::OlderMember,
@@ -219,6 +221,7 @@ mod tests {
             (MemberError::OlderMembers(vec![node]), ProblemType::OlderMember),
             (MemberError::NotVoter { node }, ProblemType::MemberState),
             (MemberError::LastSeller { node }, ProblemType::MemberState),
+            (MemberError::LastHolder { node }, ProblemType::MemberState),
             (MemberError::NoNextLeader { node: None }, ProblemType::NoNextLeader),
             (MemberError::NoLeader, ProblemType::NoLeader),
             (MemberError::Unknown, ProblemType::OutcomeUnknown),
