@@ -4,10 +4,10 @@ use crate::{ClusterHealth, MemberHealth};
 
 impl ClusterHealth {
     /// Each member that keeps the cluster at `level` although another member knows a newer one, or that would hold the next upgrade back.
-    /// Returns the problem and its fix.
-    pub fn upgrade_troubles(&self, level: u16) -> Vec<(String, &'static str)> {
+    /// Returns the member, the problem and its fix.
+    pub fn upgrade_troubles(&self, level: u16) -> Vec<(&MemberHealth, String, &'static str)> {
         let newest = self.members.iter().filter_map(|member| Some(member.facts.as_ref()?.newest_level)).max().unwrap_or(level);
-        let trouble = |member: &MemberHealth| {
+        let troubles = self.members.iter().filter_map(|member| {
             let (problem, fix) = match &member.facts {
                 Some(facts) if facts.holds_upgrade && level >= newest => {
                     ("would hold the next upgrade back, and the last one is finished", "remove `cluster.hold_upgrade` from its file")
@@ -21,9 +21,9 @@ impl ClusterHealth {
                 Some(_) => return None,
                 None => ("does not answer, so the upgrade cannot finish", "start it, or remove it if its disk is lost"),
             };
-            Some((format!("node {} {problem}", member.id), fix))
-        };
-        self.members.iter().filter_map(trouble).collect()
+            Some((member, format!("node {} {problem}", member.id), fix))
+        });
+        troubles.collect()
     }
 }
 
@@ -39,7 +39,7 @@ mod tests {
         let members = members.map(|(id, facts)| MemberHealth { id, facts, ..MemberHealth::default() }).collect();
         let health = ClusterHealth { members, ..ClusterHealth::default() };
         let problems =
-            |level| -> Vec<String> { health.upgrade_troubles(level).into_iter().map(|(problem, _)| problem[..15].into()).collect() };
+            |level| -> Vec<String> { health.upgrade_troubles(level).into_iter().map(|(_, problem, _)| problem[..15].into()).collect() };
         assert_eq!(problems(15), ["node 2 holds th", "node 3 runs the", "node 4 does not"]);
         assert_eq!(problems(16), ["node 2 would ho"]);
     }

@@ -88,9 +88,20 @@ fn one_machine_is_a_risk_but_a_growth_that_has_stopped_is_a_fault() {
 }
 
 #[test]
+fn a_held_upgrade_is_a_risk_and_a_member_that_is_silent_meanwhile_is_named_once() {
+    let held = |case: &mut Case| (case.state.cluster.level, facts(case).holds_upgrade) = (Level::PREVIOUS.0, true);
+    assert_eq!(found(Verdict::Fault, held), [""; 0]);
+    assert!(found(Verdict::Ok, held).iter().any(|risk| risk.starts_with("level: node 2 holds the upgrade back")));
+    let mut case = sound();
+    case.state.cluster.level = Level::PREVIOUS.0;
+    health(&mut case).members[1].facts = None;
+    assert_eq!(Check::Level.run(&case).iter().map(|finding| finding.verdict).collect::<Vec<_>>(), [Verdict::Unchecked]);
+}
+
+#[test]
 fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
     type Plant = fn(&mut Case);
-    let faults: [(&str, Plant); 23] = [
+    let faults: [(&str, Plant); 22] = [
         ("voters: 2 of 2 voters up", |case| case.state.cluster.members[2].role = Role::Learner),
         ("access: node 2: no key", |case| facts(case).access = AccessMode::Observe),
         ("traffic: node 2: no TLS", |case| facts(case).certificate_ends_at = None),
@@ -108,9 +119,6 @@ fn each_fault_is_found_alone_and_names_a_command_or_a_setting() {
         ("memory: node 2", |case| facts(case).memory_room_orders = Some(999_999)),
         ("disk: node 2", |case| facts(case).disk_reserve_bytes += 1),
         ("disk: node 2", |case| facts(case).backup_growth_bytes = Some(0)),
-        ("level: node 2 holds the upgrade back", |case| {
-            (case.state.cluster.level, facts(case).holds_upgrade) = (Level::PREVIOUS.0, true);
-        }),
         ("level: node 2: its history from before", |case| facts(case).is_journaled = false),
         ("settings: node 2", |case| facts(case).differing_settings = vec!["orders.max_orders".into()]),
         ("backup: the last backup", |case| case.now.0 += 1),

@@ -57,12 +57,16 @@ pub(super) fn scrub(state: &ClusterState) -> Vec<Finding> {
 
 pub(super) fn level(state: &ClusterState) -> Vec<Finding> {
     let troubles = state.health.iter().flat_map(|health| health.upgrade_troubles(state.cluster.level));
+    // A silent member is among the unknown ones.
+    let troubles = troubles.filter_map(|(member, problem, fix)| {
+        Some(if member.facts.as_ref()?.holds_upgrade { Finding::risk(problem, fix) } else { Finding::fault(problem, fix) })
+    });
     let unsealed = Finding::on(
         &state.with(|facts| !facts.is_journaled),
         "its history from before the upgrade is not sealed yet, so a power cut in a rush can destroy the history of acknowledged orders",
         "wait a minute. If `holdfast status` says that history cannot be sealed, make room on its disk",
     );
-    troubles.map(|(problem, fix)| Finding::fault(problem, fix)).chain(unsealed).chain(Finding::unknown(state)).collect()
+    troubles.chain(unsealed).chain(Finding::unknown(state)).collect()
 }
 
 pub(super) fn settings(state: &ClusterState) -> Vec<Finding> {

@@ -4,7 +4,7 @@
 use axum::response::Response;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
 use holdfast_api::{CapacityUse, ClusterHealth, LastErasure, MemberHealth, Time};
-use holdfast_inventory::{AcceptedGaps, NodeId};
+use holdfast_inventory::{AcceptedGaps, Level, NodeId};
 use http::StatusCode;
 
 use super::gaps::lost_by_all;
@@ -46,9 +46,15 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health.warnings = super::warnings::of(&health);
     // A node that has applied nothing does not know the level.
     let level = Some(app.port.inventory()).filter(|state| state.is_bootstrapped()).map(|state| state.level());
-    let troubles = level.map_or_default(|level| health.upgrade_troubles(level.0));
-    health.warnings.extend(troubles.into_iter().map(|(problem, fix)| format!("{problem}: {fix}")));
+    let of_upgrade = level.map_or_default(|level| upgrade_warnings(&health, level));
+    health.warnings.extend(of_upgrade);
     health
+}
+
+/// The data of an older release is raised without a silent member, so that one is no obstacle then.
+fn upgrade_warnings(health: &ClusterHealth, level: Level) -> Vec<String> {
+    let troubles = health.upgrade_troubles(level.0).into_iter().filter(|(member, ..)| member.facts.is_some() || level >= Level::PREVIOUS);
+    troubles.map(|(_, problem, fix)| format!("{problem}: {fix}")).collect()
 }
 
 fn member(node: NodeId, reply: HealthReply, accepted: &AcceptedGaps) -> MemberHealth {
@@ -60,4 +66,21 @@ fn member(node: NodeId, reply: HealthReply, accepted: &AcceptedGaps) -> MemberHe
         (member.reason, member.alarms) = (condition.unready, condition.alarms);
     }
     member
+}
+
+#[cfg(test)]
+mod tests {
+    use holdfast_api::NodeFacts;
+
+    use super::*;
+
+    #[test]
+    fn a_silent_member_stops_only_an_upgrade_from_the_previous_release() {
+        let (mut health, mut facts) = (ClusterHealth::default(), NodeFacts::default());
+        facts.newest_level = Level::NEWEST.0;
+        health.members = [1, 2].map(|id| member(NodeId(id), HealthReply::Missing, &AcceptedGaps::default())).into();
+        health.members[0].facts = Some(facts);
+        assert!(upgrade_warnings(&health, Level::PREVIOUS)[0].starts_with("node 2 does not answer, so the upgrade cannot finish"));
+        assert_eq!(upgrade_warnings(&health, Level(Level::PREVIOUS.0 - 1)), [""; 0]);
+    }
 }
