@@ -1,15 +1,10 @@
 //! Configuration of the reconciler, with which the leader distributes stock.
 
-use std::collections::BTreeMap;
+use crate::Millis;
 
-use crate::{Millis, NodeId};
-
-/// Weights, ratios and timeouts of the leader's reconciler. These settings are local and never affect `apply`.
+/// Ratios and timeouts of the leader's reconciler. These settings are local and never affect `apply`.
 #[derive(Clone, Debug)]
 pub struct ReconcileConfig {
-    /// Each node's share of the stock, like its weight in the load balancer. The default is 1. From
-    /// [`Level::L2_MEMBERS`](crate::Level::L2_MEMBERS) on, the weight is in the member record.
-    pub weights: BTreeMap<NodeId, u32>,
     /// The part of a SKU's available units, in thousandths, that stays in the pool when the leader grants units in advance.
     pub buffer_per_mille: u32,
     /// The leader closes a node's session if the node has not reported applying the entries that were committed this long ago.
@@ -31,7 +26,6 @@ pub struct ReconcileConfig {
 impl Default for ReconcileConfig {
     fn default() -> Self {
         Self {
-            weights: BTreeMap::new(),
             buffer_per_mille: 100,
             reclaim_after: Millis(2_000),
             tick_at_least: Millis(20),

@@ -242,7 +242,7 @@ impl Reconciler {
             .open_sessions()
             .into_iter()
             .filter(|(node, session)| sellers.contains(node) && is_ready(node, session))
-            .map(|(node, session)| Ready { node, session, weight: self.weight(node, stock) })
+            .map(|(node, session)| Ready { node, session, weight: stock.weight(node).unwrap_or(1).into() })
             .collect();
         if ready != self.ready {
             let has_new_weight = |now: &Ready| self.ready.iter().any(|was| was.node == now.node && was.weight != now.weight);
@@ -252,10 +252,6 @@ impl Reconciler {
             self.ready = ready;
             self.dirty.extend((0..stock.sku_count()).map(SkuId));
         }
-    }
-
-    fn weight(&self, node: NodeId, stock: &impl Stock) -> u64 {
-        stock.weight(node).or_else(|| self.config.weights.get(&node).copied()).unwrap_or(1).into()
     }
 
     fn forget_old(&mut self, now: MonotonicTime) {

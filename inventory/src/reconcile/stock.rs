@@ -6,8 +6,7 @@ use crate::{Inventory, Mode, NodeId, SessionId, SkuId, Stamp};
 pub trait Stock {
     /// The members that may sell.
     fn sellers(&self) -> Vec<NodeId>;
-    /// A member's share of the stock, relative to the others. `None` if there is no member record, so that the leader's configuration
-    /// applies.
+    /// A member's share of the stock, relative to the others. `None` if there is no member record.
     fn weight(&self, node: NodeId) -> Option<u32>;
     /// The open sessions, at most one per node.
     fn open_sessions(&self) -> Vec<(NodeId, SessionId)>;

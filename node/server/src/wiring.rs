@@ -36,7 +36,6 @@ pub(crate) fn runtime_config(options: &ServeOptions) -> RuntimeConfig {
         ..DeskConfig::new(options.node, Incarnation(0))
     };
     let reconcile = ReconcileConfig {
-        weights: config.members.iter().map(|member| (member.id, member.weight)).collect(),
         // Validated to be from 0 to 0.9.
         #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss)]
         buffer_per_mille: (stock.buffer_ratio * PER_MILLE).round() as u32,

@@ -86,8 +86,6 @@ pub(crate) struct MemoryDisk {
     breaks: Option<Broken>,
     /// If set, the node is killed or loses power at the sync of its next Raft vote.
     breaks_at_vote: Option<Broken>,
-    /// If set, the node is killed or loses power at a sync of a file or a directory, after this many other syncs.
-    breaks_after: Option<(u32, Broken)>,
     /// Whether the node is killed once as [`Broken::BeforePurge`] says. It outlasts other kills.
     kills_before_purge: bool,
     /// The planned kill or power cut that has happened at a sync, until `take_broke` reports it.
@@ -111,7 +109,6 @@ impl MemoryDisk {
             random: SmallRng::seed_from_u64(seed),
             breaks: None,
             breaks_at_vote: None,
-            breaks_after: None,
             kills_before_purge: false,
             broke: None,
             failing_syncs: 0,
@@ -128,7 +125,7 @@ impl MemoryDisk {
 
     /// Removes planned faults. Returns whether there were any.
     pub(crate) fn clear_faults(&mut self) -> bool {
-        let breaks = self.breaks.take().or(self.breaks_at_vote.take()).or(self.breaks_after.take().map(|(_, how)| how)).is_some();
+        let breaks = self.breaks.take().or(self.breaks_at_vote.take()).is_some();
         std::mem::take(&mut self.failing_syncs) > 0 || breaks
     }
 
@@ -159,10 +156,6 @@ impl MemoryDisk {
 
     pub(crate) fn break_at_next_vote(&mut self, how: Broken) {
         self.breaks_at_vote = Some(how);
-    }
-
-    pub(crate) fn break_after_syncs(&mut self, count: u32, how: Broken) {
-        self.breaks_after = Some((count, how));
     }
 
     /// The paths of the files that have these bytes.
@@ -316,13 +309,9 @@ impl MemoryDisk {
         content.dirty.clear();
     }
 
-    /// Counts a sync that begins. Kills the process or cuts the power if `due` is set, or if the countdown of `breaks_after` has run out.
-    fn begin_sync(&mut self, due: Option<Broken>) -> io::Result<()> {
-        let counted = self.breaks_after.take_if(|(left, _)| *left == 0).map(|(_, how)| how);
-        if let Some((left, _)) = &mut self.breaks_after {
-            *left -= 1;
-        }
-        let Some(how) = due.or(counted) else { return Ok(()) };
+    /// Kills the process or cuts the power, if that is planned for this sync of a file.
+    fn begin_sync(&mut self) -> io::Result<()> {
+        let Some(how) = self.breaks.take() else { return Ok(()) };
         self.broke = Some(how);
         match how {
             Broken::Killed | Broken::BeforePurge => self.kill(),
@@ -332,8 +321,7 @@ impl MemoryDisk {
     }
 
     pub(crate) fn sync_file(&mut self, file: u64) -> io::Result<()> {
-        let due = self.breaks.take();
-        self.begin_sync(due)?;
+        self.begin_sync()?;
         let content = self.files.entry(file).or_default();
         if self.failing_syncs > 0 {
             // A node survives the failed sync of an unfinished snapshot (`.part`). So that does not count as one of the planned failures.
@@ -350,13 +338,7 @@ impl MemoryDisk {
         Ok(())
     }
 
-    pub(crate) fn sync_dir(&mut self, dir: &Path) -> io::Result<()> {
-        self.begin_sync(None)?;
-        self.store_names(dir);
-        Ok(())
-    }
-
-    fn store_names(&mut self, dir: &Path) {
+    pub(crate) fn store_names(&mut self, dir: &Path) {
         let (synced, rest) = std::mem::take(&mut self.renamed).into_iter().partition(|change| change.dir == dir);
         self.renamed = rest;
         let synced: Vec<Renamed> = synced;

@@ -55,7 +55,10 @@ impl File {
     pub fn sync_data(&self) -> io::Result<()> {
         self.with(|disk, entry| match entry {
             Entry::File(file) => disk.sync_file(file),
-            Entry::Dir => disk.sync_dir(&self.path),
+            Entry::Dir => {
+                disk.store_names(&self.path);
+                Ok(())
+            }
         })
     }
 

@@ -89,11 +89,6 @@ impl SimulatedDisk {
         files::at(&self.root, |disk| disk.break_at_next_sync(how));
     }
 
-    /// Lets `count` syncs of files or directories succeed. At the next one, kills the process or cuts the power, as `how` says.
-    pub fn break_after_syncs(&self, count: u32, how: Broken) {
-        files::at(&self.root, |disk| disk.break_after_syncs(count, how));
-    }
-
     /// The files in which a process would find these bytes, which must not be empty.
     pub fn files_with(&self, bytes: &[u8]) -> Vec<PathBuf> {
         files::at(&self.root, |disk| disk.files_with(bytes)).unwrap_or_default()

@@ -51,17 +51,14 @@ impl Inventory {
         self.decide_erasure(erasure).map(|decision| decision.done())
     }
 
-    /// Builds the command for one piece of an erasure (see `Erasure::pieces`), in the form that the cluster's level allows. `read` must
-    /// look up an order and its seats in an order log that has caught up with this state.
+    /// Builds the command for one piece of an erasure (see `Erasure::pieces`). `read` must look up an order and its seats in an order log
+    /// that has caught up with this state.
     pub fn erasing<E>(
         &self,
         buyer: &str,
         erasure: Erasure,
         mut read: impl FnMut(OrderRef) -> Result<Option<(Order, Vec<Seated>)>, E>,
     ) -> Result<OperatorCommand, E> {
-        if self.level < Level::ERASED_ORDERS_STAY {
-            return Ok(OperatorCommand::Erase(erasure));
-        }
         let mut contents = Vec::new();
         for &order in &erasure.orders {
             let Some(record) = Packed::try_new(order).and_then(|at| self.ledger.orders().get(at)) else { continue };

@@ -60,7 +60,8 @@ impl Run {
                 let own = self.model.orders.values().filter(|known| *known.order.buyer == *name);
                 let erasure = Erasure { orders: own.map(|known| known.order.at).take(oldest.into()).collect(), places: Vec::new() };
                 let read = |order| Ok::<_, ()>(Some((self.contents[&order].clone(), Vec::new())));
-                if buyer < 80 { OperatorCommand::Erase(erasure) } else { self.state.erasing(name, erasure, read).unwrap() }
+                let is_of_older_release = buyer < 80 || self.state.level() < Level::ERASED_ORDERS_STAY;
+                if is_of_older_release { OperatorCommand::Erase(erasure) } else { self.state.erasing(name, erasure, read).unwrap() }
             }
             Upkeep::Backup { ahead } => OperatorCommand::NoteBackup { index: LogIndex(self.index.saturating_add_signed(ahead.into())) },
             Upkeep::Drop { oldest } => {

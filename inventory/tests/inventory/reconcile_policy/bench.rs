@@ -31,6 +31,14 @@ impl Bench {
         bench
     }
 
+    /// Gives the three nodes member records with these weights.
+    pub(crate) fn weighted(units: u64, weights: [u32; 3]) -> Self {
+        let mut bench = Self::new(units, ReconcileConfig::default());
+        let first = |(node, weight): (u64, u32)| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight, votes: true };
+        bench.apply(&Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: (1..).zip(weights).map(first).collect() });
+        bench
+    }
+
     pub(crate) fn apply(&mut self, command: &Command<'_>) {
         let index = LogIndex(self.stock.last_index().0 + 1);
         let applied = self.stock.apply(index, &Entry::Command(self.stamp(), command.clone()));

@@ -8,13 +8,9 @@ fn set(bench: &mut Bench, node: u64, change: RecordChange) {
     bench.apply(&Command::Member(MemberCommand::Set { node: NodeId(node), change }));
 }
 
-/// Creates a cluster whose member records have equal weights, so 900 of 1,000 units are spread evenly. The leader's configuration has other
-/// weights, which must be ignored.
+/// Creates a cluster whose member records have equal weights, so 900 of 1,000 units are spread evenly.
 fn with_members() -> Bench {
-    let weights = [(NodeId(1), 50)].into();
-    let mut bench = Bench::new(1_000, ReconcileConfig { weights, ..ReconcileConfig::default() });
-    let first = |node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true };
-    bench.apply(&Command::RaiseWithMembers { to: Level::L2_MEMBERS, records: (1..=3).map(first).collect() });
+    let mut bench = Bench::weighted(1_000, [1, 1, 1]);
     bench.report_all();
     bench.wake();
     assert_eq!(bench.slices(), (100, [300, 300, 300]));

@@ -7,15 +7,13 @@ mod members;
 mod refills;
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
 
 use bench::{Bench, SHOE};
 use holdfast_inventory::*;
 
 #[test]
 fn stock_is_spread_by_weight_and_a_buffer_stays_in_the_pool() {
-    let weights = BTreeMap::from([(NodeId(1), 2)]);
-    let mut bench = Bench::new(1_000, ReconcileConfig { weights, ..ReconcileConfig::default() });
+    let mut bench = Bench::weighted(1_000, [2, 1, 1]);
     bench.report_all();
     bench.wake();
     assert_eq!(bench.slices(), (100, [450, 225, 225]));
@@ -47,8 +45,7 @@ fn a_late_node_gets_its_share_from_nodes_with_more() {
 
 #[test]
 fn a_late_node_gets_its_share_by_weight_from_all_nodes_above_theirs() {
-    let weights = BTreeMap::from([(NodeId(1), 1), (NodeId(2), 2), (NodeId(3), 3)]);
-    let mut bench = Bench::new(6_000, ReconcileConfig { weights, ..ReconcileConfig::default() });
+    let mut bench = Bench::weighted(6_000, [1, 2, 3]);
     bench.report(1);
     bench.report(3);
     bench.wake();

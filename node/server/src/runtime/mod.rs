@@ -96,7 +96,7 @@ pub struct RuntimeConfig {
     pub desk: DeskConfig,
     /// The bounds of admission control.
     pub admission: AdmissionConfig,
-    /// The stock policy's weights and times.
+    /// The stock policy's ratios and times.
     pub reconcile: ReconcileConfig,
     /// Time from the admission of a request to its deadline.
     pub request_ttl: Millis,
