@@ -37,11 +37,14 @@
 //! | `role`, `caller` | the roles of keys; who asks, and what a buyer has |
 //! | `order_limits` | how much callers may order |
 //! | `alarms` | the alarms that `holdfast status` and the console share; not part of the contract |
+//! | `address` | which addresses are on loopback, and which use TLS; not part of the contract |
 //! | `json_parts` | splits a batch's JSON, for the node and the client; not part of the contract |
 //! | `fuzz` | fuzz targets; not part of the product |
 
 mod access;
 mod acts;
+#[doc(hidden)]
+pub mod address;
 mod adjustment;
 #[doc(hidden)]
 pub mod alarms;

@@ -138,7 +138,7 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
         ),
         ProblemType::OutcomeUnknown => ("the request was forwarded and no answer came in time", "`retry_after_ms`"),
         ProblemType::ForeignOrigin => (
-            "a browser sent a change for a page of another site, or to a host that is not a name of the node: see `http.cors_origins` and `http.admin_names`",
+            "a browser sent a change for a page of another site, or `Host` is not a name of the node: see `http.cors_origins` and `http.admin_names`",
             "`pointer`",
         ),
         ProblemType::Internal => ("a defect; the node's log has the request id", "`retry_after_ms`"),

@@ -10,7 +10,7 @@ use crate::Trust;
 #[derive(Clone, Debug)]
 pub struct ClientConfig {
     /// Listeners for shops, like `http://127.0.0.1:7110`. The client stays with the first node that answers. If you run many clients, list
-    /// the nodes in a different order in each.
+    /// the nodes in a different order in each. An address without a scheme means `https://`, or `http://` if its host is on loopback.
     pub api: Vec<String>,
     /// Listeners for operators, like `http://127.0.0.1:7111`. Needed only for stock, cluster status and lists without a buyer.
     pub admin: Vec<String>,

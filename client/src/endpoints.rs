@@ -4,6 +4,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
+use holdfast_api::address::uses_tls;
 use http::Uri;
 use tokio::time::Instant;
 
@@ -59,7 +60,7 @@ pub(crate) struct Endpoints {
 }
 
 impl Endpoints {
-    /// Parses addresses like `https://host:port`, `http://host:port` or `host:port`. Only the first form uses TLS.
+    /// Parses addresses like `https://host:port`, `http://host:port` or `host:port`. The last form uses TLS unless its host is on loopback.
     pub(crate) fn parse(addresses: &[String]) -> Result<Self, ClientError> {
         let nodes = addresses.iter().map(|address| authority(address)).collect::<Result<_, _>>()?;
         Ok(Self { nodes, current: AtomicUsize::new(0), avoided_since: Mutex::new(vec![None; addresses.len()]) })
@@ -95,11 +96,11 @@ impl Endpoints {
 
 fn authority(address: &str) -> Result<Authority, ClientError> {
     let wrong = |why: &str| ClientError::Usage { detail: format!("\"{address}\" is not the address of a node: {why}") };
-    let (is_tls, rest) = match address.split_once("://") {
-        Some(("http", rest)) => (false, rest),
-        Some(("https", rest)) => (true, rest),
+    let is_tls = uses_tls(address);
+    let rest = match address.split_once("://") {
+        Some(("http" | "https", rest)) => rest,
         Some(_) => return Err(wrong("only http:// and https:// are supported")),
-        None => (false, address),
+        None => address,
     };
     let host = rest.strip_suffix('/').unwrap_or(rest);
     let uri: Uri = host.parse().map_err(|_| wrong("write http://host:port"))?;
@@ -120,6 +121,7 @@ mod tests {
             assert!(nodes.current().unwrap().1.host.ends_with(":7110") && !nodes.has_tls(), "{address}");
         }
         assert_eq!(authority("https://a:1/").unwrap().url("/v1"), "https://a:1/v1");
+        assert_eq!(authority("10.0.0.1:7110").unwrap().url("/v1"), "https://10.0.0.1:7110/v1");
     }
 
     #[test]

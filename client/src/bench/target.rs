@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use holdfast_api::Credential;
+use holdfast_api::address::{authority, uses_tls};
 use rustls::pki_types::ServerName;
 
 use crate::{ClientError, Trust};
@@ -26,7 +27,7 @@ pub(super) struct Target {
     pub(super) host: Arc<str>,
     pub(super) head: Head,
     pub(super) address: SocketAddr,
-    /// For `https://`: the settings, and the name that the certificate must have.
+    /// With TLS: the settings, and the name that the certificate must have.
     pub(super) tls: Option<(Arc<rustls::ClientConfig>, ServerName<'static>)>,
     /// The node's id; 0 if unknown.
     pub(super) node: u64,
@@ -37,12 +38,12 @@ pub(super) struct Target {
 impl Target {
     /// Resolves the address in `url`.
     pub(super) async fn resolve(url: &str, trust: &Trust) -> Result<Self, ClientError> {
-        let host = url.split_once("://").map_or(url, |(_, rest)| rest).trim_end_matches('/');
+        let host = authority(url);
         let found = tokio::net::lookup_host(host).await;
         let address = found.ok().and_then(|mut found| found.next());
         let address =
             address.ok_or_else(|| ClientError::Usage { detail: format!("no address found for {url}: write http://host:port") })?;
-        let tls = if url.starts_with("https://") { Some((trust.settings()?, server_name(host)?)) } else { None };
+        let tls = if uses_tls(url) { Some((trust.settings()?, server_name(host)?)) } else { None };
         Ok(Self { host: host.into(), head: Head(host.into()), address, tls, node: 0, warms_up: false })
     }
 

@@ -22,7 +22,8 @@ pub struct NoAddresses(list::ListError<Infallible>);
 /// Addresses of the nodes, and the output format.
 #[derive(Clone, Debug, Args)]
 pub struct Endpoints {
-    /// API addresses of the nodes, separated by commas. The first node that answers is used.
+    /// API addresses of the nodes, separated by commas. The first node that answers is used. Without a scheme, an address means
+    /// HTTPS, or plain HTTP on loopback.
     #[arg(long, env = "HOLDFAST_API", value_name = "URL", default_value = DEV_API, value_parser = addresses)]
     api: Vec<List<String>>,
     /// Admin addresses of the nodes, separated by commas.

@@ -3,7 +3,7 @@
 //! A task asks the nodes for the members, and stores their admin addresses in a file for the next start.
 //!
 //! * The key goes only to the given addresses, and to those that a node of the program's own cluster has named. A named address is called
-//!   with TLS if any given one is, and with the same trust.
+//!   with TLS if any given one is, and with the same trust. Plain HTTP on loopback does not permit it for another machine.
 //! * The program gets a named address only while it answers the task. So an address that is out of reach, as behind a proxy, delays no call.
 //! * If another cluster answers at a given address, the program gets only the given ones, and reports that. Following the old members would
 //!   hide a restore.
@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use futures_util::{Stream, stream};
+use holdfast_api::address::{authority, is_loopback, uses_tls};
 use holdfast_client::api::ClusterStatus;
 use holdfast_client::{Client, ClientConfig, ClientError};
 use http::StatusCode;
@@ -162,14 +163,17 @@ impl Task {
 
     /// Makes `addresses` the given and the named ones.
     fn list_named(&mut self) {
-        let scheme = if self.config.admin.iter().any(|url| url.starts_with("https://")) { "https" } else { "http" };
-        let urls: Vec<String> = self.named.iter().flat_map(|named| &named.admin).map(|admin| format!("{scheme}://{admin}")).collect();
+        let given = &self.config.admin;
+        let is_plain =
+            |admin: &str| !given.iter().any(|url| uses_tls(url)) && (is_loopback(admin) || !given.iter().all(|url| is_loopback(url)));
+        let url_of = |admin: &String| format!("{}://{admin}", if is_plain(admin) { "http" } else { "https" });
+        let urls: Vec<String> = self.named.iter().flat_map(|named| &named.admin).map(url_of).collect();
         for address in &mut self.addresses {
-            address.is_named = urls.iter().any(|url| host(url) == host(&address.url));
+            address.is_named = urls.iter().any(|url| authority(url) == authority(&address.url));
         }
         self.addresses.retain(|address| address.is_given || address.is_named);
         for url in &urls {
-            if self.addresses.iter().all(|address| host(&address.url) != host(url)) {
+            if self.addresses.iter().all(|address| authority(&address.url) != authority(url)) {
                 self.addresses.extend(Address::new(url, false, &self.config));
             }
         }
@@ -225,11 +229,6 @@ impl Address {
         self.misses = if outcome.is_ok() { 0 } else { self.misses.saturating_add(1) };
         (self.status, self.asked_at) = (outcome.ok(), Some(Instant::now()));
     }
-}
-
-/// The `host:port` of an address.
-fn host(url: &str) -> &str {
-    url.split_once("://").map_or(url, |(_, rest)| rest).trim_end_matches('/')
 }
 
 /// A file that is missing or damaged names nobody. The next response replaces it.

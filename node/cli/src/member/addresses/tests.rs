@@ -26,7 +26,7 @@ fn status(cluster: &str, leader: Option<u64>, members: &[&str]) -> ClusterStatus
 /// Lets only these hosts answer, and returns the addresses that the program then uses.
 fn answer(task: &mut Task, hosts: &[&str], status: &ClusterStatus) -> Vec<String> {
     for address in &mut task.addresses {
-        address.status = hosts.contains(&host(&address.url)).then(|| status.clone());
+        address.status = hosts.contains(&authority(&address.url)).then(|| status.clone());
     }
     task.learn();
     task.choose(&[])
@@ -52,19 +52,33 @@ async fn only_a_node_of_the_own_cluster_with_a_leader_names_addresses_and_they_k
 #[tokio::test]
 async fn a_named_address_is_used_only_while_it_answers() {
     let (room, all) = (TempDir::new().unwrap(), status(OWN, Some(1), &["a:1", "b:1"]));
-    let mut task = task(&["proxy:1"], &room);
-    assert_eq!(answer(&mut task, &["proxy:1"], &all), ["proxy:1"]);
-    assert_eq!(answer(&mut task, &[], &all), ["proxy:1"]);
-    assert_eq!(answer(&mut task, &["b:1", "proxy:1"], &all), ["proxy:1", "http://b:1"]);
+    let mut task = task(&["http://proxy:1"], &room);
+    assert_eq!(answer(&mut task, &["proxy:1"], &all), ["http://proxy:1"]);
+    assert_eq!(answer(&mut task, &[], &all), ["http://proxy:1"]);
+    assert_eq!(answer(&mut task, &["b:1", "proxy:1"], &all), ["http://proxy:1", "http://b:1"]);
     assert_eq!(answer(&mut task, &["b:1"], &all), ["http://b:1"]);
 }
 
 #[tokio::test]
 async fn another_cluster_at_a_given_address_is_not_passed_over() {
     let (room, own) = (TempDir::new().unwrap(), status(OWN, Some(1), &["a:1", "b:1"]));
-    let mut task = task(&["a:1"], &room);
+    let mut task = task(&["http://a:1"], &room);
     answer(&mut task, &["a:1"], &own);
-    assert_eq!(answer(&mut task, &["b:1"], &own), ["http://b:1", "a:1"]);
+    assert_eq!(answer(&mut task, &["b:1"], &own), ["http://b:1", "http://a:1"]);
     task.addresses[0].status = Some(status("restored", Some(1), &["a:1"]));
-    assert_eq!(task.choose(&[]), ["a:1"]);
+    assert_eq!(task.choose(&[]), ["http://a:1"]);
+}
+
+#[tokio::test]
+async fn a_key_goes_in_clear_to_another_machine_only_if_a_given_address_does() {
+    let (room, own) = (TempDir::new().unwrap(), status(OWN, Some(1), &["127.0.0.1:2", "b:1"]));
+    for (given, named) in [
+        ("http://127.0.0.1:1", ["http://127.0.0.1:2", "https://b:1"]),
+        ("a:1", ["https://127.0.0.1:2", "https://b:1"]),
+        ("http://a:1", ["http://127.0.0.1:2", "http://b:1"]),
+    ] {
+        let mut task = task(&[given], &room);
+        answer(&mut task, &[authority(given)], &own);
+        assert_eq!(asked(&task)[1..], named, "{given}");
+    }
 }
