@@ -22,7 +22,8 @@ pub(crate) struct ConfigArgs {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Read a configuration with its secrets and its certificate, and fail if a node would refuse them. Run it as the node's user.
+    /// Read a configuration with its secrets and its certificate, and fail if a node would refuse them. Run it as the node's user,
+    /// with the node's environment variables.
     Check {
         /// Configuration of the cluster.
         #[arg(default_value = "cluster.toml")]
@@ -40,10 +41,13 @@ pub(crate) fn run(args: &ConfigArgs) -> Result<(), Failure> {
     if let Some(node) = node {
         config.require_member(file, NodeId(*node)).map_err(of_node)?;
     }
+    config.require_protection(file).map_err(of_node)?;
     log::start(&config.log, &NEEDLESS_LOGS).map_err(Failure::Failed)?;
     for warning in config.warnings() {
         tracing::warn!("{warning}");
     }
     check_files(&config).map_err(of_node)?;
-    output::line(&format!("{} is valid", file.display()))
+    let needs_mode = config.is_exposed() && !config.access.required;
+    let condition = if needs_mode { " for a cluster whose mode is keys: `holdfast access status` shows it" } else { "" };
+    output::line(&format!("{} is valid{condition}", file.display()))
 }

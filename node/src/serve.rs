@@ -108,7 +108,12 @@ pub(crate) async fn run(args: ServeArgs, disk: Disk, slow_build: Option<&str>) -
     }
     let (mut config, node) = (Config::load(&args.config).map_err(of_node)?, NodeId(args.node));
     config.cluster.bind_host = args.bind_host.or(config.cluster.bind_host);
+    // The file of `dev` is for loopback. In a container it requires keys, and the network is the container's own.
+    if args.bind_host.is_some() && config.is_of_dev() && config.is_exposed() {
+        (config.access.required, config.tls.private_network) = (true, true);
+    }
     config.require_member(&args.config, node).map_err(of_node)?;
+    config.require_protection(&args.config).map_err(of_node)?;
     let test_clock = args.parent.test_clock;
     if test_clock && !config.is_of_dev() {
         return Err(Failure::Usage("only a cluster of `holdfast dev` can have a test clock".into()));

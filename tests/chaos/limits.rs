@@ -179,7 +179,7 @@ pub const APART_EVERY_ROUNDS: u64 = 8;
 /// Each of those gets the time of a round divided by this.
 pub const APART_SHARE: u32 = 2;
 
-/// One in so many rounds has no cluster secret. Not a multiple of four, so that each kind of round has its turn.
+/// One in so many rounds has no cluster secret, unless it is on cables. Not a multiple of four, so that each kind of round has its turn.
 pub const PLAIN_EVERY_ROUNDS: u64 = 5;
 
 /// How long a cluster that forgets keeps keys and orders: the least that a node accepts for keys.

@@ -41,7 +41,7 @@ impl RoundPlan {
             kind if faults::has_own_cluster(kind) => false,
             F40 => asked.contains(&F39) && ROUTINES[place].contains(&F39),
             // No node can join without a secret.
-            F21 | F41 | F42 => has_secret(number),
+            F21 | F41 | F42 => has_secret(number, on_cables),
             kind if faults::is_routine(kind) => ROUTINES[place].contains(&kind),
             kind => !(on_cables && needs_proxies(&kind)),
         };
@@ -92,7 +92,7 @@ impl RoundPlan {
 
     /// Whether the cluster has a secret, and so encrypts the traffic between its nodes.
     pub fn has_secret(&self) -> bool {
-        has_secret(self.number)
+        has_secret(self.number, self.on_cables)
     }
 
     /// Whether batches are so small that a burst exceeds what the nodes admit.
@@ -106,8 +106,9 @@ impl RoundPlan {
     }
 }
 
-fn has_secret(number: u64) -> bool {
-    number % PLAIN_EVERY_ROUNDS != 3
+/// Nodes on cables listen off loopback, so they need one.
+fn has_secret(number: u64, on_cables: bool) -> bool {
+    on_cables || number % PLAIN_EVERY_ROUNDS != 1
 }
 
 /// The possible kinds of faults, and the reasons against the others.

@@ -28,7 +28,9 @@ pub struct Protection {
 impl Protection {
     /// Names the files that the nodes of this round need.
     pub fn configure(plan: &RoundPlan, mut options: ClusterOptions) -> ClusterOptions {
-        if plan.has(FaultKind::F28) {
+        if plan.on_cables {
+            options = options.off_loopback();
+        } else if plan.has(FaultKind::F28) {
             options = options.set("access", "secret_file", SECRET_FILE);
         }
         if plan.has(FaultKind::F29) {
@@ -40,7 +42,7 @@ impl Protection {
     /// Writes these files for a cluster that has not started yet.
     pub async fn prepare(plan: &RoundPlan, cluster: &Cluster) -> Result<Protection> {
         let mut protection = Protection::default();
-        if plan.has(FaultKind::F28) {
+        if plan.on_cables || plan.has(FaultKind::F28) {
             run_in(cluster.dir(), &cluster.options().program, &["access", "init"]).await?;
         }
         if plan.has(FaultKind::F29) {

@@ -59,7 +59,7 @@ class Shop:
 
     async def order(self) -> bool:
         body = json.dumps(order_of(secrets.token_hex(8)))
-        fields = f"Host: shop\r\nIdempotency-Key: k\r\nContent-Type: application/json\r\nContent-Length: {len(body)}"
+        fields = f"Host: localhost\r\nIdempotency-Key: k\r\nContent-Type: application/json\r\nContent-Length: {len(body)}"
         reader, writer = await self.connection()
         with ExitStack() as unless_kept:
             unless_kept.callback(writer.close)

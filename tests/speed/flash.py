@@ -86,7 +86,7 @@ class Line:
 
 def order(sku: str, buyer: str, address: IPv4Address) -> bytes:
     body = json.dumps({"buyer": f"{sku}-{buyer}", "lines": [{"sku": sku, "quantity": 1}]})
-    head = f"POST /v1/orders HTTP/1.1\r\nHost: shop\r\nContent-Type: application/json\r\nIdempotency-Key: cart\r\nX-Forwarded-For: {address}"
+    head = f"POST /v1/orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nIdempotency-Key: cart\r\nX-Forwarded-For: {address}"
     return f"{head}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
 
 

@@ -74,7 +74,7 @@ def main() -> None:
         with running(args.holdfast, args.base_port, access_secret=True) as cluster:
             shop_key, requests = cluster.ask_for_keys(), cluster.dir / "requests"
             give_history(cluster, args.example, stores[1])
-            head = f"GET /v1/me/skus/{SKU} HTTP/1.1\r\nHost: shop\r\nAuthorization: Bearer {{}}\r\nRequest-Number: \f\r\n\r\n\f"
+            head = f"GET /v1/me/skus/{SKU} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {{}}\r\nRequest-Number: \f\r\n\r\n\f"
             requests.write_text("".join(head.format(token(shop_key, f"visitor-{number}")) for number in range(VISITORS)), newline="")
             turns = [(LONG, EMPTY), (EMPTY, LONG)] * 5
             rates = [{node: holdings_a_second(cluster, node, requests) for node in turn} for turn in turns]

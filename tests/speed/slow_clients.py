@@ -18,7 +18,7 @@ MIB = 1 << 20
 REQUEST_MEMORY = 256 * MIB
 # By default a node would close the slow clients during the measurement.
 SETTINGS = f"[http]\nheader_timeout_ms = 70000\nbody_timeout_ms = 70000\nmax_request_memory_bytes = {REQUEST_MEMORY}"
-BATCH = b"POST /v1/orders/batch HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 16000000\r\n\r\n"
+BATCH = b"POST /v1/orders/batch HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 16000000\r\n\r\n"
 # After a second a node moves a request with an incomplete body to its HTTP library, which takes more memory.
 SETTLE_SECONDS = 1.2
 
@@ -34,7 +34,7 @@ class Crowd(NamedTuple):
 
 # An idle connection takes about 7 KiB, and one with a slow head 25 KiB.
 CROWDS = [
-    Crowd("idle connections", 10_000, b"GET /v1/time HTTP/1.1\r\nHost: x\r\n\r\n", False, 10_000, 100),
+    Crowd("idle connections", 10_000, b"GET /v1/time HTTP/1.1\r\nHost: localhost\r\n\r\n", False, 10_000, 100),
     Crowd("slow heads", 2_000, b"GET /v1/time HTTP/1.1\r\nX: " + b"x" * 6_000, True, 2_000, 80),
     Crowd("slow bodies of 8 MB", 64, BATCH + b" " * 8_000_000, True, 24, 320),
 ]

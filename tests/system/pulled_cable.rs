@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
+use holdfast_tests::admission::{Admission, Admissions};
 use holdfast_tests::buyer::Wanted;
 use holdfast_tests::cables::Cables;
 use holdfast_tests::cluster::Cluster;
@@ -10,7 +11,7 @@ use holdfast_tests::http::Connection;
 use holdfast_tests::limits::LEADER_WITHIN;
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::turn::Turn;
-use holdfast_tests::{operator, skip, wait};
+use holdfast_tests::{keys, operator, program, skip, wait};
 
 /// Without limits of its own, a connection would send its last bytes again 12 s and 25 s after the first time, and nothing in between.
 const OUT: Duration = Duration::from_secs(15);
@@ -32,9 +33,15 @@ async fn a_follower_sells_again_within_three_seconds_after_its_cable_is_back() -
         Ok(cables) => cables,
         Err(reason) => return skip::not_run(&format!("this machine makes no network: {reason:#}")),
     };
-    let mut options = crate::options();
+    let mut options = crate::options().off_loopback();
     options.hosts = cables.hosts();
-    let cluster = Cluster::start(&turn, options).await?;
+    let mut cluster = Cluster::prepare(&turn, options)?;
+    std::fs::write(cluster.dir().join(keys::SECRET_FILE), "6f".repeat(32))?;
+    let (key, mut admissions) = (keys::root(program!(), cluster.dir()).await?, Admissions::default());
+    for address in cluster.members().iter().flat_map(|member| [member.api, member.admin]) {
+        admissions.set(address, Admission { tls: None, key: Some(key.clone()) });
+    }
+    cluster.start_all().await?;
     operator::open_sale(cluster.admin(1), "sneaker", 1_000_000, 3).await?;
     let follower = cluster.follower().await?;
     let others = cluster.ids().into_iter().filter(|id| *id != follower).map(|id| cluster.api(id)).collect();

@@ -18,7 +18,7 @@ pub enum PolicyRefusal {
     OtherSecret,
     #[error("This node has an access secret that was replaced, and such a one is never taken again. Ask a node that has a new one.")]
     ReplacedSecret,
-    #[error("This node always asks for keys. To change the mode, remove `access.required` from every node's configuration and restart it.")]
+    #[error("This node always asks for keys. Only a node that listens on loopback, and has no `access.required`, can serve without them.")]
     KeysRequired,
     #[error("The name is not valid: {0}.")]
     Name(#[from] BadName),

@@ -25,7 +25,7 @@ use crate::orders::{CREATE_ORDER, create};
 use crate::port::Port;
 use crate::readers::Readers;
 use crate::reply::reroute;
-use crate::request::origin::{self, AdminNames};
+use crate::request::origin;
 use crate::request::{asked, head};
 use crate::router;
 use crate::spec::{Listener, Permission};
@@ -35,7 +35,6 @@ pub struct Front<P> {
     gate: Arc<Gate<P>>,
     /// Which listener this is. [`Listener::Both`] stands for the api listener.
     listener: Listener,
-    names: Arc<AdminNames>,
     readers: Arc<Readers>,
     /// A separate queue for health checks and the clock. If they waited behind a crowd of reads, a load balancer would take the node out
     /// of service, and a shop that reads the time first would confirm late.
@@ -45,8 +44,8 @@ pub struct Front<P> {
 
 impl<P> Clone for Front<P> {
     fn clone(&self) -> Self {
-        let (names, readers, probes) = (Arc::clone(&self.names), Arc::clone(&self.readers), Arc::clone(&self.probes));
-        Self { gate: Arc::clone(&self.gate), listener: self.listener, names, readers, probes, router: self.router.clone() }
+        let (readers, probes) = (Arc::clone(&self.readers), Arc::clone(&self.probes));
+        Self { gate: Arc::clone(&self.gate), listener: self.listener, readers, probes, router: self.router.clone() }
     }
 }
 
@@ -65,17 +64,10 @@ impl<P: Port> Front<P> {
         Self {
             gate: Arc::clone(gate),
             listener,
-            names: Arc::default(),
             readers: Arc::new(Readers::new()),
             probes: Arc::new(Readers::new()),
             router: router::of(listener, gate),
         }
-    }
-
-    /// Sets the host names under which browsers may call the admin listener.
-    #[must_use]
-    pub fn with_names(self, names: AdminNames) -> Self {
-        Self { names: Arc::new(names), ..self }
     }
 }
 
@@ -149,7 +141,9 @@ impl<P: Port> Front<P> {
 
     fn check(&mut self, request: Request<Body>) -> <Self as Service<Request<Body>>>::Future {
         let gate = Arc::clone(&self.gate);
-        let checked = head::check(&request).and_then(|()| origin::check(self.listener, &self.names, &request));
+        let checked = head::check(&request)
+            .and_then(|()| gate.check_host(&request))
+            .and_then(|()| origin::check(self.listener, gate.names(), &request));
         if let Err(reply) = checked {
             return Box::pin(async move { Ok(gate.respond(Err(reply))) });
         }

@@ -169,8 +169,6 @@ pub const FAILURES_LOGGED_A_SECOND: u64 = 10;
 pub const DISMISS_UNREADY_AFTER: Duration = Duration::from_secs(3);
 /// Interval at which a node checks whether it must send its callers elsewhere.
 pub const READINESS_CHECK_EVERY: Duration = Duration::from_millis(100);
-/// Interval at which a starting node checks for its first read index, before it warns about mode `open`.
-pub const READ_INDEX_CHECK_EVERY: Duration = Duration::from_secs(1);
 /// SKUs that a scrape or an overview reads under one lock of the state.
 pub const SKUS_PER_LOCK: u32 = 1_000;
 /// How long the table of sales lists an ended sale before the upcoming ones.

@@ -12,7 +12,7 @@ use crate::config::Config;
 /// Options of one node.
 #[derive(Clone, Debug)]
 pub struct ServeOptions {
-    /// The validated configuration; `node` is one of its members.
+    /// The validated configuration, which has passed [`Config::require_protection`]; `node` is one of its members.
     pub config: Config,
     /// Member id of this node.
     pub node: NodeId,

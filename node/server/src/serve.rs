@@ -9,7 +9,6 @@
 
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::convert::Infallible;
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -44,14 +43,6 @@ struct Listeners {
     peer: std::net::TcpListener,
 }
 
-impl Listeners {
-    /// The addresses that other machines may reach.
-    fn reachable(&self) -> Vec<SocketAddr> {
-        let addresses = [&self.api, &self.admin].map(TcpListener::local_addr);
-        addresses.into_iter().flatten().filter(|address| !address.ip().is_loopback()).collect()
-    }
-}
-
 /// The entry points through which HTTP requests reach the node.
 #[derive(Default)]
 struct Entrances {
@@ -63,10 +54,10 @@ struct Entrances {
 }
 
 impl Entrances {
-    fn open(&self, gate: &Arc<Gate<Serving>>, config: &Config) {
+    fn open(&self, gate: &Arc<Gate<Serving>>) {
         self.fast.open(FastOrders::new(gate));
         self.api.open(Front::api(gate));
-        self.admin.open(Front::admin(gate).with_names(wiring::admin_names(config)));
+        self.admin.open(Front::admin(gate));
     }
 
     /// Serves both listeners until `stop` is cancelled. The api listener takes no new connections from `leaving` on.
@@ -129,7 +120,6 @@ async fn run(mut options: ServeOptions) -> Result<(), ServeError> {
     }
     outvoted(&options.data).map_or(Ok(()), |reason| Err(ServeError::DataDirectory(reason)))?;
     let listeners = bind(&options).await?;
-    let reachable = listeners.reachable();
     // Write the process id file after the directory is locked, so that a refused second process does not overwrite the file of the running
     // node. Write it after the bind, so that a process id in the file proves that this process answers at the addresses.
     let pid = PidFile::create(&options.data).inspect_err(|error| tracing::warn!(%error, "cannot write the process id file"));
@@ -158,14 +148,13 @@ async fn run(mut options: ServeOptions) -> Result<(), ServeError> {
     let mut fatal = raft.fatal();
     last_resort::watch(fatal.clone()).map_err(|error| ServeError::Failed(format!("cannot start a thread: {error}")))?;
 
-    tokio::spawn(Arc::clone(&gate).warn_if_open(reachable, http_stop.clone()));
     tokio::spawn(Arc::clone(&gate).run_dismissal(entrances.dismissal.clone(), http_stop.clone()));
     if let Some(port) = Serving::new(&runtime) {
         tokio::spawn(run_alarm_log(port, Arc::clone(&metrics), http_stop.clone()));
     }
     metrics.listeners.follow(&common);
     let upkeep = tokio::spawn(metrics.run_upkeep(http_stop.clone()));
-    entrances.open(&gate, &options.config);
+    entrances.open(&gate);
     tracing::info!(node = %options.node, "serving");
     systemd::notify_ready();
 
@@ -224,9 +213,11 @@ pub(crate) async fn start(options: &ServeOptions, data: DataDir, peers: PeerList
     let limits = wiring::http_limits(&options.config);
     let gate = match secret {
         Some(secret) if options.config.access.required => Gate::requiring_keys(port, Arc::clone(&metrics), limits, secret),
+        Some(secret) if options.config.is_exposed() => Gate::exposed(port, Arc::clone(&metrics), limits, secret),
         secret => Gate::new(port, Arc::clone(&metrics), limits, secret),
     };
     runtime.report_access_of(&gate);
+    gate.name(wiring::admin_names(&options.config));
     gate.trust(&options.config.http.trusted_proxies);
     Ok(Node { runtime, raft, gate, metrics })
 }

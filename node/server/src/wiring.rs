@@ -128,9 +128,10 @@ pub(crate) fn http_limits(config: &Config) -> HttpLimits {
     }
 }
 
-/// The names by which browsers may call the admin listener.
+/// The host names of this cluster.
 pub(crate) fn admin_names(config: &Config) -> AdminNames {
-    let hosts = config.members.iter().filter_map(|member| Some(member.admin.rsplit_once(':')?.0.to_owned()));
+    let addresses = config.members.iter().flat_map(|member| [&member.api, &member.admin]);
+    let hosts = addresses.filter_map(|address| Some(address.rsplit_once(':')?.0.to_owned()));
     AdminNames::new(hosts.chain(config.http.admin_names.iter().cloned()))
 }
 

@@ -41,7 +41,7 @@ impl Keys {
             .restored(root.as_ref(), rand::random())
             .map_err(|refusal| failed(if refusal == PolicyRefusal::ReplacedSecret { &REPLACED_SECRET } else { &NEEDS_SECRET }))?;
         let new = match &root {
-            Some(root) if config.access.required => new.with_keys_required(root),
+            Some(root) if config.access.required || config.is_exposed() => new.with_keys_required(root),
             _ => new,
         };
         let kept = new.describe(0).keys;

@@ -19,6 +19,7 @@ use tokio::net::{TcpListener, UnixStream};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
+use super::own_pages;
 use crate::limits::{DEV_ADVANCE_TIMEOUT, DEV_MAX_ADVANCE_DAYS};
 
 /// The endpoint.
@@ -42,7 +43,7 @@ struct TestClock {
 pub(super) async fn serve(listener: TcpListener, nodes: Vec<UnixStream>, client: Client) -> Result<(), Failure> {
     let began = Time(client.time().await?.now_ms);
     let clock = Arc::new(Mutex::new(TestClock { nodes, client, began }));
-    Ok(axum::serve(listener, Router::new().route(PATH, post(advance)).with_state(clock)).await?)
+    Ok(axum::serve(listener, own_pages::only(Router::new().route(PATH, post(advance)).with_state(clock))).await?)
 }
 
 async fn advance(State(clock): State<Arc<Mutex<TestClock>>>, Json(asked): Json<Advance>) -> Result<Json<Value>, (StatusCode, String)> {

@@ -39,7 +39,7 @@ pub(super) struct KitArgs {
     /// Require keys. Those of a shop and an operator are in the JSON, and in `shop.key` and `operator.key` beside the logs.
     /// Not with --demo.
     #[arg(long, conflicts_with = "demo")]
-    keys: bool,
+    pub(super) keys: bool,
     /// Stop when standard input closes, so that the cluster does not outlive the program that started it.
     #[arg(long)]
     pub(super) stop_on_stdin_close: bool,

@@ -10,6 +10,7 @@ mod demo;
 mod greeting;
 mod kit;
 mod layout;
+mod own_pages;
 mod past;
 mod ports;
 mod proxy;
@@ -57,7 +58,8 @@ pub(crate) struct DevArgs {
     /// Node N uses the ports PORT + 10 N (api), + 1 (admin) and + 2 (peer). 0 chooses free ports. Default: 7100.
     #[arg(long, value_name = "PORT")]
     base_port: Option<u16>,
-    /// Listen at this address instead of 127.0.0.1, for a container. Anybody who reaches it can change the cluster. The image sets 0.0.0.0.
+    /// Listen at this address instead of 127.0.0.1, for a container. Any other address turns --keys on, and rules out --demo and
+    /// --test-clock. The image sets 0.0.0.0.
     #[arg(long, env = "HOLDFAST_DEV_BIND_HOST", value_name = "ADDRESS", value_parser = every_address)]
     bind_host: Option<IpAddr>,
     /// Restart nodes that end.
@@ -81,19 +83,25 @@ fn every_address(text: &str) -> Result<IpAddr, &'static str> {
 }
 
 /// Runs the cluster until a signal stops it.
-pub(crate) async fn run(args: DevArgs) -> Result<(), Failure> {
+pub(crate) async fn run(mut args: DevArgs) -> Result<(), Failure> {
     let stop = stop::on_signal()?;
     if args.kit.stop_on_stdin_close {
         stop::on_input_end(stop.clone())?;
     }
     let host = args.bind_host.unwrap_or(Ipv4Addr::LOCALHOST.into());
+    if !host.is_loopback() {
+        if args.demo || args.kit.test_clock {
+            return Err(Failure::Usage(format!(
+                "--demo and --test-clock ask for no key, so they do not listen at {host}: add `--bind-host 127.0.0.1`, and run a container \
+                 with `--network host`"
+            )));
+        }
+        args.kit.keys = true;
+    }
     let mut reserved = (args.base_port == Some(0)).then(|| ports::reserve(host)).transpose()?;
     let base_port = if let Some(listener) = &reserved { Some(listener.local_addr()?.port()) } else { args.base_port };
     let mut layout = Layout::prepare(args.data.as_deref(), args.nodes, base_port)?;
     (layout.bind_host, layout.json) = (args.bind_host, args.json);
-    if args.bind_host.is_some_and(|host| host.is_unspecified()) {
-        output::warning("warning: this cluster listens at every address and asks for no key: publish its ports only on 127.0.0.1");
-    }
     // A port that is in use is reported before a node starts.
     let mut listen = || ports::listen(reserved.take(), host, layout.base_port());
     let (revivals, to_revive) = mpsc::channel(MAX_VOTERS);

@@ -61,12 +61,24 @@ pub struct Routines {
     backups: Result<Vec<backups::Taken>>,
 }
 
+async fn ask_for_keys(site: &mut Site, crowd: &Crowd) -> Result<()> {
+    site.protection.ask_for_keys(&site.cluster).await?;
+    if let Some(keys) = &site.protection.keys {
+        crowd.shop_key.get_or_init(|| keys.shop.clone());
+    }
+    Ok(())
+}
+
 impl Routines {
     /// Those of this plan, in a cluster that has just opened.
     ///
     /// A cluster remembers an order for two minutes at least. So for a past its nodes first run with clocks that are behind, and sell. Then
     /// all of them restart with true clocks. To the cluster and to the oracle that is a long stop.
     pub async fn open(plan: &RoundPlan, site: &mut Site, crowd: &Arc<Crowd>) -> Result<Routines> {
+        // Off loopback nothing works without keys. Elsewhere the past is sold without them.
+        if plan.on_cables {
+            ask_for_keys(site, crowd).await?;
+        }
         let mut workloads = Vec::new();
         for (kind, feature) in FEATURES.into_iter().filter(|(kind, _)| plan.has(*kind)) {
             let has_past = matches!(kind, F36 | F39 | F45 | F49 | F51)
@@ -79,11 +91,8 @@ impl Routines {
             site.cluster.start_all().await?;
             past::is_forgotten(crowd).await?;
         }
-        if plan.has(F28) {
-            site.protection.ask_for_keys(&site.cluster).await?;
-        }
-        if let Some(keys) = &site.protection.keys {
-            crowd.shop_key.get_or_init(|| keys.shop.clone());
+        if plan.has(F28) && !plan.on_cables {
+            ask_for_keys(site, crowd).await?;
         }
         let (authority, command) = (site.protection.authority.clone(), backups::Operator::new(site));
         Ok(Routines { crowd: Arc::clone(crowd), authority, command, workloads, certificates: Ok(Vec::new()), backups: Ok(Vec::new()) })

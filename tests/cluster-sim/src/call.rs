@@ -28,7 +28,7 @@ pub(crate) async fn ask(node: u64, request: &Request, within: Duration) -> Resul
 }
 
 fn to_http(call: &Request) -> Result<http::Request<Body>, http::Error> {
-    let request = http::Request::builder().method(call.method.as_str()).uri(&call.path).header("host", "simulation");
+    let request = http::Request::builder().method(call.method.as_str()).uri(&call.path).header("host", "localhost");
     let key = call.credential.clone().unwrap_or_else(secrets::root_key);
     let headers = call.headers().chain((!key.is_empty()).then(|| ("authorization", format!("Bearer {key}"))));
     headers.fold(request, |request, (name, value)| request.header(name, value)).body(Body::from(call.body.clone()))

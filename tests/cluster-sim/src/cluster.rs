@@ -266,6 +266,8 @@ fn member(node: u64, number: u64) -> Member {
 fn config(plan: &RunPlan) -> Config {
     let members = (1..=plan.nodes + plan.spares()).map(|node| member(node, node)).collect();
     let mut config = Config { members, ..Config::default() };
+    // Nothing is bound. This lets a cluster run without keys, as one on loopback may.
+    config.cluster.bind_host = Some(std::net::Ipv4Addr::LOCALHOST.into());
     config.raft.snapshot_every_entries = plan.snapshot_every;
     config.raft.log_keep_entries = plan.keep_entries;
     config.orders.default_hold_ttl_ms = Millis(600_000);

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use toml::{Table, Value};
 
 use crate::disk::PowerCutDisk;
+use crate::keys::SECRET_FILE;
 
 /// Addresses of one node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,6 +77,12 @@ impl ClusterOptions {
     pub fn without_secret(mut self) -> Self {
         change(&mut self.settings, "cluster", "secret", None);
         self
+    }
+
+    /// Adds what nodes on other [`hosts`](Self::hosts) need: keys, and a private network. The test writes the access secret.
+    #[must_use]
+    pub fn off_loopback(self) -> Self {
+        self.set("access", "secret_file", SECRET_FILE).set("access", "required", true).set("tls", "private_network", true)
     }
 
     /// The cluster secret.

@@ -14,7 +14,7 @@ use crate::output;
 
 /// Turn authentication on or off, and block buyers.
 ///
-/// A cluster made by `holdfast init` always requires API keys. Any other starts without authentication. To turn it on: create the access
+/// Only a cluster on loopback can run without authentication, as that of `holdfast dev` does. To turn it on: create the access
 /// secret and copy it to all nodes, create a key for each shop and operator, use `observe` to find callers without a key, and then run
 /// `keys`.
 #[derive(Debug, Args)]
@@ -29,7 +29,7 @@ enum AccessCommand {
     Init(InitArgs),
     /// Show the access mode, and how many requests each node would refuse in mode `keys`.
     Status(Endpoints),
-    /// Turn authentication off: anybody who reaches a node may make its calls.
+    /// Turn authentication off in a cluster on loopback: anybody who reaches a node may make its calls.
     Open(Endpoints),
     /// Refuse nobody, but count the requests that `keys` would refuse.
     Observe(Endpoints),

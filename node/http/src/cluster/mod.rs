@@ -54,12 +54,11 @@ endpoints! {
     /// Shows members, counters, sales and alarms as this node sees them.
     READ_OVERVIEW = "readOverview" GET OVERVIEW => overview::overview {
         may: Browse, guard: AboutTheNode, query: query::<OverviewQuery>(), answer: json::<OverviewWithHealth>(),
-        problems: &[P::ForeignOrigin],
     }
     /// Lists SKUs and whole sales as this node sees them, sorted and with totals.
     READ_SKU_TABLE = "readSkuTable" GET SKU_TABLE => sku_table::table {
         may: Browse, guard: AboutTheNode, query: query::<SkuTableQuery>(), answer: json::<SkuTable>(),
-        problems: &[P::ForeignOrigin, P::UnknownSku],
+        problems: &[P::UnknownSku],
     }
     /// Shows the cluster as this node sees it.
     READ_CLUSTER = "readCluster" GET CLUSTER => status::cluster { may: ReadCluster, guard: AboutTheNode, answer: json::<ClusterStatus>() }

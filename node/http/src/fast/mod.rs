@@ -195,7 +195,7 @@ impl<P: Port> FastOrders<P> {
             return Parsed::NotFast;
         }
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
-        self.let_in(&CREATE_ORDER, head.authorization, head.reroutes, end, |app| {
+        self.let_in(&CREATE_ORDER, head.host, head.authorization, head.reroutes, end, |app| {
             let deadline = app.deadline(head.apply_before).ok()?;
             // Validate by the rules of the api listener (`Listener::Both`). An order that only the admin listener allows fails here, and so
             // goes to the ordinary handler.
@@ -216,7 +216,7 @@ impl<P: Port> FastOrders<P> {
             return Parsed::NotFast;
         }
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
-        self.let_in(step.call(), head.authorization, head.reroutes, end, |app| {
+        self.let_in(step.call(), head.host, head.authorization, head.reroutes, end, |app| {
             let (deadline, body) = (app.deadline(head.apply_before).ok()?, StepBody::of_confirm(content).ok()?);
             Some(Call::Step { order: reply::named(app, head.subject).ok()?, step, deadline, body })
         })
@@ -237,7 +237,7 @@ impl<P: Port> FastOrders<P> {
         }
         // Leave a URL with a query string to the ordinary handler. An unknown SKU goes there too, because refusing it needs a read index.
         let Some(name) = paths::decode(head.subject).filter(|_| !head.subject.contains(['?', '#'])) else { return Parsed::NotFast };
-        self.let_in(&READ_AVAILABILITY, head.authorization, false, head.bytes, |app| {
+        self.let_in(&READ_AVAILABILITY, head.host, head.authorization, false, head.bytes, |app| {
             let sku = app.names.id(&name, &app.port)?;
             // Leave expensive reads to the ordinary handler, which coalesces them.
             availability::is_cheap(&app.port.inventory(), sku).then_some(Call::Availability(sku))
@@ -249,11 +249,15 @@ impl<P: Port> FastOrders<P> {
     fn let_in(
         &self,
         call: &'static calls::Call,
+        host: &[u8],
         authorization: Option<&[u8]>,
         reroutes: bool,
         end: usize,
         read: impl FnOnce(&Caller<P>) -> Option<Call>,
     ) -> Parsed<Box<FastRequest<P>>> {
+        if !self.gate.answers_to(host) {
+            return Parsed::NotFast;
+        }
         let Ok(caller) = self.gate.admit(call, authorization) else { return Parsed::NotFast };
         match read(&caller) {
             Some(call) => Parsed::Complete(Box::new(FastRequest { caller, call, reroutes }), end),

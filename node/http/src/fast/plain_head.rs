@@ -21,6 +21,8 @@ pub(crate) struct PlainHead<'a> {
     pub(crate) bytes: usize,
     /// Length of the body, in bytes.
     pub(crate) length: usize,
+    /// The value of `Host`.
+    pub(crate) host: &'a [u8],
     /// The idempotency key.
     pub(crate) key: Cow<'a, str>,
     /// The value of `Apply-Before`.
@@ -38,6 +40,8 @@ pub(crate) struct ShortHead<'a> {
     pub(crate) bytes: usize,
     /// Length of the body, in bytes. A body that is not empty has the content type JSON.
     pub(crate) length: usize,
+    /// The value of `Host`.
+    pub(crate) host: &'a [u8],
     /// The order's id or the SKU's name, as the path has it.
     pub(crate) subject: &'a str,
     /// The last segment of the path.
@@ -69,7 +73,7 @@ pub(crate) fn read<'a>(bytes: &'a [u8], request_line: &[u8]) -> Read<PlainHead<'
     read_fields(bytes, |fields, bytes| {
         fields.json?;
         let Fields { apply_before, authorization, reroutes, .. } = fields;
-        Some(PlainHead { bytes, length: fields.length?, key: fields.key?, apply_before, authorization, reroutes })
+        Some(PlainHead { bytes, length: fields.length?, host: fields.host?, key: fields.key?, apply_before, authorization, reroutes })
     })
 }
 
@@ -88,8 +92,17 @@ pub(crate) fn read_short<'a>(bytes: &'a [u8], under: &[u8]) -> Read<ShortHead<'a
     let path = std::str::from_utf8(&rest[..end]).ok().and_then(|line| line.strip_suffix(" HTTP/1.1"));
     let Some((subject, action)) = path.and_then(|path| path.split_once('/')) else { return Read::NotPlain };
     read_fields(bytes, |fields, bytes| {
-        let (length, Fields { json, apply_before, authorization, reroutes, .. }) = (fields.length.unwrap_or(0), fields);
-        (length == 0 || json.is_some()).then_some(ShortHead { bytes, length, subject, action, apply_before, authorization, reroutes })
+        let (length, Fields { host, json, apply_before, authorization, reroutes, .. }) = (fields.length.unwrap_or(0), fields);
+        (length == 0 || json.is_some()).then_some(ShortHead {
+            bytes,
+            length,
+            host: host?,
+            subject,
+            action,
+            apply_before,
+            authorization,
+            reroutes,
+        })
     })
 }
 
@@ -120,7 +133,7 @@ fn read_fields<'a, T>(bytes: &'a [u8], take: impl Fn(Fields<'a>, usize) -> Optio
 /// The header fields that the fast path uses.
 #[derive(Default)]
 struct Fields<'a> {
-    host: Option<()>,
+    host: Option<&'a [u8]>,
     json: Option<()>,
     length: Option<usize>,
     key: Option<Cow<'a, str>>,
@@ -129,14 +142,14 @@ struct Fields<'a> {
     reroutes: bool,
 }
 
-/// Collects the headers that the fast path uses. `None` if `Host` is missing, if one of those headers is repeated or has an unusual value,
-/// or if any header needs the ordinary handler.
+/// Collects the headers that the fast path uses. `None` if one of those headers is repeated or has an unusual value, or if any
+/// header needs the ordinary handler.
 fn fields_of<'a>(fields: &[httparse::Header<'a>]) -> Option<Fields<'a>> {
     let mut read = Fields::default();
     for field in fields {
         let value = field.value;
         match Field::of(field.name) {
-            Field::Host => once(&mut read.host, ())?,
+            Field::Host => once(&mut read.host, value)?,
             Field::ContentType => once(&mut read.json, crate::request::body::is_json(value).then_some(())?)?,
             Field::ContentLength => once(&mut read.length, digits(value)?)?,
             Field::IdempotencyKey => once(&mut read.key, parse_key(value).ok()?)?,
@@ -150,7 +163,6 @@ fn fields_of<'a>(fields: &[httparse::Header<'a>]) -> Option<Fields<'a>> {
             Field::FetchSite | Field::Other => {}
         }
     }
-    read.host?;
     Some(read)
 }
 
@@ -240,6 +252,7 @@ mod tests {
             let expected = ShortHead {
                 bytes: bytes.len(),
                 length: 0,
+                host: b"x",
                 subject: "abc",
                 action: "confirm",
                 apply_before: Some(b"17"),

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::future::Future;
-use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
@@ -13,18 +12,16 @@ use holdfast_node_access::{Identity, Keyring, Mode, PolicyDoc, Refused, Replaced
 use http::HeaderMap;
 use http::header::AUTHORIZATION;
 use http::request::Parts;
-use tokio::time::sleep;
-use tokio_util::sync::CancellationToken;
 
 use super::caller::{Caller, Who};
-use super::known_policy::KnownPolicy;
+use super::known_policy::{Demand, KnownPolicy};
 use super::refusal::Refusal;
 use super::shares::Shares;
 use crate::app::{App, HttpLimits};
-use crate::limits::READ_INDEX_CHECK_EVERY;
 use crate::metrics::Metrics;
 use crate::port::Port;
 use crate::reply::Reply;
+use crate::request::origin::AdminNames;
 use crate::spec::Guard;
 use crate::spec::{Call, Permission};
 use crate::throttle::Network;
@@ -35,6 +32,7 @@ pub struct Gate<P> {
     pub(super) app: Arc<App<P>>,
     pub(super) policy: KnownPolicy,
     pub(super) proxies: OnceLock<Vec<Network>>,
+    pub(super) names: OnceLock<AdminNames>,
     pub(super) shares: Arc<Shares>,
     pub(super) is_stranded: AtomicBool,
     /// The number of requests that were served in mode `observe`, but that mode `keys` would have refused.
@@ -50,13 +48,26 @@ impl<P: Port> Gate<P> {
 
     /// Like [`new`](Self::new), for a node that enforces mode `keys` whatever the cluster's mode is.
     pub fn requiring_keys(port: P, metrics: Arc<Metrics>, limits: HttpLimits, root: Root) -> Arc<Self> {
-        Self::with_policy(App::new(port, metrics, limits), KnownPolicy::requiring_keys(root))
+        Self::with_policy(App::new(port, metrics, limits), KnownPolicy::requiring_keys(root, Demand::Required))
+    }
+
+    /// Like [`requiring_keys`](Self::requiring_keys), but the node is ready only while the cluster's mode is `keys`.
+    pub fn exposed(port: P, metrics: Arc<Metrics>, limits: HttpLimits, root: Root) -> Arc<Self> {
+        Self::with_policy(App::new(port, metrics, limits), KnownPolicy::requiring_keys(root, Demand::Exposed))
     }
 
     fn with_policy(app: Arc<App<P>>, policy: KnownPolicy) -> Arc<Self> {
         let (proxies, shares, is_stranded) = (OnceLock::new(), Arc::default(), AtomicBool::new(false));
-        let gate =
-            Arc::new(Self { app, policy, proxies, shares, is_stranded, would_refuse: AtomicU64::new(0), last_refused: Mutex::new(None) });
+        let gate = Arc::new(Self {
+            app,
+            policy,
+            proxies,
+            names: OnceLock::new(),
+            shares,
+            is_stranded,
+            would_refuse: AtomicU64::new(0),
+            last_refused: Mutex::new(None),
+        });
         // The gate owns the port, and the port stores this callback. So the callback refers to the gate weakly, to avoid a cycle.
         let asked = Arc::downgrade(&gate);
         let readiness = move || asked.upgrade().map_or_else(|| Err("the node is shutting down".to_owned()), |gate| gate.readiness());
@@ -81,6 +92,11 @@ impl<P: Port> Gate<P> {
     }
 
     fn deny(&self, call: &Call, refusal: Refusal) -> Reply {
+        let refusal = match self.policy.awaits_keys(&self.app.port) {
+            Some(why) if self.app.port.has_recent_read_index() => Refusal::AwaitsKeys(why),
+            Some(_) => Refusal::NoReadIndex,
+            None => refusal,
+        };
         self.app.metrics.access_refusals.add(refusal.label(), 1);
         // If the node has never had a read index, it is still catching up after its start. Tell the client that it is starting.
         let is_starting = matches!(refusal, Refusal::NoReadIndex) && self.app.port.fresh_as_of().is_none();
@@ -201,27 +217,6 @@ impl<P: Port> Gate<P> {
     pub(super) fn readiness(&self) -> Result<(), String> {
         self.app.port.readiness()?;
         self.policy.flaw(&self.app.port).map_or(Ok(()), |flaw| Err(flaw.to_owned()))
-    }
-
-    /// Logs a warning if `addresses` serve every call without authentication. Waits for a read index first, so that the policy is current.
-    pub async fn warn_if_open(self: Arc<Self>, addresses: Vec<SocketAddr>, stop: CancellationToken) {
-        let read_index = async {
-            while !self.app.port.has_recent_read_index() {
-                sleep(READ_INDEX_CHECK_EVERY).await;
-            }
-        };
-        tokio::select! {
-            biased;
-            () = stop.cancelled() => return,
-            () = read_index => {}
-        }
-        if !addresses.is_empty() && self.policy.keyring(&self.app.port).mode() == Mode::Open {
-            let addresses: Vec<_> = addresses.iter().map(ToString::to_string).collect();
-            tracing::warn!(
-                "whoever reaches {} may make every call without a key: `holdfast access --help` changes that",
-                addresses.join(" or ")
-            );
-        }
     }
 }
 

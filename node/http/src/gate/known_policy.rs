@@ -5,6 +5,9 @@
 //!
 //! A node with `access.required` enforces mode `keys` whatever the document says. This is local configuration, because it must also work
 //! while the state is empty or old: in a new cluster, on a joining node, and after a restore.
+//!
+//! A node off loopback does so too. But without `access.required`, callers of its cluster may still lack keys, as in an upgrade. So it is not
+//! ready until the mode is `keys`, which sends those callers to other nodes, and it never sets that mode by itself.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock};
@@ -23,12 +26,24 @@ const REPLACED_SECRET: &str = "this node cannot check keys, because its access s
 const NO_SECRET: &str = "this node cannot check keys, because it has no access secret: copy the file from another node and name it in \
                          access.secret_file";
 const UNREADABLE: &str = "this node cannot read the access policy: it needs a newer build";
+const AWAITS_KEYS: &str = "other machines can reach this node, so it serves only in mode keys: give the callers keys and run `holdfast access \
+                           keys`, or set access.required = true";
+
+/// When a node asks for keys. All but `ByMode` need an access secret.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Demand {
+    /// When the policy says so.
+    ByMode,
+    /// Always, because it listens off loopback. It is ready only when the policy says so too.
+    Exposed,
+    /// Always, because of `access.required`.
+    Required,
+}
 
 /// The applied policy.
 pub(super) struct KnownPolicy {
     pub(super) root: Option<Root>,
-    /// Whether this node requires API keys in every mode. That needs an access secret in `root`.
-    requires_keys: bool,
+    pub(super) demand: Demand,
     /// A policy version whose mode is `open`. While it is the current version, requests skip all access checks. A node with an access
     /// secret keeps this at [`NEVER`], because it needs a read index to rule out that the cluster has switched to mode `keys`.
     open_at: AtomicU64,
@@ -50,26 +65,36 @@ impl KnownPolicy {
         let keyring = Arc::new(Keyring::new(&PolicyDoc::default(), root.as_ref()));
         let open_at = AtomicU64::new(if root.is_some() { NEVER } else { 0 });
         let now = RwLock::new(Known { version: 0, keyring, limits: None, flaw: None });
-        Self { root, requires_keys: false, open_at, unlimited_at: AtomicU64::new(0), now }
+        Self { root, demand: Demand::ByMode, open_at, unlimited_at: AtomicU64::new(0), now }
     }
 
     /// Like `new`, for a node that requires API keys whatever the policy's mode is.
-    pub(super) fn requiring_keys(root: Root) -> Self {
-        let now = RwLock::new(Known { version: 0, keyring: Arc::new(Keyring::closed(Some(&root))), limits: None, flaw: None });
-        Self { requires_keys: true, now, ..Self::new(Some(root)) }
+    pub(super) fn requiring_keys(root: Root, demand: Demand) -> Self {
+        let flaw = (demand == Demand::Exposed).then_some(AWAITS_KEYS);
+        let now = RwLock::new(Known { version: 0, keyring: Arc::new(Keyring::closed(Some(&root))), limits: None, flaw });
+        Self { demand, now, ..Self::new(Some(root)) }
     }
 
-    /// The policy that this node enforces: `document`, with its mode changed to `keys` if the node has `access.required`.
+    /// The policy that this node shows and changes: `document`, with its mode changed to `keys` if the node has `access.required`.
     pub(super) fn enforced(&self, document: PolicyDoc) -> PolicyDoc {
         match &self.root {
-            Some(root) if self.requires_keys => document.with_keys_required(root),
+            Some(root) if self.demand == Demand::Required => document.with_keys_required(root),
             _ => document,
         }
     }
 
-    /// Whether the mode of `document` is compatible with this node's `access.required`.
-    pub(super) fn allows(&self, document: &PolicyDoc) -> bool {
-        !self.requires_keys || document.mode() == Mode::Keys
+    /// Whether this node may change the policy from `stored` to `next`.
+    pub(super) fn allows(&self, stored: &PolicyDoc, next: &PolicyDoc) -> bool {
+        match self.demand {
+            Demand::ByMode => true,
+            Demand::Exposed => next.mode() == Mode::Keys || stored.mode() != Mode::Keys,
+            Demand::Required => next.mode() == Mode::Keys,
+        }
+    }
+
+    /// Why this node refuses callers that the cluster's mode would serve, if it does.
+    pub(super) fn awaits_keys(&self, port: &impl Port) -> Option<&'static str> {
+        if self.demand == Demand::Exposed { self.flaw(port).filter(|flaw| *flaw == AWAITS_KEYS) } else { None }
     }
 
     /// Whether the mode is `open`, and this node may rely on that without a read index.
@@ -118,9 +143,13 @@ impl KnownPolicy {
         let (version, root) = (policy.version, self.root.as_ref());
         let (keyring, limits, flaw) = match PolicyDoc::read(&policy.bytes) {
             Ok(document) => {
-                let document = self.enforced(document);
+                let awaits_keys = self.demand == Demand::Exposed && document.mode() != Mode::Keys;
+                let document = match root {
+                    Some(root) if self.demand != Demand::ByMode => document.with_keys_required(root),
+                    _ => document,
+                };
                 let keyring = Keyring::new(&document, root).after(earlier);
-                let flaw = lacks_secret(&keyring);
+                let flaw = lacks_secret(&keyring).or(awaits_keys.then_some(AWAITS_KEYS));
                 (keyring, document.limits(), flaw)
             }
             Err(error) => {

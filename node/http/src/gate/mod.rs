@@ -14,6 +14,7 @@
 //! | `endpoints` | the macro that declares endpoints and their routes |
 //! | `admission`, `known_policy` | lets requests in or refuses them, by the policy that this node has applied |
 //! | `caller`, `buyers`, `merchants`, `door` | the caller's identity; what buyers, merchants and door staff may do with orders |
+//! | `hosts` | the names under which a node answers without keys |
 //! | `introduction` | tells callers who they are |
 //! | `signed` | verifies signed requests |
 //! | `ordering`, `shedding` | rate limits and overload: whether a new order goes to the Desk |
@@ -30,6 +31,7 @@ mod caller;
 mod dismissing;
 mod door;
 mod endpoints;
+mod hosts;
 mod introduction;
 mod known_policy;
 mod lasting;

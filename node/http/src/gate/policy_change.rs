@@ -59,7 +59,7 @@ impl<P: Port> Caller<P> {
             }
             let enforced = self.gate.policy.enforced(document.clone());
             let (next, given) = step(&enforced, self.gate.policy.root.as_ref()).map_err(|refusal| of_policy(&refusal))?;
-            if !self.gate.policy.allows(&next) {
+            if !self.gate.policy.allows(&document, &next) {
                 return Err(of_policy(&PolicyRefusal::KeysRequired));
             }
             if next == document {

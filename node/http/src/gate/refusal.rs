@@ -33,6 +33,8 @@ pub(crate) enum Refusal {
     OthersOrder,
     /// No majority has confirmed lately that this node's policy is current.
     NoReadIndex,
+    /// Other nodes may serve the request, but this one listens off loopback. The text says what the operator must do.
+    AwaitsKeys(&'static str),
 }
 
 impl Refusal {
@@ -59,7 +61,7 @@ impl Refusal {
             Self::OtherBuyer | Self::OthersOrder => "other-buyer",
             Self::Signature(_) => "signature",
             Self::Standing => "standing",
-            Self::NoReadIndex => "stale",
+            Self::NoReadIndex | Self::AwaitsKeys(_) => "stale",
         }
     }
 
@@ -76,6 +78,7 @@ impl Refusal {
             Self::NotAtDoor(_) => "a door key does not allow it".to_owned(),
             Self::OtherBuyer | Self::OthersOrder => "a buyer's token, and the order of another buyer".to_owned(),
             Self::NoReadIndex => "no proof that the policy is current".to_owned(),
+            Self::AwaitsKeys(why) => why.to_owned(),
         }
     }
 
@@ -109,6 +112,7 @@ impl Refusal {
                 Reply::new(ProblemType::Forbidden, "The token is that of another buyer. A buyer places and sees only orders of their own.")
             }
             Self::OthersOrder => Reply::unknown_order(),
+            Self::AwaitsKeys(why) => Reply::new(ProblemType::Stale, format!("Not ready: {why}.")),
             Self::NoReadIndex => of_unavailable(Unavailable::Stale),
         }
     }

@@ -6,7 +6,8 @@
 //!
 //! * The admin listener refuses a request whose `Origin` differs from its `Host`. DNS rebinding can make both equal, so the host must also
 //!   be [a known name of this node](AdminNames::require). With `https`, the certificate has already proved the name.
-//! * The console and its overview always need a known host name, because same-origin reads have no `Origin`.
+//! * The console and its overview always need a known host name, because same-origin reads have no `Origin`. Without keys, every call does
+//!   (`gate/hosts.rs`).
 //! * The api listener refuses only what the browser itself calls cross-site, because a proxy may change `Host` or drop its port.
 //!   It lets the pages of [listed origins](super::listed_origin) pass.
 
@@ -25,32 +26,36 @@ const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 /// The value of `Sec-Fetch-Site` for requests of another site's page.
 pub(crate) const CROSS_SITE: &[u8] = b"cross-site";
 
-/// Names by which browsers may call the admin listener, besides IP addresses and `localhost`.
+/// The host names of a node, besides IP addresses and `localhost`.
 #[derive(Clone, Debug, Default)]
 pub struct AdminNames(Vec<String>);
 
 impl AdminNames {
+    pub(crate) const NONE: Self = Self(Vec::new());
+
     /// Creates the list from host names without ports.
     pub fn new(names: impl IntoIterator<Item = String>) -> Self {
         Self(names.into_iter().collect())
     }
 
-    /// False if an admin listener with these names would refuse `request` as that of another site's page.
+    /// False if an admin listener with these names and without keys would refuse `request` as that of another site's page.
     pub fn allows<B>(&self, request: &Request<B>) -> bool {
-        check(Listener::Admin, self, request).is_ok()
+        self.require(request.headers()).is_ok() && check(Listener::Admin, self, request).is_ok()
     }
 
     /// Refuses a request whose `Host` is not an IP address, `localhost` or one of these names.
     pub(crate) fn require(&self, headers: &HeaderMap) -> Result<(), Reply> {
         let host = text(headers, &HOST).unwrap_or_default();
-        if self.has(split_port(host).0) {
+        if self.has(host) {
             return Ok(());
         }
         let detail = format!("\"{host:.64}\" is not a name of this node. Call it by address, or add the name to http.admin_names.");
         Err(refusal("header/host", detail))
     }
 
-    fn has(&self, name: &str) -> bool {
+    /// Whether `host`, with or without a port, is an IP address, `localhost` or one of these names.
+    pub(crate) fn has(&self, host: &str) -> bool {
+        let (name, _) = split_port(host);
         let is_address = name.parse::<Ipv4Addr>().is_ok()
             || name.strip_prefix('[').and_then(|name| name.strip_suffix(']')).is_some_and(|name| name.parse::<Ipv6Addr>().is_ok());
         let name = name.strip_suffix('.').unwrap_or(name);

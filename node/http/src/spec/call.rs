@@ -221,13 +221,12 @@ impl Call {
     /// Every problem type that the call may answer, in the sequence of `ProblemType::ALL`, followed by `newer_problems`.
     pub(crate) fn all_problems(&self) -> Vec<ProblemKind> {
         let with_body: &[P] = if self.has_body() { &[P::NotJson, P::TooLarge, P::Malformed] } else { &[P::Malformed] };
-        let with_log: &[P] =
-            if self.method == "GET" { &[] } else { &[P::NoLeader, P::Overloaded, P::Draining, P::OutcomeUnknown, P::ForeignOrigin] };
+        let with_log: &[P] = if self.method == "GET" { &[] } else { &[P::NoLeader, P::Overloaded, P::Draining, P::OutcomeUnknown] };
         let with_key: &[P] = if self.may == Permission::Anyone { &[] } else { &[P::SignatureInvalid, P::Unauthorized, P::Forbidden] };
         let with_token: &[P] = if self.may.allows_buyers() { &[P::Overloaded] } else { &[] };
         let with_version: &[P] = if self.takes_if_match() { &[P::VersionStale] } else { &[] };
-        // While a node starts, it answers every call except the health probes with `stale`.
-        let always: &[P] = if self.guard == Guard::Probe { &[P::Internal] } else { &[P::Stale, P::Internal] };
+        // While a node starts, it answers every call except the health probes with `stale`. Without keys, those calls refuse a foreign `Host`.
+        let always: &[P] = if self.guard == Guard::Probe { &[P::Internal] } else { &[P::ForeignOrigin, P::Stale, P::Internal] };
         let is_possible = |kind: &P| {
             [self.problems, with_body, with_log, with_key, with_token, with_version, always].iter().any(|some| some.contains(kind))
         };

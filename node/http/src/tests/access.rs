@@ -149,7 +149,7 @@ async fn the_fast_path_lets_keys_in_and_leaves_refusals_to_the_library() {
     let gate = Gate::new(Arc::clone(&guarded.shop.node), Metrics::new(), HttpLimits::default(), Some(guarded.root.clone()));
     let (fast, body) = (FastOrders::new(&gate), one("ann"));
     let order = |key: &str| {
-        let head = format!("Host: shop\r\nContent-Type: application/json\r\nIdempotency-Key: k\r\nAuthorization: Bearer {key}\r\n");
+        let head = format!("Host: localhost\r\nContent-Type: application/json\r\nIdempotency-Key: k\r\nAuthorization: Bearer {key}\r\n");
         format!("POST /v1/orders HTTP/1.1\r\n{head}Content-Length: {}\r\n\r\n{body}", body.len())
     };
     let answers = [(guarded.token("bob"), "403 Forbidden"), (guarded.token("ann"), "201 Created"), (guarded.seller.clone(), "201 Created")];

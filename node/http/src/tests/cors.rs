@@ -96,7 +96,7 @@ async fn the_fast_path_tells_caches_and_serves_listed_pages() {
     for (number, (origin, allowed)) in
         [("", None), ("Origin: https://page.example\r\n", Some(PAGE)), ("Origin: https://a\r\n", None)].iter().enumerate()
     {
-        let look = format!("GET /v1/skus/tee/availability HTTP/1.1\r\nHost: shop\r\n{origin}\r\n");
+        let look = format!("GET /v1/skus/tee/availability HTTP/1.1\r\nHost: localhost\r\n{origin}\r\n");
         for (request, status) in [(look, "HTTP/1.1 200 OK"), (post("k", origin, &one(&number.to_string())), "HTTP/1.1 201 Created")] {
             let reply = ask(&mut client, &request).await;
             assert_eq!(

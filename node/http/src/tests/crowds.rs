@@ -148,8 +148,12 @@ async fn a_large_sale_is_sold_out_only_by_fresh_state() {
 #[tokio::test]
 async fn only_cheap_reads_take_the_fast_path() {
     let fast = FastOrders::new(&large_sales().await.1);
-    let is_fast =
-        |sku| matches!(fast.parse(format!("GET /v1/skus/{sku}/availability HTTP/1.1\r\nHost: x\r\n\r\n").as_bytes()), Parsed::Complete(..));
+    let is_fast = |sku| {
+        matches!(
+            fast.parse(format!("GET /v1/skus/{sku}/availability HTTP/1.1\r\nHost: localhost\r\n\r\n").as_bytes()),
+            Parsed::Complete(..)
+        )
+    };
     assert_eq!(["tee", "size-0", "drop", "day", "fare-0"].map(is_fast), [true, true, false, false, false]);
 }
 

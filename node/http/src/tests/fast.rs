@@ -43,7 +43,7 @@ async fn listen<F: FastPath>(stock: u64, fast: impl FnOnce(&Arc<Gate<Arc<Fake>>>
 pub(super) fn post(key: &str, extra: &str, body: &str) -> String {
     let length = body.len();
     format!(
-        "POST /v1/orders HTTP/1.1\r\nHost: shop\r\nContent-Type: application/json\r\nIdempotency-Key: {key}\r\n{extra}\
+        "POST /v1/orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nIdempotency-Key: {key}\r\n{extra}\
          Content-Length: {length}\r\n\r\n{body}"
     )
 }
@@ -96,7 +96,7 @@ async fn both_ways_say_the_same() {
 }
 
 fn step(id: &str, step: &str, extra: &str) -> String {
-    format!("POST /v1/orders/{id}/{step} HTTP/1.1\r\nHost: shop\r\n{extra}\r\n")
+    format!("POST /v1/orders/{id}/{step} HTTP/1.1\r\nHost: localhost\r\n{extra}\r\n")
 }
 
 #[tokio::test]
@@ -160,7 +160,7 @@ async fn both_ways_say_the_same_of_every_step_and_a_connection_that_takes_steps_
 }
 
 fn look(path: &str, extra: &str) -> String {
-    format!("GET /v1/skus/{path} HTTP/1.1\r\nHost: shop\r\n{extra}\r\n")
+    format!("GET /v1/skus/{path} HTTP/1.1\r\nHost: localhost\r\n{extra}\r\n")
 }
 
 #[tokio::test]

@@ -96,7 +96,7 @@ async fn the_fast_path_and_the_router_count_the_same_address() {
     let fast = async |buyer: &str, forwarded: &str| {
         let (path, body, mut out) = (FastOrders::new(&gate), one(buyer), Vec::new());
         let request = format!(
-            "POST /v1/orders HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: 192.0.2.99\r\nContent-Type: application/json\r\nIdempotency-Key: k\r\n\
+            "POST /v1/orders HTTP/1.1\r\nHost: localhost\r\nX-Forwarded-For: 192.0.2.99\r\nContent-Type: application/json\r\nIdempotency-Key: k\r\n\
              x-forwarded-FOR: {forwarded} \r\nContent-Length: {}\r\n\r\n{body}",
             body.len()
         );

@@ -25,6 +25,7 @@ mod gaps;
 mod guarded;
 mod headers;
 mod holdings;
+mod hosts;
 mod if_match;
 mod joined;
 mod limited;
@@ -88,10 +89,10 @@ use http_body_util::BodyExt as _;
 use serde_json::Value;
 use tower::ServiceExt as _;
 
+use crate::Front;
 use crate::app::HttpLimits;
 use crate::gate::Gate;
 use crate::metrics::Metrics;
-use crate::{AdminNames, Front};
 use fake::Fake;
 
 /// A fake node with the routers of its api and admin listeners.
@@ -147,7 +148,7 @@ impl Shop {
     fn of(node: Fake, limits: HttpLimits, secret: Option<Root>) -> Self {
         let node = Arc::new(node);
         let gate = Gate::new(Arc::clone(&node), Metrics::new(), limits, secret);
-        Self { node, api: Front::api(&gate), admin: Front::admin(&gate).with_names(AdminNames::new(["shop.example".to_owned()])) }
+        Self { node, api: Front::api(&gate), admin: Front::admin(&gate) }
     }
 
     /// Simulates another node of the same cluster. It shares the state with `self`, but its HTTP layer starts with empty caches.
@@ -196,7 +197,7 @@ where
 
 /// Adds the `Host` header, which HTTP/1.1 requires.
 pub(crate) fn with_host(mut request: Request<Body>) -> Request<Body> {
-    request.headers_mut().insert("host", HeaderValue::from_static("shop.example"));
+    request.headers_mut().insert("host", HeaderValue::from_static("localhost"));
     request
 }
 

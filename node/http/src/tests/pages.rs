@@ -1,6 +1,6 @@
 //! The tests of the built-in web pages that need no browser.
 
-use super::{Shop, call, get, json};
+use super::{Shop, get, json};
 
 #[tokio::test]
 async fn every_file_of_the_console_is_served_by_the_admin_listener_only() {
@@ -23,17 +23,6 @@ async fn every_file_of_the_console_is_served_by_the_admin_listener_only() {
         assert!(!text.contains("innerHTML"), "{path}: titles may contain markup");
         assert_eq!(shop.api(get(&path)).await.problem(), "not-found");
     }
-}
-
-#[tokio::test]
-async fn the_console_and_its_overview_need_a_name_of_the_node() {
-    let shop = Shop::selling(1);
-    let at = async |host, path| call(shop.admin.clone(), json("GET", path, &[("host", host)], "")).await;
-    for path in ["/console", "/console/main.js", "/v1/overview"] {
-        assert_eq!(at("other.example:7111", path).await.problem(), "foreign-origin");
-        assert_eq!(at("127.0.0.1:7111", path).await.status, 200);
-    }
-    assert_eq!(at("other.example:7111", "/v1/cluster").await.status, 200);
 }
 
 #[tokio::test]

@@ -34,10 +34,10 @@ async fn a_valid_id_is_adopted_for_one_request_and_any_other_is_replaced() {
     let too_long = format!("{longest}x");
     for (given, is_valid) in [("cart/7:a=b", true), (&*longest, true), (&*too_long, false), ("a b", false), ("ä", false), ("", false)] {
         let field = format!("X-Request-ID: {given}\r\n");
-        let read = |path: &str| format!("GET {path} HTTP/1.1\r\nHost: shop\r\n{field}\r\n");
+        let read = |path: &str| format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n{field}\r\n");
         let batch = post("k", &field, r#"{"orders":[0]}"#).replace("/v1/orders", "/v1/orders/batch");
         let [bought, sold_out] = ["ann", "bob"].map(|buyer| post("k", &field, &one(buyer)));
-        let by_hyper = format!("POST /v1/orders HTTP/1.1\r\nHost: shop\r\n{field}Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n");
+        let by_hyper = format!("POST /v1/orders HTTP/1.1\r\nHost: localhost\r\n{field}Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n");
         let others = ["/v1/skus/tee/availability", "/v1/time", "/nothing", "/v1/events?buyer=ann"].map(read);
         for request in [bought, sold_out, batch, by_hyper].into_iter().chain(others) {
             let mut client = connect(Front::api(&gate), FastOrders::new(&gate));

@@ -1,4 +1,4 @@
-//! A node with `access.required` asks for keys whatever the replicated policy says.
+//! A node with `access.required`, or off loopback, asks for keys whatever the replicated policy says.
 
 use std::sync::Arc;
 
@@ -52,4 +52,31 @@ async fn a_change_makes_the_whole_cluster_ask_for_keys_and_none_opens_it() {
     assert_eq!(replicated_mode(&shop), Mode::Open, "a refusal changes nothing");
     assert_eq!(patch(r#"{"refuse_buyers":["eve"]}"#).await.status, 200);
     assert_eq!(guarded.admin("", get("/v1/cluster")).await.problem(), "unauthorized", "a node without the setting");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_off_loopback_is_ready_only_in_mode_keys_and_does_not_set_it_unasked() {
+    let exposed = |node: Arc<Fake>, root: Root| {
+        let gate = Gate::exposed(Arc::clone(&node), Metrics::new(), HttpLimits::default(), root);
+        Shop { node, api: Front::api(&gate), admin: Front::admin(&gate) }
+    };
+    let root = Root::of(&[7; 32]);
+    let mut nodes = vec![(exposed(Arc::new(Fake::selling(9)), root.clone()), root)];
+    nodes
+        .extend([Mode::Open, Mode::Observe].map(Guarded::new).map(|old| (exposed(Arc::clone(&old.shop.node), old.root.clone()), old.root)));
+    for (shop, root) in nodes {
+        let key = root.key(&KeyName::root(START / 1_000 + 600)).reveal().to_owned();
+        let patch = async |body| shop.admin(signed(json("PATCH", "/v1/access", &[], body), &key)).await;
+        assert_eq!(patch(r#"{"refuse_buyers":["eve"]}"#).await.status, 200);
+        assert_ne!(replicated_mode(&shop), Mode::Keys, "callers of other nodes may still lack keys");
+        assert_eq!(shop.api(get("/readyz")).await.status, 503);
+        for refused in [shop.api(order("k", ORDER)).await, shop.get("/v1/cluster").await] {
+            assert!(refused.problem() == "stale" && refused.body["detail"].as_str().unwrap().contains("access keys"), "{refused:?}");
+        }
+
+        assert_eq!(patch(r#"{"mode":"keys"}"#).await.status, 200);
+        assert_eq!(shop.api(get("/readyz")).await.status, 200);
+        assert_eq!(shop.api(order("k", ORDER)).await.problem(), "unauthorized");
+        assert_eq!(patch(r#"{"mode":"open"}"#).await.body["pointer"], "/mode");
+    }
 }

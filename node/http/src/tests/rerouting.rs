@@ -40,7 +40,7 @@ async fn of_all_answers_of_the_desk_only_draining_is_rerouted_and_only_on_reques
         // The header `TE` makes a request bypass the fast path, and all later ones on its connection too. So each request connects anew.
         for fields in ["", REROUTE, &format!("{REROUTE}TE: trailers\r\n")] {
             let order = post("k", fields, &one("bob"));
-            let confirm = format!("POST /v1/orders/{id}/confirm HTTP/1.1\r\nHost: shop\r\n{fields}\r\n");
+            let confirm = format!("POST /v1/orders/{id}/confirm HTTP/1.1\r\nHost: localhost\r\n{fields}\r\n");
             let many = post("k", fields, &batch).replace("/v1/orders", "/v1/orders/batch").replace("Idempotency-Key: k\r\n", "");
             let confirms = post("k", fields, &format!(r#"{{"confirms":[{{"id":"{id}"}}]}}"#));
             let confirms = confirms.replace("/v1/orders", "/v1/orders/confirms").replace("Idempotency-Key: k\r\n", "");
@@ -81,7 +81,7 @@ async fn a_node_that_has_been_unready_for_a_while_hands_writes_back_untried_unti
 async fn writes_are_rerouted_until_a_starting_node_has_its_first_read_index() {
     let (front, fast) = (Entrance::default(), Entrance::default());
     let mut client = connect(front.clone(), fast.clone());
-    let (order, read) = (post("k", REROUTE, &one("ann")), format!("GET /v1/time HTTP/1.1\r\nHost: shop\r\n{REROUTE}\r\n"));
+    let (order, read) = (post("k", REROUTE, &one("ann")), format!("GET /v1/time HTTP/1.1\r\nHost: localhost\r\n{REROUTE}\r\n"));
     assert!(is_rerouted(&ask(&mut client, &order).await));
     assert_eq!(ask(&mut client, &read).await.status, "HTTP/1.1 503 Service Unavailable");
 

@@ -48,7 +48,7 @@ async fn a_buyer_has_a_share_of_the_requests_on_both_paths_and_a_shop_has_none()
 
     let fast = async || {
         let (path, body, mut out) = (FastOrders::new(&gate), one("ann"), Vec::new());
-        let head = format!("Host: x\r\nContent-Type: application/json\r\nIdempotency-Key: k\r\nAuthorization: Bearer {ann}\r\n");
+        let head = format!("Host: localhost\r\nContent-Type: application/json\r\nIdempotency-Key: k\r\nAuthorization: Bearer {ann}\r\n");
         let request = format!("POST /v1/orders HTTP/1.1\r\n{head}Content-Length: {}\r\n\r\n{body}", body.len());
         let Parsed::Complete(request, _) = path.parse(request.as_bytes()) else { panic!("not fast") };
         path.write(path.answer(request).await, false, &mut out);

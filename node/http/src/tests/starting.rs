@@ -14,7 +14,7 @@ use crate::metrics::Metrics;
 use crate::{Entrance, FastOrders, Front};
 
 fn get(path: &str) -> String {
-    format!("GET {path} HTTP/1.1\r\nHost: shop\r\n\r\n")
+    format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n")
 }
 
 #[tokio::test]

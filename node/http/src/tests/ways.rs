@@ -25,7 +25,7 @@ fn node() -> Arc<Gate<Arc<Fake>>> {
 
 fn request(line: &str, fields: &str, body: &str) -> String {
     let length = if body.is_empty() { String::new() } else { format!("Content-Length: {}\r\n", body.len()) };
-    format!("{line} HTTP/1.1\r\nHost: shop\r\n{fields}{length}\r\n{body}")
+    format!("{line} HTTP/1.1\r\nHost: localhost\r\n{fields}{length}\r\n{body}")
 }
 
 /// Requests for the api listener. `key` is the buyer and the idempotency key, so pass a new value to get new orders instead of replays.

@@ -62,7 +62,12 @@ impl Site {
     }
 
     fn section(&self, only: bool) -> TlsSection {
-        TlsSection { certificate: Some(self.dir.path().join("cert.pem")), key: Some(self.dir.path().join("key.pem")), only }
+        TlsSection {
+            certificate: Some(self.dir.path().join("cert.pem")),
+            key: Some(self.dir.path().join("key.pem")),
+            only,
+            private_network: false,
+        }
     }
 
     async fn start(&self, only: bool, config: ListenConfig) -> (Server, Arc<Tls>) {

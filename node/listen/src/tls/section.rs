@@ -16,4 +16,6 @@ pub struct TlsSection {
     pub key: Option<PathBuf>,
     /// Whether plain HTTP is refused.
     pub only: bool,
+    /// Whether the operator has declared the network private, so that the listeners may take plain HTTP off loopback.
+    pub private_network: bool,
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use thiserror::Error;
 
-/// Why a configuration was refused: one sentence with file, key and reason.
+/// Why a configuration was refused, with file, key and reason.
 #[derive(Debug, Error)]
 pub enum ConfigError {
     /// The file could not be read.
@@ -25,6 +25,16 @@ pub enum ConfigError {
         key: String,
         /// What is wrong, and which values are allowed.
         reason: String,
+    },
+    /// A node would listen off loopback without protection.
+    #[error("{}: other machines can reach {address}, so the node needs\n  * {}", file.display(), missing.join("\n  * "))]
+    Exposed {
+        /// The path of the configuration file.
+        file: PathBuf,
+        /// An address that is not on loopback.
+        address: String,
+        /// Each missing protection, and how to add it.
+        missing: Vec<&'static str>,
     },
 }
 

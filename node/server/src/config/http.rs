@@ -38,7 +38,7 @@ pub struct HttpSection {
     pub max_buyer_streams: u32,
     /// Longest time that a stopping node spends on finishing accepted requests.
     pub drain_timeout_ms: Millis,
-    /// Host names by which browsers may call the admin listener, besides IP addresses, `localhost` and the members' hosts.
+    /// Host names by which browsers may call the admin listener, and anybody a node that asks for no key, besides IP addresses, `localhost` and the members' hosts.
     pub admin_names: Vec<String>,
     /// Origins whose pages may call the api listener from a browser (CORS), such as `https://shop.example`.
     pub cors_origins: Vec<Origin>,

@@ -10,6 +10,7 @@
 mod access;
 mod cluster;
 mod error;
+mod exposure;
 mod http;
 mod load;
 mod orders;
@@ -78,7 +79,7 @@ impl Config {
     /// Whether `holdfast dev` may have written it. Those of `init`, `setup` and the chart never pass, whatever their name.
     pub fn is_of_dev(&self) -> bool {
         let is_local = self.members.iter().all(|member| member.peer.starts_with("127.0.0.1:"));
-        self.cluster.name == "dev" && is_local && !self.tls.only && !self.access.required
+        self.cluster.name == "dev" && is_local && !self.tls.only
     }
 
     /// The replicated parameters of a new cluster.

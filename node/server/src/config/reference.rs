@@ -12,8 +12,9 @@ pub const REFERENCE_FILE: &str = include_str!("../../cluster.toml");
 
 const HEAD: &str = "# Configuration keys
 
-All nodes of a cluster use the same `cluster.toml`. Only the members are required: a key that you leave out has its default. A node
-refuses to start with an unknown key or a bad value, and names the file, the key and the reason.
+All nodes of a cluster use the same `cluster.toml`. A key that you leave out has its default. On loopback only the members are required;
+[any other node needs more](../operating/installing.md#what-a-node-on-a-network-needs). A node refuses to start with an unknown key or a bad
+value, and names the file, the key and the reason.
 
 Keys marked \"set at bootstrap\" are copied into the replicated state when the cluster is created. Later changes to them in the file have
 no effect, unless the key's description says so. The same is true of keys marked \"first value\", but those are

@@ -29,9 +29,6 @@ pub(super) fn warnings(config: &Config) -> Vec<&'static str> {
         warnings
             .push("a cluster of two members cannot sell while either is down, because a majority of two is both: use one or three members");
     }
-    if config.cluster.secret.is_none() {
-        warnings.push("no cluster secret is set, so anyone who reaches the peer port can pose as a node: set cluster.secret");
-    }
     if config.cluster.secret.as_ref().is_some_and(|secret| has_unseen_end(secret.reveal())) {
         warnings.push(
             "the cluster secret begins or ends with a blank or an invisible character, which is part of it: a node whose secret lacks it is \

@@ -26,6 +26,7 @@ use self::rush::Rush;
 use self::sales::Sales;
 use super::child::Revivals;
 use super::layout::Layout;
+use super::own_pages;
 
 /// The stand-in shop before it serves.
 pub(super) struct Showcase {
@@ -41,7 +42,8 @@ impl Showcase {
         sales.put_on_sale().await?;
         let address = format!("http://{}:{}", Ipv4Addr::LOCALHOST, self.listener.local_addr()?.port());
         let rush = Rush::new(layout, &self.revivals)?;
-        let server = axum::serve(self.listener, site::router(layout.members(), sales).merge(rush::controls::router(Arc::clone(&rush))));
+        let routes = site::router(layout.members(), sales).merge(rush::controls::router(Arc::clone(&rush)));
+        let server = axum::serve(self.listener, own_pages::only(routes));
         Ok((address, async move {
             // They end with the server.
             let _late_buyers = late_buyers;

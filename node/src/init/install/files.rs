@@ -60,6 +60,7 @@ impl Files {
         let file = copy.path().join(CONFIG);
         let config = Config::load(&file).map_err(of_node)?;
         config.require_member(&file, node).map_err(of_node)?;
+        config.require_protection(&file).map_err(of_node)?;
         check_files(&config).map_err(of_node)?;
         Ok(config)
     }

@@ -150,7 +150,7 @@ fn request(number: u64, is_judged: bool) -> Vec<u8> {
     let sku = if is_judged { JUDGED } else { MANY };
     let body = format!(r#"{{"buyer":"b{number}","lines":[{{"sku":"{sku}","quantity":1}}]}}"#);
     let length = body.len();
-    let head = "POST /v1/orders HTTP/1.1\r\nHost: holdfast\r\nContent-Type: application/json\r\n";
+    let head = "POST /v1/orders HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n";
     format!("{head}Idempotency-Key: k{number}\r\nContent-Length: {length}\r\n\r\n{body}").into_bytes()
 }
 

@@ -40,7 +40,7 @@ impl Pool {
         let mut stream = TcpStream::connect(node.api).await.ok()?;
         stream.set_nodelay(true).ok()?;
         if idle.is_none() {
-            let health = exchange(&mut stream, b"GET /readyz HTTP/1.1\r\nHost: holdfast\r\n\r\n").await;
+            let health = exchange(&mut stream, b"GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n").await;
             health.ok().filter(|health| health.status == 200 && !closes(health))?;
             self.lock().entry(node.id).or_default();
         }

@@ -81,7 +81,7 @@ async fn the_fast_path_takes_orders_with_wishes_and_their_steps() {
     let (order, lines) = (by_fast_path(&shop, &request).await, value!([with(line, "to", "Essen")]));
     assert_eq!(order["lines"], lines);
     for (step, status) in [("extend", "held"), ("confirm", "confirmed"), ("cancel", "cancelled")] {
-        let request = format!("POST /v1/orders/{}/{step} HTTP/1.1\r\nHost: shop\r\n\r\n", order["id"].as_str().unwrap());
+        let request = format!("POST /v1/orders/{}/{step} HTTP/1.1\r\nHost: localhost\r\n\r\n", order["id"].as_str().unwrap());
         assert_eq!(fields(&by_fast_path(&shop, &request).await, "status lines"), value!([status, lines]));
     }
     assert!(taken(&shop, "train").await.is_empty());

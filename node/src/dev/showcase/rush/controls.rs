@@ -1,14 +1,11 @@
-//! The endpoints of the rush. They ask for no key, so they refuse the pages of other sites as an admin listener does.
+//! The endpoints of the rush.
 
 use std::sync::Arc;
 
-use axum::extract::{Request, State};
+use axum::extract::State;
 use axum::http::StatusCode;
-use axum::middleware::{Next, from_fn};
-use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
-use holdfast_node_http::AdminNames;
 use serde_json::{Value, json};
 
 use super::Rush;
@@ -24,15 +21,7 @@ pub(in crate::dev::showcase) fn router(rush: Arc<Rush>) -> Router {
         .route("/demo/nodes", get(nodes))
         .route("/demo/kill", post(kill))
         .route("/demo/revive", post(revive))
-        .route_layer(from_fn(refuse_other_sites))
         .with_state(rush)
-}
-
-async fn refuse_other_sites(request: Request, next: Next) -> Response {
-    if !AdminNames::default().allows(&request) {
-        return (StatusCode::FORBIDDEN, "Only the demo’s own page may do that. Open it at localhost, or by an IP address.").into_response();
-    }
-    next.run(request).await
 }
 
 async fn progress(State(rush): Shared) -> Json<Value> {
