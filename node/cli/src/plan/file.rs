@@ -76,6 +76,9 @@ pub(crate) struct PlanFile {
     /// of each row.
     #[arg(long, value_name = "WIDTH", value_parser = read_width)]
     aisle: Option<f64>,
+    /// Sell the seats with this status. May be repeated. Default: a status that is not known is refused.
+    #[arg(long, value_name = "STATUS")]
+    on_sale: Vec<String>,
     /// Leave out the seats with this category or status. May be repeated.
     #[arg(long, value_name = "NAME")]
     off_sale: Vec<String>,
@@ -145,7 +148,7 @@ impl PlanFile {
         if decoded.is_guessed {
             return Err(FileError::JsonNotUtf8);
         }
-        if self.columns.names_any() || !self.blocked.is_empty() {
+        if self.columns.names_any() || !self.blocked.is_empty() || !self.on_sale.is_empty() {
             return Err(FileError::ColumnsOfJson);
         }
         let is_plain = self.focus.is_none() && self.stage.is_none() && self.aisle.is_none() && self.off_sale.is_empty();
@@ -161,7 +164,7 @@ impl PlanFile {
         if self.aisle.is_some() {
             return Err(FileError::AisleOfSheet);
         }
-        let is_plain = !self.columns.names_any() && self.off_sale.is_empty() && self.blocked.is_empty();
+        let is_plain = !self.columns.names_any() && self.on_sale.is_empty() && self.off_sale.is_empty() && self.blocked.is_empty();
         let basic = is_plain.then(|| self.venue("", Ranking::Middle, |draft| read(Reading::Basic, draft)).ok()).flatten();
         basic.map_or_else(|| self.venue("", Ranking::Middle, |draft| read(Reading::Full(&self.columns), draft)), Ok)
     }
@@ -169,6 +172,7 @@ impl PlanFile {
     /// Builds the venue with `read`. `text` is the JSON source, for converting the byte offsets of errors to line numbers.
     fn venue(&self, text: &str, ranking: Ranking, read: impl FnOnce(&mut Draft) -> Result<(), Vec<Fault>>) -> Result<Venue, FileError> {
         let mut draft = Draft::new(&self.off_sale);
+        draft.on_sale.clone_from(&self.on_sale);
         draft.ranking = if self.file_order || self.focus.is_some() { Ranking::File } else { ranking };
         draft.blocked = Blocked::new(&self.blocked, self.omits_blocked);
         draft.is_as_released = self.released.is_some();

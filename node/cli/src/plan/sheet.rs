@@ -9,7 +9,7 @@ use super::header::{CATEGORY, FIRST, Header, LAST, ROW, Reading, SEATS, STATUS, 
 use super::limits::MAX_FAULTS;
 use super::list::SeatList;
 use super::merged::{Merged, NotMerged};
-use super::venue::{Draft, Fault, FileLocation, NO_CATEGORY, OFF_SALE, Seat};
+use super::venue::{Draft, Fault, FileLocation, NO_CATEGORY, OFF_SALE, Seat, plain};
 use super::{doubts, names, ranges, status, unread};
 use crate::output::word;
 use crate::sheet::cells::{FORMULA_ERRORS, shown};
@@ -49,6 +49,8 @@ enum SheetRowError {
     NotOneSeat { seats: String },
     #[error("the column {} says {}, but is not read, so these seats would go on sale: name it with --status-column", shown(.heading), shown(.cell))]
     UnreadStatus { heading: String, cell: String },
+    #[error("the status {} is not known: add --on-sale {value}, --blocked {value} or --off-sale {value}", shown(.cell))]
+    UnknownStatus { cell: String, value: String },
     #[error("{} is too long", shown(.cell))]
     TooLong { cell: String },
     #[error("the spreadsheet has made the date {} of a cell: write a range as 1..12", shown(.cell))]
@@ -172,8 +174,9 @@ impl<'a> Reader<'a> {
         }
         let seats = header.cell(row, SEATS);
         let is_list = !seats.is_empty() && *self.is_list.get_or_insert_with(|| header.may_list_seats() && ranges::is_seat(seats));
-        let is_blocked = self.is_blocked(row)?;
-        let is_sold = !is_blocked && self.is_sold(row)?;
+        let is_on_sale = self.draft.on_sale.iter().any(|status| plain(status) == plain(header.cell(row, STATUS)));
+        let is_blocked = !is_on_sale && self.is_blocked(row)?;
+        let is_sold = is_on_sale || (!is_blocked && self.is_sold(row)?);
         let is_blocked = is_blocked && !self.draft.blocked.is_left_out;
         let [name, zone, category] = self.names(row, is_list, is_sold || is_blocked)?;
         let names = ranges::rows(&name)?;
@@ -208,19 +211,23 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// Whether the line's seats must be blocked, because their status is one such as "sold" or "reserved". Fails if such a status is in a
-    /// column that the import does not use, because ignoring it would put the seats on sale.
+    /// Whether the line's seats must be blocked, because their status is one such as "sold" or "reserved". Fails if such a status, or an
+    /// unknown one, is in a column that the import does not use, because ignoring it would put the seats on sale.
     fn is_blocked(&mut self, row: &Row<'_>) -> Result<bool, SheetRowError> {
         let (header, cell) = (self.header, self.header.cell(row, STATUS));
         if self.draft.blocked.is_named(cell) {
             return Ok(true);
         }
-        if self.draft.blocked.is_left_out || self.draft.match_off_sale(cell) {
-            return Ok(false);
-        }
+        let is_left_out = self.draft.blocked.is_left_out;
+        let may_be_unsold = |heading: &str, cell: &str| {
+            (!is_left_out && status::is_kept(heading, cell)) || matches!(status::is_sold(heading, cell), Ok(None))
+        };
         let mut cells = header.headings.iter().zip(&row.cells).filter(|_| header.columns[STATUS].is_none());
-        if let Some((heading, cell)) = cells.find(|(heading, cell)| status::is_heading(heading) && status::is_kept(heading, cell)) {
+        if let Some((heading, cell)) = cells.find(|(heading, cell)| status::is_heading(heading) && may_be_unsold(heading, cell)) {
             return Err(SheetRowError::UnreadStatus { heading: heading.clone(), cell: cell.clone() });
+        }
+        if is_left_out || self.draft.match_off_sale(cell) {
+            return Ok(false);
         }
         // A seat without a category belongs to no plan, so it cannot be blocked.
         let has_category = header.columns[CATEGORY].is_none() || !header.cell(row, CATEGORY).is_empty() || self.merged[2].would_fill();
@@ -237,16 +244,7 @@ impl<'a> Reader<'a> {
         if is_sold == Some(false) && !is_kept && !unread::is_gone(cell) {
             self.draft.blocked.other_status.get_or_insert_with(|| cell.to_owned());
         }
-        Ok(is_sold.unwrap_or_else(|| {
-            let (status, word) = (shown(cell), word(cell));
-            let note = format!(
-                "Seats with the status {status} go on sale. To leave them out, add --off-sale {word}. To block them, add --blocked {word}."
-            );
-            if !self.draft.notes.contains(&note) {
-                self.draft.note(note);
-            }
-            true
-        }))
+        is_sold.ok_or_else(|| SheetRowError::UnknownStatus { cell: cell.to_owned(), value: word(cell).to_string() })
     }
 
     /// The line's row, zone and category. The zone is empty if the sheet has no such column.

@@ -91,6 +91,8 @@ pub(super) struct Draft {
     pub(super) joins_sides: bool,
     /// Each category or status given with `--off-sale`, and whether it has been found in the file.
     off_sale: Vec<(String, bool)>,
+    /// The statuses that `--on-sale` names.
+    pub(super) on_sale: Vec<String>,
     pub(super) blocked: Blocked,
     pub(super) signs: Signs,
     pub(super) notes: Vec<String>,

@@ -72,11 +72,11 @@ fn steps_decimals_merged_cells_and_usual_headings_are_read() {
 #[test]
 fn seats_that_are_not_for_sale_are_in_no_plan() {
     let file = "Row,Seats,Price Level,Status\nA,1..2,gold,open\nB,1..2,tin,Killed\nC,1..2,tin,press\nD,1..2,Crew,";
-    let venue = with("", file).unwrap();
+    let venue = with("--on-sale Press", file).unwrap();
     assert_eq!(runs(&venue), ["gold/A:1 2", "tin/C:1 2", "Crew/D:1 2"]);
-    assert!(has_note(&venue, "in no plan: 2 seats, such as B-1") && has_note(&venue, "add --off-sale press"), "{:?}", venue.notes);
+    assert!(has_note(&venue, "in no plan: 2 seats, such as B-1"), "{:?}", venue.notes);
     assert_eq!(runs(&with("--off-sale press --off-sale crew", file).unwrap()), ["gold/A:1 2"]);
-    assert!(with("--off-sale pres", file).unwrap_err().to_string().contains("no seat has the category or status \"pres\""));
+    assert!(with("--on-sale press --off-sale pres", file).unwrap_err().to_string().contains("no seat has the category or status \"pres\""));
     let kept = with("--status-column blocked", "row,seats,Blocked\nA,1..2,yes\nB,1..2,no").unwrap();
     assert_eq!(kept.categories[0].blocked, ["A-1", "A-2"]);
     for heading in ["Reserved", "SoldOut"] {
@@ -84,20 +84,30 @@ fn seats_that_are_not_for_sale_are_in_no_plan() {
         let venue = with(&format!("--status-column {heading}"), &file).unwrap();
         assert_eq!((runs(&venue), &venue.categories[0].blocked), (vec!["seats/A:1 2 3".to_owned()], &vec!["A-2".to_owned()]));
     }
-    assert!(has_note(&with("--status-column Flag", "row,seat,Flag\nA,1,no\nA,2,yes").unwrap(), "add --off-sale yes"));
     assert!(refused("row,seat,available\nA,1,x\nA,2,\nA,3,x").contains("line 3: an empty cell"));
     assert_eq!(refused("row,seats,available\nA,1..2,0"), "none of its seats is for sale");
+}
+
+#[test]
+fn a_status_that_is_not_known_sells_no_seat_until_an_option_says_so() {
+    for file in ["row,seats,status\nA,1..2,open\nB,1..1,press", "row,seat,status\nA,1,open\nA,2,open\nB,1,press"] {
+        assert!(refused(file).contains("add --on-sale press, --blocked press or --off-sale press"), "{file}");
+        assert_eq!(runs(&with("--on-sale press", file).unwrap()), ["seats/A:1 2", "seats/B:1"]);
+    }
+    let flags = "row,seat,Flag\nA,1,no\nA,2,yes";
+    assert!(with("--status-column Flag --off-sale yes", flags).unwrap_err().to_string().contains("--on-sale no"));
+    assert_eq!(runs(&with("--status-column Flag --off-sale yes --on-sale no", flags).unwrap()), ["seats/A:1"]);
 }
 
 #[test]
 fn seats_that_are_sold_or_kept_back_are_blocked_in_their_plan() {
     let blocked = |options, file| with(options, file).unwrap().categories.into_iter().flat_map(|it| it.blocked).collect::<Vec<_>>();
     let manifest = "row,seat,status\nA,1,available\nA,2,Sold\nA,3,killed\nA,4,House\nA,5,press\nA,6,unavailable";
-    assert_eq!(runs(&with("", manifest).unwrap()), ["seats/A:1 2", "seats/A:4 5"]);
-    assert!(has_note(&with("", manifest).unwrap(), "add --blocked unavailable"));
-    assert_eq!(blocked("", manifest), ["A-2", "A-4"]);
+    assert_eq!(runs(&with("--on-sale press", manifest).unwrap()), ["seats/A:1 2", "seats/A:4 5"]);
+    assert!(has_note(&with("--on-sale press", manifest).unwrap(), "add --blocked unavailable"));
+    assert_eq!(blocked("--on-sale press", manifest), ["A-2", "A-4"]);
     assert_eq!(blocked("--blocked press --blocked unavailable --off-sale house", manifest), ["A-2", "A-5", "A-6"]);
-    assert!(with("--blocked pres", manifest).unwrap_err().to_string().contains("no seat has the status \"pres\""));
+    assert!(with("--on-sale press --blocked pres", manifest).unwrap_err().to_string().contains("no seat has the status \"pres\""));
     assert_eq!(blocked("", "row,seats,status\nA,1..2,open\nB,1..2,house"), ["B-1", "B-2"]);
     assert_eq!(blocked("", "row,seat,class,status\nA,1,gold,open\nA,2,,sold"), ["A-2"]);
 }

@@ -42,6 +42,7 @@ const OPTIONS = {
   "category-column": column("categories"),
   "step-column": column("steps"),
   "status-column": column("statuses"),
+  "on-sale": { label: "Statuses for sale", hint: "With commas between them.", isList: true, fits: isSheet },
   "off-sale": { label: "Statuses not for sale", hint: "With commas between them.", isList: true, fits: isSheet },
   blocked: { label: "Statuses to block", hint: "Besides sold, held and house seats.", isList: true, fits: isSheet },
   aisle: { label: "Width of an aisle", hint: "In the units of the file.", fits: (read) => !isSheet(read) },
