@@ -10,7 +10,7 @@ use thiserror::Error;
 use super::blocked::Blocked;
 use super::header::{Columns, Reading};
 use super::pretix::Aisles;
-use super::venue::{Draft, Fault, Point, Ranking, Venue};
+use super::venue::{Category, Draft, Fault, Point, Ranking, Venue};
 use super::{json, picture, sheet};
 use crate::failure::Failure;
 use crate::sheet::encoding;
@@ -130,6 +130,16 @@ impl PlanFile {
         Failure::Failed(format!("{}: {reason}. Nothing was changed", self.file.display()))
     }
 
+    /// Refuses to store names that depend on a guessed encoding, because a plan never changes.
+    pub(super) fn refuse_guess(&self, venue: &Venue) -> Result<(), Failure> {
+        let is_ascii = |category: &Category| {
+            category.name.is_ascii()
+                && category.plan.rows.iter().flat_map(|row| row.seats.iter().chain([&row.name])).all(|name| name.is_ascii())
+        };
+        let guess = venue.guessed_encoding.filter(|_| !venue.categories.iter().all(is_ascii));
+        guess.map_or(Ok(()), |name| Err(self.wrong(encoding::Guessed(name))))
+    }
+
     pub(super) fn parse(&self, bytes: &[u8]) -> Result<Venue, FileError> {
         let mut workbook = match Workbook::open(bytes)? {
             Some(_) if self.encoding.is_some() => return Err(FileError::EncodingOfWorkbook),
@@ -143,7 +153,8 @@ impl PlanFile {
     fn parse_text(&self, bytes: &[u8]) -> Result<Venue, FileError> {
         let decoded = encoding::decode(bytes, self.encoding)?;
         if !decoded.text.trim_start().starts_with('{') {
-            return self.parse_sheet(|reading, draft| sheet::read_text(&decoded, reading, draft));
+            let venue = self.parse_sheet(|reading, draft| sheet::read_text(&decoded, reading, draft))?;
+            return Ok(Venue { guessed_encoding: decoded.is_guessed.then(|| decoded.encoding.name()), ..venue });
         }
         if decoded.is_guessed {
             return Err(FileError::JsonNotUtf8);

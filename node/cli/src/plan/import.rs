@@ -97,6 +97,9 @@ impl ImportArgs {
         }
         let bytes = self.file.bytes()?;
         let (venue, client) = (self.file.parse(&bytes).map_err(|reason| self.file.wrong(reason))?, self.endpoints.admin_client()?);
+        if self.apply {
+            self.file.refuse_guess(&venue)?;
+        }
         let existing = sku::all(&client).await?;
         let of_sale = existing.iter().filter(|sku| sku.sale.as_ref() == Some(&self.sale));
         let stored: Vec<&str> = of_sale.filter_map(|sku| Some(sku.seating.as_ref()?.plan.as_str())).collect();

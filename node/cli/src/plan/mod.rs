@@ -117,6 +117,7 @@ impl AddArgs {
     async fn run(self) -> Result<(), Failure> {
         // Leave out sold seats: this command creates no SKU, so it cannot block them.
         let venue = self.file.without_blocked().read()?;
+        self.file.refuse_guess(&venue)?;
         let category = if self.picture {
             venue.picture.as_ref().ok_or_else(|| self.file.wrong("the hall is too large for one picture"))?
         } else {

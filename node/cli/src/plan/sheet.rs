@@ -93,7 +93,7 @@ pub(super) fn read_text(decoded: &Decoded, reading: Reading<'_>, draft: &mut Dra
     let rows = |separator: u8| text::rows(&decoded.text, separator);
     let found = header_in_text(&decoded.text, |row| Ok((row.written.map_or(b',', |it| it.separator), as_header(row, reading)?)));
     let (separator, header) = found.map_err(|_| of_file(reading.no_header()))?;
-    let advice = if decoded.is_guessed { " That is a guess: if names look wrong, add --encoding." } else { "" };
+    let advice = if decoded.is_guessed { " That is a guess: --encoding confirms or corrects it." } else { "" };
     draft.notes.extend((!decoded.text.is_ascii()).then(|| format!("The file was read as {}.{advice}", decoded.encoding.name())));
     Reader::new(&header, draft).read(rows(separator).map(Ok))
 }

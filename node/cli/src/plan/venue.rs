@@ -111,6 +111,9 @@ pub(super) struct Venue {
     /// Whether the file marks no stage, so that the best seats were chosen by a guessed stage position.
     #[serde(skip)]
     pub(super) guesses_stage: bool,
+    /// The encoding of the file, if it was only detected.
+    #[serde(skip)]
+    pub(super) guessed_encoding: Option<&'static str>,
 }
 
 #[derive(Debug, Serialize)]
@@ -310,7 +313,7 @@ impl Draft {
         if categories.is_empty() {
             Err(Fault::from("the file has no seats".to_owned()))
         } else {
-            Ok(Venue { categories, picture, notes: self.notes, guesses_stage })
+            Ok(Venue { categories, picture, notes: self.notes, guesses_stage, guessed_encoding: None })
         }
     }
 }
@@ -387,6 +390,6 @@ impl Venue {
         new.labels = plan.labels;
         let category = Category::new(NO_CATEGORY, new).ok().filter(|category| category.id == plan.id)?;
         let picture = Category::new("picture", category.plan.clone()).ok();
-        Some(Self { categories: vec![category], picture, notes: Vec::new(), guesses_stage: false })
+        Some(Self { categories: vec![category], picture, notes: Vec::new(), guesses_stage: false, guessed_encoding: None })
     }
 }

@@ -1,6 +1,7 @@
 //! Decodes a text file.
 //!
-//! A byte-order mark or `--encoding` names the encoding. Otherwise chardetng detects it, and the preview says which one it took.
+//! A byte-order mark or `--encoding` names the encoding. Otherwise chardetng detects it, and the preview says which one it took. A
+//! few words are often misread, so no command stores a text that cannot be corrected later on the strength of a guess.
 
 use std::io::{self, BufRead, Read as _};
 
@@ -36,6 +37,11 @@ pub(crate) struct Decoded {
     /// Whether the encoding was detected and is not UTF-8, so that it may be wrong.
     pub(crate) is_guessed: bool,
 }
+
+/// The text of the file would be stored for good, but its encoding was only detected.
+#[derive(Debug, Error)]
+#[error("its encoding is only a guess, and names cannot be corrected later. If they look right in the preview, add --encoding {0}")]
+pub(crate) struct Guessed(pub(crate) &'static str);
 
 /// Reads the value of `--encoding`.
 pub(crate) fn named(label: &str) -> Result<&'static Encoding, UnknownEncoding> {

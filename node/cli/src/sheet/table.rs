@@ -10,6 +10,7 @@ use thiserror::Error;
 
 use super::Row;
 use super::cells::{shown, shown_list};
+use super::encoding::Guessed;
 use super::header::Mismatch;
 use super::limits::{HEADER_WITHIN_ROWS, MAX_SHEET_BYTES};
 use super::stream::{Stream, StreamError};
@@ -108,12 +109,16 @@ impl Table {
         }
     }
 
+    /// The encoding, if it was only detected.
+    pub(crate) fn guess(&self) -> Option<Guessed> {
+        let Form::Text { stream, .. } = &self.form else { return None };
+        stream.is_guessed.then(|| Guessed(stream.encoding.name()))
+    }
+
     /// A note for the user about a guessed encoding or hidden rows.
     pub(crate) fn remark(&self) -> Option<String> {
         match &self.form {
-            Form::Text { stream, .. } => {
-                stream.is_guessed.then(|| format!("{} is a guess: if texts look wrong, add --encoding.", stream.encoding.name()))
-            }
+            Form::Text { .. } => self.guess().map(|Guessed(name)| format!("{name} is a guess: --encoding confirms or corrects it.")),
             Form::Workbook { .. } => (!self.hidden.is_empty()).then(|| "Hidden and filtered rows count like the others.".to_owned()),
         }
     }

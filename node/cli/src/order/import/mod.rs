@@ -119,6 +119,9 @@ impl ImportArgs {
         sheet.header.check().map_err(|error| self.refused(&error, &needs()))?;
         let source = self.source(&sheet).ok_or_else(|| Failure::Usage(format!("{NO_SOURCE}{}", needs())))?;
         let stock = self.stock.ok_or_else(|| Failure::Usage(format!("{NO_STOCK}{}", needs())))?;
+        if let Some(guess) = sheet.table.guess().filter(|_| self.apply) {
+            return Err(self.refused(&guess, ""));
+        }
         // Allow future times in Holdfast's own export: they are cluster time, and this machine's clock may be behind.
         let now = Time(Timestamp::now().as_millisecond().try_into().ok().filter(|_| !sheet.header.is_own).unwrap_or(u64::MAX));
         let orders = read::orders(&sheet, &self.hints, now).map_err(|error| self.refused(&error, &needs()))?;

@@ -113,6 +113,15 @@ fn seats_that_are_sold_or_kept_back_are_blocked_in_their_plan() {
 }
 
 #[test]
+fn no_name_is_stored_by_a_guessed_encoding() {
+    let (mut file, western) = (PlanFile::default(), b"row,seats,category\nA,1..2,Gr\xfcne Loge");
+    assert!(file.refuse_guess(&file.parse(western).unwrap()).unwrap_err().to_string().contains("add --encoding"));
+    assert!(file.refuse_guess(&file.parse(b"row,seats,note\nA,1..2,Gr\xfcne Loge").unwrap()).is_ok());
+    file.encoding = Some(encoding_rs::WINDOWS_1252);
+    assert!(file.refuse_guess(&file.parse(western).unwrap()).is_ok());
+}
+
+#[test]
 fn an_import_that_left_sold_seats_out_can_be_repeated() {
     let (file, manifest) = (PlanFile::default(), b"row,seat,status\nA,1,open\nA,2,sold\nA,3,open");
     let (now, before) = (file.parse(manifest).unwrap(), file.parse(b"row,seat,status\nA,1,open\nA,2,killed\nA,3,open").unwrap());

@@ -53,19 +53,22 @@ const SHOP_COLUMNS: usize = 20;
 const TRANSLATED: &str = "It looks like an export of WooCommerce in another language: add --source woocommerce, or else --source own";
 
 impl Header {
-    /// A warning if the sheet looks like the export of an unsupported shop, or is in an unsupported language.
+    /// Says what to do if the sheet looks like the export of an unsupported shop, or is in an unsupported language.
     pub(super) fn warning(&self, hints: &Hints) -> Option<String> {
         let is_off_sale = |rule: &Rule| rule.effect == Effect::OffSale;
         if !self.source.is_shop() {
             let signs = self.headings.iter().filter(|heading| OF_SHOPS.split_whitespace().any(|word| word == folded(heading))).count();
-            let warning = "This looks like the export of a shop that is not known here. Delete the rows of drafts and of parent products. Its \
-                           numbers are what is left, so never use it with --update. If it is your own sheet, add --source own.";
+            let warning = "This looks like the export of a shop that is not known here. Its numbers are what is left, so never use it with \
+                           --update. Delete the rows of drafts and of parent products, and add --source own.";
             return (hints.source.is_none() && (signs > 1 || self.width >= SHOP_COLUMNS)).then(|| warning.to_owned());
         }
         let rule = self.source.layout().rules.iter().find(|rule| is_off_sale(rule))?;
         let is_blind = hints.source.is_some() && !hints.include_off_sale && !self.rules.iter().any(|placed| is_off_sale(placed.rule));
         is_blind.then(|| {
-            format!("No column is called {:?}, so drafts go on sale too. Give theirs that heading, or delete them.", rule.column[0])
+            format!(
+                "No column is called {:?}, so drafts would go on sale. Give theirs that heading, or add --include-off-sale.",
+                rule.column[0]
+            )
         })
     }
 

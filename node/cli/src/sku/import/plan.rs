@@ -10,6 +10,7 @@ use super::source::Source;
 use crate::failure::Failure;
 use crate::output::{self, counted, or_dash};
 use crate::sheet::cells::{is_digits, shown_list};
+use crate::sheet::encoding::Guessed;
 use crate::sku::create::Terms;
 use crate::sku::stock::way_to_reopen;
 
@@ -29,7 +30,7 @@ pub(super) struct ImportPlan {
     pub(super) stock_column: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) unread_columns: Vec<String>,
-    /// A warning that the file's format may have been misread.
+    /// Why the file may have been misread. The command then changes nothing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) warning: Option<String>,
     pub(super) entries: Vec<Entry>,
@@ -216,7 +217,7 @@ impl ImportPlan {
         let (wrong, skipped) = (self.count(Action::Wrong), self.count(Action::Skipped));
         let has_usable_row = wrong + skipped < self.entries.len() as u64;
         match wrong {
-            0 if has_usable_row => None,
+            0 if has_usable_row => self.doubt().map(|doubt| format!("was not imported: {doubt}")),
             0 if self.entries.iter().any(|entry| entry.note == NO_SKU_IN_SHOPIFY) => {
                 Some("has no row to import: --name-by-handle names the variants that have no SKU".into())
             }
@@ -231,6 +232,14 @@ impl ImportPlan {
                 Some(format!("has {}; nothing was changed{way_out}{guess}", counted(wrong, "wrong line")))
             }
         }
+    }
+
+    /// Why the changes may not be those that the file means. A title can be corrected, so only a SKU needs a certain encoding.
+    fn doubt(&self) -> Option<String> {
+        let changes = || self.entries.iter().filter(|entry| matches!(entry.action, Action::New | Action::Update));
+        let is_guessed = self.is_encoding_guessed && changes().any(|entry| entry.action == Action::New && !entry.sku.is_ascii());
+        let of_format = changes().next().and(self.warning.clone());
+        of_format.or_else(|| is_guessed.then(|| Guessed(self.encoding).to_string()))
     }
 
     fn off_sale_advice(&self) -> Option<String> {
@@ -257,7 +266,7 @@ impl ImportPlan {
                 ),
             ),
             (hidden > 0, format!("The sheet has {}. Such rows count like the others.", counted(hidden, "hidden or filtered row"))),
-            (self.is_encoding_guessed, format!("{} is a guess: if names or titles look wrong, add --encoding.", self.encoding)),
+            (self.is_encoding_guessed, format!("{} is a guess: if titles look wrong, add --encoding.", self.encoding)),
             (
                 self.count(Action::New) > 0 && terms.opens_at.is_none() && !has_sale,
                 "New SKUs are on sale at once, unless you add --opens-at.".to_owned(),
@@ -272,7 +281,6 @@ impl ImportPlan {
             .into_iter()
             .filter_map(|(applies, text)| applies.then_some(text))
             .chain(self.off_sale_advice().map(|advice| advice + "."))
-            .chain(self.warning.iter().map(|warning| format!("Warning: {warning}")))
             .collect()
     }
 

@@ -50,8 +50,7 @@ fn a_named_encoding_is_used_and_a_detected_one_is_called_a_guess() {
             assert_eq!(names(&bytes, Some(encoding)).unwrap(), meant);
             let plan = sheet::read(&bytes, &Hints::default()).unwrap();
             let is_right = plan.entries.iter().map(|entry| &entry.sku).eq(meant);
-            let remark = format!("{} is a guess: if names or titles look wrong, add --encoding.", plan.encoding);
-            assert!(plan.remarks(&Terms::default(), false).contains(&remark) || is_right, "{meant:?} in {}", plan.encoding);
+            assert!(plan.fault().is_some_and(|fault| fault.contains("add --encoding")) || is_right, "{meant:?} in {}", plan.encoding);
         }
     }
 }
@@ -63,6 +62,17 @@ fn a_line_that_is_also_valid_utf_8_is_read_like_the_rest_of_its_file() {
     let plan = sheet::read(&file(&words, GBK), &Hints::default()).unwrap();
     assert_eq!((plan.encoding, plan.is_encoding_guessed), ("GBK", true));
     assert_eq!(names(&file(&words, GBK), None).unwrap(), words);
+}
+
+#[test]
+fn a_guess_may_decide_titles_but_not_skus() {
+    let read = |text: &str, encoding| sheet::read(&WINDOWS_1251.encode(text).0, &Hints { encoding, ..Hints::default() }).unwrap();
+    let as_sku = format!("SKU;Stock\n{};4", RUSSIAN.replace(' ', ";4\n"));
+    assert!(read(&as_sku, None).fault().unwrap().ends_with("add --encoding windows-1251"));
+    assert_eq!(read(&as_sku, Some(WINDOWS_1251)).fault(), None);
+    let titled = read(&format!("SKU;Title;Stock\nset;{RUSSIAN};4"), None);
+    assert_eq!(titled.fault(), None);
+    assert!(titled.remarks(&Terms::default(), false).iter().any(|remark| remark.starts_with("windows-1251 is a guess")));
 }
 
 #[test]

@@ -114,12 +114,12 @@ fn a_translated_export_is_refused_until_its_source_is_named_and_its_drafts_stay_
 }
 
 #[test]
-fn an_export_that_is_not_understood_gets_a_warning_or_advice() {
-    let warning = |text: &str, source| sheet::read(text.as_bytes(), &Hints { source, ..Hints::default() }).unwrap().warning;
+fn an_export_that_is_not_understood_is_refused_with_advice() {
+    let fault = |text: &str, source| sheet::read(text.as_bytes(), &Hints { source, ..Hints::default() }).unwrap().fault();
     let unknown = "Product ID,SKU,Stock,Visible\n1,cap,4,no\n";
-    assert!(warning(unknown, None).unwrap().contains("--source own"));
-    assert!(warning(unknown, Some(Source::Woocommerce)).unwrap().contains("drafts go on sale"));
-    assert_eq!((warning(unknown, Some(Source::Own)), warning(OWN, None)), (None, None));
+    assert!(fault(unknown, None).unwrap().contains("--source own"));
+    assert!(fault(unknown, Some(Source::Woocommerce)).unwrap().contains("add --include-off-sale"));
+    assert_eq!((fault(unknown, Some(Source::Own)), fault("SKU,Stock\ncap,4\n", None)), (None, None));
     assert!(refusal("Item,Stock\nCap,4\n").contains("such as their titles"));
     assert!(sheet::read(b"SKU,Title,Stock\n,Cap,4\n", &Hints::default()).unwrap().fault().unwrap().contains("with --sku-column"));
 }
