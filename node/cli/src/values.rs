@@ -11,6 +11,7 @@ use holdfast_client::api::{AccessRole, LateConfirm, LineOrder, OrderStatus, Plac
 use holdfast_client::{BadKey, IdempotencyKey};
 use jiff::SpanRelativeTo;
 use jiff::fmt::friendly::SpanParser;
+use jiff::tz::TimeZone;
 use serde::de::IntoDeserializer as _;
 use serde::de::{self, DeserializeOwned, value};
 use thiserror::Error;
@@ -156,6 +157,10 @@ impl<'de> de::Deserializer<'de> for Variants {
         bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit unit_struct newtype_struct seq tuple
         tuple_struct map struct identifier ignored_any
     }
+}
+
+pub(crate) fn read_zone(name: &str) -> Result<TimeZone, &'static str> {
+    TimeZone::get(name).map_err(|_| "write the name of a time zone, such as Europe/Berlin or UTC")
 }
 
 #[cfg(test)]

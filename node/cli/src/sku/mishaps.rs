@@ -3,12 +3,13 @@
 use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::{LineOrder, Postpone, SaleState, SkuInfo, Time};
+use jiff::tz::TimeZone;
 
 use super::{daylight, hours, open, show};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, word};
-use crate::values::read_time;
+use crate::values::{read_time, read_zone};
 
 #[derive(Debug, Args)]
 pub(super) struct PostponeArgs {
@@ -17,6 +18,10 @@ pub(super) struct PostponeArgs {
     /// The new opening, such as 2027-03-14T19:30:00Z.
     #[arg(long, value_name = "TIME", value_parser = read_time)]
     to: Time,
+    /// Keep the other times on the clocks of this zone, such as Europe/Berlin. Required if a change of daylight saving would shift one in
+    /// this machine's zone.
+    #[arg(long, value_name = "ZONE", value_parser = read_zone)]
+    time_zone: Option<TimeZone>,
     /// Only show the times that would move.
     #[arg(long)]
     dry_run: bool,
@@ -76,10 +81,9 @@ impl PostponeArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         let mut asked = Postpone::to(self.to);
         asked.dry_run = self.dry_run;
-        let sku = client.postpone_sku(&self.sku, &asked).await?;
+        let sku = daylight::postpone(client, &self.sku, &asked, self.time_zone.as_ref()).await?;
         show(&sku, self.endpoints.json)?;
         hours::note(if self.dry_run { "would move" } else { "moved" }, &sku.moved);
-        daylight::warn(&sku.moved, self.to);
         note_line(client, &sku).await;
         if sku.stopped {
             output::warning(&format!(

@@ -7,11 +7,12 @@ use encoding_rs::Encoding;
 use jiff::tz::TimeZone;
 
 use super::choices::Choices;
-use super::dates::{DateOrder, read_zone};
+use super::dates::DateOrder;
 use super::signs::Signs;
 use crate::sheet::cells::{DecimalMark, shown, shown_list};
 use crate::sheet::header::{BUYER_HEADINGS, Mismatch, folded};
 use crate::sheet::{Row, encoding};
+use crate::values::read_zone;
 
 #[derive(Clone, Debug, Default, Args)]
 pub(super) struct Hints {

@@ -46,10 +46,6 @@ enum Day {
     Readings(Vec<(DateOrder, Date)>),
 }
 
-pub(super) fn read_zone(name: &str) -> Result<TimeZone, &'static str> {
-    TimeZone::get(name).map_err(|_| "write the name of a time zone, such as Europe/Berlin or UTC")
-}
-
 impl Dates {
     pub(super) fn new(zone: Option<TimeZone>, order: Option<DateOrder>) -> Self {
         Self { zone, is_chosen: order.is_some(), orders: order.map_or_else(|| DateOrder::value_variants().to_vec(), |order| vec![order]) }

@@ -15,13 +15,14 @@ use serde_json::json;
 
 use super::choices::Scope;
 use super::columns::Hints;
-use super::dates::{DateOrder, Dates, read_zone};
+use super::dates::{DateOrder, Dates};
 use super::entry::{Action, Entry};
 use super::read;
 use super::sheet::Sheet;
 use crate::order::show;
 use crate::sheet::limits::BLOCK_BYTES;
 use crate::spreadsheet::Target;
+use crate::values::read_zone;
 
 const HEAD: &str = "Order,Status,Email,SKU,Quantity\n";
 /// The current time for these tests, in the year 2033.
