@@ -105,7 +105,7 @@ async fn an_export_of_a_period_is_a_workbook_that_keeps_its_texts() -> Result<()
     let file = cluster.dir().join("orders.xlsx").display().to_string();
     let said = ask(&cluster, 1, &["order", "export", "--out", &file, "--since", since, "--until", until]).await?;
     assert!(said.stdout.starts_with("1 order written"), "{said:?}");
-    let read = ask(&cluster, 1, &["sku", "import", &file, "--json"]).await?.json()?;
+    let read = ask(&cluster, 1, &["sku", "import", &file, "--source", "own", "--json"]).await?.json()?;
     assert_eq!((read["entries"][0]["sku"].as_str(), read["entries"][0]["stock"].as_u64()), (Some("00417"), Some(2)));
     cluster.end().await
 }
