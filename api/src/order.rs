@@ -111,7 +111,8 @@ pub struct CancelOrder<'a> {
     /// Also cancel an order that was confirmed before the cluster's `cancel_window_ms`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub any_age: bool,
-    /// `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`.
+    /// `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. `true` puts them all on sale.
+    /// By default they go on sale, but house seats are blocked again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restock: Option<bool>,
 }

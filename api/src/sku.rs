@@ -17,8 +17,8 @@ pub struct NewSku {
     /// The SKU's name: visible text of 1–128 bytes, which may have spaces inside, but is not `.` or `..`. No other SKU may have it.
     #[schema(example = "tee-m", max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
     pub sku: String,
-    /// Initial stock: 0–10^12 units. Not together with `plan`. Otherwise required, except for a sale or a SKU in one: there the
-    /// default is no limit.
+    /// Initial stock: 0–10^12 units. Not together with `plan`. Otherwise required, except for a sale, and for goods that share the
+    /// seats or the capacity of a sale above them. For a sale or a SKU in one, 10^12 means no limit.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     #[schema(minimum = 0, maximum = 1_000_000_000_000_u64)]
     pub stock: Option<u64>,
@@ -65,6 +65,9 @@ pub struct NewSku {
     /// The id of its seating plan, for good. Each unit is then a seat. The SKUs under a sale with a plan share its seats, and have no plan.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub plan: Option<String>,
+    /// With `plan` and `sale`: its seats are not those of the same names elsewhere in the topmost sale, but of another date, hall or train.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub separate_seats: bool,
     /// Makes it a train with these 2–65 stops, for good. A seat is then sold leg by leg. Requires `plan`.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "stops")]
     #[schema(value_type = Option<Vec<String>>, min_items = 2, max_items = 65)]
@@ -108,10 +111,14 @@ pub struct SkuPatch {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     #[schema(value_type = Option<String>, max_length = 500, pattern = r"^[^\x00-\x1f\x7f-\x9f]*$")]
     pub title: Option<Option<String>>,
-    /// The sale that the goods are in. They can enter or leave one only while no order has units of them. A sale never moves.
+    /// The sale that the goods are in. They can enter or leave one only while no order has units of them. Close them before they leave a
+    /// sale that restricts them. A sale never moves.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
     #[schema(value_type = Option<String>, max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
     pub sale: Option<Option<String>>,
+    /// With `sale`: the seats of the goods are not those of the same names in that sale, but of another date, hall or train.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub separate_seats: bool,
     /// All presales: the list replaces the present one.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "list")]
     #[schema(max_items = 8)]
@@ -224,6 +231,7 @@ pub struct SkuInfo {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overrun: Vec<MovedTime>,
     /// Whether it has been closed for so long that earlier orders no longer count towards a limit per buyer, its own or one under it.
+    /// It then cannot open again with that limit.
     #[serde(default, skip_serializing_if = "is_false")]
     pub counts_forgotten: bool,
     /// Earlier openings for entitled buyers.

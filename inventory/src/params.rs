@@ -18,7 +18,8 @@ pub struct Params {
     pub idempotency_after_end: Millis,
     /// How long a confirmed order is remembered, and can be cancelled without [`OrderOption::Forgotten`](crate::OrderOption::Forgotten).
     pub cancel_window: Millis,
-    /// How long the state remembers each buyer's number of units of a SKU, which buyer limits need, after that SKU has closed.
+    /// How long the state remembers each buyer's number of units of a SKU after that SKU has closed. From level 16 on, a SKU with a limit
+    /// per buyer keeps them for at least a year.
     pub buyer_retention: Millis,
     /// Maximum number of orders that the state remembers: those with an idempotency key record, plus finished orders without one.
     pub max_orders: u64,

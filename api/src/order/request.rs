@@ -47,7 +47,8 @@ macro_rules! order_requests {
             /// With `replaces`: also replace an order that was confirmed before the cluster's `cancel_window_ms`.
             #[serde(default, skip_serializing_if = "is_false")]
             pub any_age: bool,
-            /// With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. Default: `true`.
+            /// With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. `true` puts it all on sale.
+            /// By default it goes on sale, but house seats are blocked again.
             #[serde(default, skip_serializing_if = "Option::is_none")]
             pub restock: Option<bool>,
             /// With `confirm`: sell blocked seats. Name every seat; each must be blocked, or in the replaced order. Not for a buyer's token.

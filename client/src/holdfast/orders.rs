@@ -16,7 +16,8 @@ pub struct Orders<'a>(pub(super) &'a Client);
 pub struct CancelOptions {
     /// Also cancel an order that is older than the cluster's cancel window, which is refused as [too old](ClientError::is_too_old) otherwise.
     pub any_age: bool,
-    /// `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`.
+    /// `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`, which
+    /// blocks only house seats again.
     pub restock: bool,
 }
 

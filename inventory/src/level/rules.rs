@@ -209,4 +209,9 @@ impl Level {
     pub const CHOICES_CHANGE: Self = Self::L15_PAYMENTS;
     /// An entered order takes only its own units from its buyer's place, and gives them back if it is undone.
     pub const ENTERED_LOWERS_PLACE: Self = Self::L15_PAYMENTS;
+
+    /// A return can block the house seats among its seats again.
+    pub const HOUSE_SEATS_RETURN: Self = Self::L16_DEFAULTS;
+    /// A limit per buyer keeps its counts for a year after its SKU has closed.
+    pub const LIMITS_OUTLAST_CLOSES: Self = Self::L16_DEFAULTS;
 }

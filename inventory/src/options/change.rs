@@ -56,8 +56,10 @@ impl OrderOptions {
     /// Whether these options replace an order, take house seats, keep returned units off sale, or let staff enter, honour or take back an order.
     #[inline]
     pub fn is_change(&self) -> bool {
-        use OrderOption::{Entered, Former, Honour, House, Replaces, TakeBack, WriteOff};
-        self.iter().any(|option| matches!(option, Replaces(_) | Former(_) | House | WriteOff | Entered(_) | TakeBack(_) | Honour(_)))
+        use OrderOption::{Entered, Former, Honour, House, HouseSeats, Replaces, TakeBack, WriteOff};
+        self.iter().any(|option| {
+            matches!(option, Replaces(_) | Former(_) | House | HouseSeats(_) | WriteOff | Entered(_) | TakeBack(_) | Honour(_))
+        })
     }
 
     /// See [`OrderOption::Replaces`].
@@ -78,6 +80,11 @@ impl OrderOptions {
     /// See [`OrderOption::House`].
     pub fn is_house(&self) -> bool {
         self.iter().any(|option| *option == OrderOption::House)
+    }
+
+    /// See [`OrderOption::HouseSeats`]. Empty without that option.
+    pub fn house_seats(&self) -> &[Seated] {
+        self.iter().find_map(|option| if let OrderOption::HouseSeats(seats) = option { Some(&**seats) } else { None }).unwrap_or_default()
     }
 
     /// See [`OrderOption::WriteOff`].

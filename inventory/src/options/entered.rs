@@ -78,7 +78,7 @@ impl OrderOptions {
     }
 
     /// Whether these are the options of an imported order.
-    pub(crate) fn is_import(&self) -> bool {
+    pub fn is_import(&self) -> bool {
         self.entered().is_some_and(|entered| entered.import.is_some())
     }
 

@@ -119,6 +119,9 @@ pub enum OrderOption {
     Refund(Arc<RefundDue>),
     /// An entered order settles its buyer's waiting place whole, whatever goods of that sale it has.
     SettlesPlace,
+    /// In a cancel, or the replacement of a confirmed order: the order's house seats, as a node has read them. Those that the buyer gives
+    /// up are blocked again. A retry may lack it, so the request's fingerprint excludes it.
+    HouseSeats(Seats),
 }
 
 /// The options of a request or an event.
@@ -187,6 +190,7 @@ impl OrderOption {
             Self::Payments(_) => Traits { rank: 30, level: Level::REFUND_RECORDS, is_kept: false, is_personal: true },
             Self::Refund(_) => Traits { rank: 31, level: Level::REFUND_RECORDS, is_kept: false, is_personal: true },
             Self::SettlesPlace => Traits { rank: 32, level: Level::ENTERED_LOWERS_PLACE, is_kept: false, is_personal: false },
+            Self::HouseSeats(_) => Traits { rank: 33, level: Level::HOUSE_SEATS_RETURN, is_kept: false, is_personal: false },
         }
     }
 }
@@ -212,6 +216,7 @@ impl Optional for OrderOption {
                 (1..=MAX_CHOICES).contains(&goods.len()) && (1..goods.len()).all(|at| !goods[..at].contains(&goods[at]))
             }
             Self::SeatPreferences(preferences) => !preferences.is_empty(),
+            Self::HouseSeats(seats) => !seats.is_empty(),
             Self::Entered(entered) => entered.is_in_bounds(),
             Self::TakeBack(back) => back.is_in_bounds(),
             Self::Honour(passes) => *passes | Passes::ALL == Passes::ALL,
@@ -266,7 +271,7 @@ impl OrderOption {
                 matches!(request, Request::Order(_))
             }
             Self::House | Self::Entered(_) | Self::SettlesPlace => matches!(request, Request::Order(order) if order.confirm),
-            Self::WriteOff | Self::Audited(_) => {
+            Self::WriteOff | Self::HouseSeats(_) | Self::Audited(_) => {
                 matches!(request, Request::Cancel(_) | Request::CancelPart(_) | Request::Order(OrderRequest { confirm: true, .. }))
             }
             Self::Choices(_) => matches!(request, Request::Join(_) | Request::ChangePlace(ChangePlace { change: PlaceChange::Choose, .. })),

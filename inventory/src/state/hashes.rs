@@ -47,6 +47,7 @@ impl Hashes {
                 OrderOption::By(_)
                 | OrderOption::Presale(_)
                 | OrderOption::CartBegan(_)
+                | OrderOption::HouseSeats(_)
                 | OrderOption::Audited(_)
                 | OrderOption::Entered(_) => &mut hash,
                 OrderOption::Former(_) => {

@@ -13,6 +13,8 @@ pub(super) const SHARD_RECORDS: usize = 1_536;
 pub(super) const HOLD_GRANULE: Millis = Millis(50);
 /// Time span of one bucket of deadlines for idempotency keys and finished orders. They are forgotten at most this much too late.
 pub(super) const KEEP_GRANULE: Millis = Millis(60_000);
+/// The least time for which a limit per buyer keeps its counts after its SKU has closed: a year, which outlasts the phases of a sale.
+pub(super) const LIMIT_RETENTION: Millis = Millis(366 * 86_400_000);
 /// Longest reason or reference of an adjustment, in characters.
 pub(super) const MAX_TEXT_CHARS: usize = 200;
 /// Maximum number of remembered adjustments, 100 bytes each. Below [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) the limit is `max_skus`.

@@ -37,7 +37,7 @@ pub enum Identity {
         standing: Option<u32>,
         /// The presale in which the buyer may order.
         presale: Option<Arc<str>>,
-        /// The SKU that has this presale. None: any SKU with a presale of that name.
+        /// The SKU that has this presale, or `*` for every SKU. Without it the token enters no presale.
         sale: Option<Box<str>>,
         /// The tag that the buyer's places in lines get.
         tag: Option<Arc<str>>,

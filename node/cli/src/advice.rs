@@ -12,13 +12,18 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::NotAChoice, _) => "`holdfast line show` lists the choices of a line.".to_owned(),
         (ProblemKind::PresaleFull, _) => format!("`holdfast presale set {sku} NAME --up-to UNITS` raises its ceiling."),
         (ProblemKind::SaleRule, Some("not-a-sale")) => "`holdfast sale list` shows the sales.".to_owned(),
+        (ProblemKind::SaleRule, Some("no-limit")) if problem.pointer.is_some() => {
+            "On the command line, add --stock UNITS or --stock none.".to_owned()
+        }
+        (ProblemKind::SaleRule, Some("no-limit")) => format!("`holdfast sku set {sku} --stock UNITS` does that."),
+        (ProblemKind::SaleRule, Some("same-seats")) => "On the command line, that is --separate-seats.".to_owned(),
         (ProblemKind::SaleRule, Some("presale-with-line")) => format!("`holdfast presale set {sku} NAME --closes-at TIME` sets that."),
         (ProblemKind::SaleRule, Some("line-in-sale" | "presale-in-sale")) => format!("`holdfast sku show {sku}` names its sale."),
         (ProblemKind::SaleRule, Some("presale-without-opening")) => {
             format!("Set a later opening with `holdfast sku set {sku} --opens-at TIME`, or use `holdfast presale remove`.")
         }
         (ProblemKind::SaleRule, Some("presale-before-line")) => format!("`holdfast presale list {sku}` shows when they end."),
-        (ProblemKind::SkuActive, Some("not-closed")) | (ProblemKind::SaleRule, Some("line-runs")) => {
+        (ProblemKind::SkuActive, Some("not-closed")) | (ProblemKind::SaleRule, Some("line-runs" | "leaves-rules")) => {
             format!("`holdfast sku close {sku}` closes it.")
         }
         (ProblemKind::SkuActive, Some("holds")) => format!("`holdfast order list --sku {sku} --status held` lists them."),

@@ -14,7 +14,7 @@ use crate::values::{OrNone, or_none, read_limit, read_stock, read_time};
 
 /// Let entitled buyers order before the opening.
 ///
-/// A buyer is entitled by the fields `presale` and `presale_of` of a token that your shop signs. Orders with a shop's key name the presale themselves.
+/// A buyer is entitled by the two fields `presale` and `presale_of` of a token that your shop signs. Orders with a shop's key name the presale themselves.
 #[derive(Debug, Args)]
 pub(crate) struct PresaleArgs {
     #[command(subcommand)]

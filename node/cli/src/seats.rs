@@ -27,6 +27,9 @@ pub(crate) struct PlanFlags {
     /// Make it a train with these stations, in order and separated by commas: a seat is sold again from where its passenger leaves.
     #[arg(long, value_name = "STOPS", value_parser = read_names, requires = "plan")]
     stops: Vec<Names>,
+    /// The plan is of another date, hall or train than the seats with the same names elsewhere in the topmost sale.
+    #[arg(long, requires = "plan")]
+    separate_seats: bool,
 }
 
 // A part of a train's route.
@@ -43,6 +46,7 @@ pub(crate) struct Journey {
 impl PlanFlags {
     pub(crate) fn add_to(self, mut sku: NewSku) -> NewSku {
         (sku.plan, sku.stops) = (self.plan, all(&self.stops));
+        sku.separate_seats = self.separate_seats;
         sku
     }
 }

@@ -36,8 +36,8 @@ def test_no_token_is_signed_that_a_node_would_refuse() -> None:
         sign_buyer_token("s3cret", buyer="ann")
     wrong: list[dict[str, Any]] = [{"buyer": "a b"}, {"buyer": 17}, {"buyer": "ann", "expires_in": 31 * 86_400}]
     wrong += [{"buyer": "ann", "standing": standing} for standing in (1.5, True)]
-    wrong += [{"buyer": "ann", "presale": presale} for presale in ("", "our fans", ["fans"])]
-    wrong += [{"buyer": "ann", "sale": "drop"}, *({"buyer": "ann", "presale": "fans", "sale": sale} for sale in ("", "ö" * 65, 5))]
+    wrong += [{"buyer": "ann", "presale": presale, "sale": "drop"} for presale in ("", "our fans", ["fans"])]
+    wrong += [{"buyer": "ann", "sale": "drop"}, *({"buyer": "ann", "presale": "fans", "sale": sale} for sale in (None, "", "ö" * 65, 5))]
     wrong += [{"buyer": "ann", "line_tag": tag} for tag in ("", "a b", "x" * 65, 5)]
     for claims in wrong:
         pytest.raises(UsageError, sign_buyer_token, "shop.1.s", **claims)

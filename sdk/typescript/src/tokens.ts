@@ -14,7 +14,7 @@ export interface BuyerClaims {
   standing?: number;
   /** The name of a presale in which the buyer may order. */
   presale?: string;
-  /** The SKU that has this presale. Without it the token enters every presale of that name. */
+  /** Required with `presale`: the SKU that has this presale, or `*` for every presale of that name. */
   sale?: string;
   /** The tag of the buyer's places in lines, such as a keyed hash of her network. She can read it in her token. */
   lineTag?: string;
@@ -30,6 +30,9 @@ export async function signBuyerToken(shopKey: string, claims: BuyerClaims): Prom
   }
   if (sale !== undefined && !(presale && typeof sale === "string" && sale && utf8(sale).length <= MAX_SKU_BYTES)) {
     throw new UsageError("sale must be the name of a SKU, and needs presale.");
+  }
+  if (presale !== undefined && sale === undefined) {
+    throw new UsageError('presale needs sale: the name of its SKU, or "*" for every presale of that name.');
   }
   if (lineTag !== undefined && !(typeof lineTag === "string" && /^[!-~]{1,64}$/.test(lineTag))) {
     throw new UsageError("lineTag must be a text of 1 to 64 visible ASCII characters.");

@@ -33,9 +33,9 @@ it("no token is signed that a node would refuse", async () => {
     await assert.rejects(signBuyerToken("shop.1.s", { buyer: "ann", lineTag }), UsageError);
   }
   for (const presale of ["", "our fans", ["fans"] as never]) {
-    await assert.rejects(signBuyerToken("shop.1.s", { buyer: "ann", presale }), UsageError);
+    await assert.rejects(signBuyerToken("shop.1.s", { buyer: "ann", presale, sale: "drop" }), UsageError);
   }
-  for (const entitlement of [{ sale: "drop" }, ...["", "ö".repeat(65), 5 as never].map((sale) => ({ presale: "fans", sale }))]) {
+  for (const entitlement of [{ sale: "drop" }, ...[undefined as never, "", "ö".repeat(65), 5 as never].map((sale) => ({ presale: "fans", sale }))]) {
     await assert.rejects(signBuyerToken("shop.1.s", { buyer: "ann", ...entitlement }), UsageError);
   }
   for (const claims of [{ buyer: "a b" }, { buyer: 17 as never }, { buyer: "ann", expiresInSeconds: 31 * 86_400 }]) {

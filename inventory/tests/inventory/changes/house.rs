@@ -2,7 +2,7 @@
 
 use holdfast_inventory::*;
 
-use super::{house, paid, seated};
+use super::{adding, house, paid, seated};
 use crate::seats::{Venue, chosen, refused, stops};
 
 #[test]
@@ -19,7 +19,7 @@ fn house_seats_are_sold_without_ever_being_on_sale() {
     venue.restart();
     assert_eq!((venue.picture(hall, 0), venue.numbers(hall)), ("SxS".into(), [2, 0, 0, 2]));
     venue.take_step(order, Request::Cancel).unwrap();
-    assert_eq!(venue.picture(hall, 0), ".x.", "they come back like any other seat");
+    assert_eq!(venue.picture(hall, 0), ".x.", "the state alone does not know them");
 }
 
 #[test]
@@ -89,4 +89,41 @@ fn other_goods_beside_house_seats_are_judged_as_usual() {
     venue.close(cap);
     let both = paid("ann", &[(hall, 1), (cap, 1)]).preferring(chosen(hall, &[0])).with(OrderOption::House);
     assert_eq!(venue.buy(both), Err(Refusal::Closed { sku: cap }));
+}
+
+fn house_seats(hall: SkuId, seats: &[u32]) -> OrderOption {
+    let seats = seats.iter().copied().map(Seat).collect();
+    OrderOption::HouseSeats(vec![Seated { sku: hall, map: hall, journey: Journey::HALL, seats }].into())
+}
+
+#[test]
+fn a_return_blocks_only_the_house_seats_that_it_gives_up() {
+    let (mut venue, hall) = Venue::hall(&[6], &[]);
+    let order = venue.buy(seated("ann", hall, &[0, 1, 2, 3, 4])).unwrap();
+    let named = || house_seats(hall, &[0, 1, 2, 5]);
+    assert_eq!(venue.attempt(adding(venue.step(order, Request::Cancel), named())), Err(Refusal::UnknownOrder), "below its level");
+    venue.apply(Command::RaiseLevel { to: Level::L16_DEFAULTS });
+
+    let part = venue.part(order, 2, chosen(hall, &[0, 4]));
+    venue.ask(adding(part.clone(), named())).unwrap();
+    assert_eq!((venue.picture(hall, 0), venue.deltas()), ("xSSS..".into(), vec![(hall, -1)]));
+    assert_eq!(venue.batch(vec![part]), [Outcome::Replayed { order }]);
+
+    let given = venue.replace(order, seated("bob", hall, &[1, 2, 3]).with(named())).unwrap();
+    assert_eq!((venue.picture(hall, 0), venue.deltas()), ("xSSS..".into(), vec![]));
+    let draft = seated("bob", hall, &[2, 4]).keyed("move");
+    let moved = venue.replace(given, draft.clone().with(named())).unwrap();
+    assert_eq!(venue.picture(hall, 0), "xxS.S.");
+    assert_eq!(venue.batch(vec![draft.with(OrderOption::Replaces(given)).request()]), [Outcome::Replayed { order: moved }]);
+
+    for _ in 0..2 {
+        venue.ask(adding(venue.step(moved, Request::Cancel), named())).unwrap();
+        venue.restart();
+        assert_eq!((venue.picture(hall, 0), venue.numbers(hall)), ("xxx...".into(), [3, 3, 0, 0]));
+    }
+}
+
+#[test]
+fn the_option_of_house_seats_is_written_as_it_always_was() {
+    assert_eq!(codec::encode(&house_seats(SkuId(7), &[2, 5])), [33, 1, 7, 7, 0, 1, 2, 2, 5]);
 }

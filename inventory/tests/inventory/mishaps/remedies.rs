@@ -192,6 +192,20 @@ fn imported_counts_are_kept_until_the_sale_has_sold() {
 }
 
 #[test]
+fn a_limit_keeps_its_counts_for_a_year_after_a_close_from_level_16_on() {
+    let (mut venue, [shoe, small, _]) = shoes(9);
+    venue.apply(Command::RaiseLevel { to: Level::L16_DEFAULTS });
+    venue.set_limit(shoe, 1);
+    venue.buy(paid("ann", &[(small, 1)])).unwrap();
+    venue.set_sale(shoe, false);
+    let seen = |venue: &Venue| (venue.bought("ann", shoe), venue.bought("ann", small), venue.state().forgets_counts(shoe));
+    (0..365).for_each(|_| venue.pass(24 * HOUR));
+    assert_eq!(seen(&venue), (1, 0, false));
+    (0..48).for_each(|_| venue.pass(2 * HOUR));
+    assert_eq!(seen(&venue), (0, 0, true));
+}
+
+#[test]
 fn an_entered_order_settles_a_place_that_has_chosen_its_goods() {
     let (mut venue, [shoe, small, large]) = shoes(2);
     venue.set_sale(shoe, false);

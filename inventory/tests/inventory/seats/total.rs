@@ -84,6 +84,10 @@ fn change() -> impl Strategy<Value = Op> {
     let more = prop_oneof![
         4 => Just(OrderOption::House),
         4 => Just(OrderOption::WriteOff),
+        2 => seats().prop_map(|seats| {
+            let on_map = |sku| Seated { sku, map: sku, journey: Journey::HALL, seats: seats.clone() };
+            OrderOption::HouseSeats((0..8).map(SkuId).map(on_map).collect())
+        }),
         3 => crate::mishaps::any_entered(),
         1 => (0_u64..3).prop_map(|ttl| OrderOption::HoldTtl(Millis(ttl * super::HOLD))),
         1 => Just(OrderOption::By(Author::Operator(Who::anyone()))),

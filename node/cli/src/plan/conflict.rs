@@ -6,7 +6,6 @@ use thiserror::Error;
 use super::names::BadName;
 use crate::output::word;
 use crate::sheet::cells::{SkuError, shown};
-use crate::sku::hazards::way_to_add_seats;
 
 /// Why the SKUs of a file cannot be created in a sale.
 #[derive(Debug, Error)]
@@ -37,6 +36,14 @@ pub(super) enum ImportError {
     KindSpelling { existing: String, name: String },
     #[error("{sku} exists, and is no ticket kind of {category}")]
     NoKind { sku: String, category: String },
+}
+
+/// Advice for the user on how to add seats to a sale whose categories are SKUs.
+pub(super) fn way_to_add_seats(sale: &str) -> String {
+    let import = format!("holdfast plan import FILE --sale {} --apply", word(sale));
+    format!(
+        "A plan never grows. To add seats, write only the new ones into a sheet, with a new name in its column category, and run `{import}`"
+    )
 }
 
 fn way_to_seats_beside(parent: Option<&str>) -> String {

@@ -1,17 +1,17 @@
 //! `holdfast plan import`: creates a SKU for each category of a file. An import that was interrupted can be repeated.
 //!
-//! Each SKU has its own seat map, so the cluster would let two SKUs sell the same physical seat. A file is therefore refused if another SKU
-//! of the sale already has its seats, or if one of its SKUs already exists with a different plan.
+//! The cluster refuses each SKU whose seats another one has. The import refuses the usual cases first, so that its preview shows them: a SKU
+//! directly in the sale has the file's seats, or one of the file's SKUs exists with a different plan.
 
 use std::collections::HashSet;
 
 use clap::Args;
 use holdfast_api::{NewSku, SkuInfo, SkuKind};
-use holdfast_client::Client;
+use holdfast_client::{Client, ClientError};
 use holdfast_inventory::{MAX_LEGS, MAX_MAP_WORDS};
 use serde::Serialize;
 
-use super::conflict::ImportError;
+use super::conflict::{ImportError, way_to_add_seats};
 use super::file::PlanFile;
 use super::picture::NO_STAGE;
 use super::venue::{Category, Venue};
@@ -21,7 +21,6 @@ use crate::failure::Failure;
 use crate::output::{self, counted, word};
 use crate::seats::{self, Names, read_names};
 use crate::sheet::cells;
-use crate::sku::hazards::{Survey, way_to_add_seats};
 use crate::sku::import::into_sale::Target;
 use crate::sku::{self, Terms};
 
@@ -42,6 +41,9 @@ pub(super) struct ImportArgs {
     /// the hours, and each kind a SKU in it, named SALE-CATEGORY-KIND.
     #[arg(long, value_name = "KINDS", value_parser = read_names)]
     kinds: Vec<Names>,
+    /// The file is of another date, hall or train than the seats with the same names elsewhere in the topmost sale.
+    #[arg(long)]
+    separate_seats: bool,
     #[command(flatten)]
     terms: Terms,
     #[command(flatten)]
@@ -106,8 +108,10 @@ impl ImportArgs {
         let venue = self.file.as_imported(&bytes, &venue, &stored).unwrap_or(venue);
         let target = Target::find(&self.sale, &existing).map_err(Failure::failed)?;
         let mut report = self.report(&venue, &target, &existing).map_err(|reason| self.file.wrong(reason))?;
-        self.refuse_sold_seats(&client, &venue, &report, &existing).await?;
-        let warnings = warnings(&client, target.sale, &venue, &report).await?;
+        if !self.separate_seats {
+            self.refuse_sold_seats(&client, &venue, &report, &existing).await?;
+        }
+        let warnings = warnings(&client, &venue, &report).await?;
         report.notes.extend(warnings.iter().map(|warning| format!("Warning: {warning}")));
         let imported: Vec<&String> = report.skus.iter().map(|entry| &entry.sku).collect();
         let only_adds_kinds = !names_stage && report.count(Action::New) > 0 && report.new_seats(&venue).next().is_none();
@@ -204,7 +208,12 @@ impl ImportArgs {
         for (category, entry) in venue.categories.iter().zip(&report.skus).filter(|(_, entry)| entry.action == Action::New) {
             client.add_plan(&category.plan).await.map_err(|error| broken_off(&entry.sku, error.into()))?;
         }
-        let create = async |sku: NewSku| sku::add_missing(client, &sku).await.map_err(|error| broken_off(&sku.sku, error.into()));
+        let create = async |sku: NewSku| {
+            sku::add_missing(client, &sku).await.map_err(|error| match &error {
+                ClientError::Refused(problem) if problem.rule.as_deref() == Some("same-seats") => Failure::from(error),
+                _ => broken_off(&sku.sku, error.into()),
+            })
+        };
         for (category, entry) in venue.categories.iter().zip(&mut report.skus) {
             let mut sku = self.sku_of_category(entry);
             let hours = [sku.opens_at, sku.closes_at];
@@ -243,6 +252,7 @@ impl ImportArgs {
     fn sku_of_category(&self, entry: &Entry<'_>) -> NewSku {
         let mut sku = self.terms.of(entry.sku.clone(), None, Some(entry.category.to_owned()), Some(self.sale.clone()));
         (sku.plan, sku.stops) = (Some(entry.plan.to_owned()), seats::all(&self.stops));
+        sku.separate_seats = self.separate_seats;
         if !entry.kinds.is_empty() {
             (sku.kind, sku.hold_ttl_ms, sku.max_hold_ttl_ms, sku.late_confirm) = (SkuKind::Sale, None, None, None);
         }
@@ -250,12 +260,9 @@ impl ImportArgs {
     }
 }
 
-/// Checks the new SKUs together with all others under the same top sale. Returns warnings, such as of seats that could be sold twice.
-async fn warnings(client: &Client, sale: &SkuInfo, venue: &Venue, report: &Report<'_>) -> Result<Vec<String>, Failure> {
-    let mut survey = Survey::read(client, sale, &[]).await?;
-    survey.planned = report.new_seats(venue).collect();
-    survey.planned_in = Some(sale.sku.clone());
-    let mut warnings = survey.warnings(client).await?;
+/// Warns of existing SKUs that sell seats which the file marks as sold.
+async fn warnings(client: &Client, venue: &Venue, report: &Report<'_>) -> Result<Vec<String>, Failure> {
+    let mut warnings = Vec::new();
     let marked = venue.categories.iter().zip(&report.skus).filter(|(category, entry)| !category.blocked.is_empty() && !entry.is_unfinished);
     for (category, entry) in marked {
         if let free @ [first, ..] = &blocked::still_free(client, &entry.sku, category).await?[..] {

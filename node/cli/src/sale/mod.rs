@@ -8,7 +8,7 @@ use clap::{Args, Subcommand};
 use holdfast_client::Client;
 use holdfast_client::api::{NewSku, SkuInfo, SkuKind, Time};
 
-use self::goods::GoodsArgs;
+use self::goods::{AddArgs, GoodsArgs};
 use self::report::ReportArgs;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
@@ -32,8 +32,8 @@ enum SaleCommand {
     /// Create a sale. Then fill it with `holdfast sku create --sale`, `holdfast sku import --sale` or `holdfast sale add`.
     Create(CreateArgs),
     /// Put SKUs that exist into a sale, and so out of any other. Refused while held or confirmed orders have units of them.
-    Add(GoodsArgs),
-    /// Take SKUs out of a sale: they are then sold by their own settings alone. Refused while held or confirmed orders have units of them.
+    Add(AddArgs),
+    /// Take SKUs out of a sale: they are then sold by their own settings alone, so close them first. Refused while held or confirmed orders have units of them.
     TakeOut(GoodsArgs),
     /// Show a sale, everything in it and its presales, with the units that buyers can get.
     Show(ShowArgs),
@@ -105,7 +105,7 @@ impl SaleArgs {
     fn endpoints(&self) -> &Endpoints {
         match &self.command {
             SaleCommand::Create(args) => &args.endpoints,
-            SaleCommand::Add(args) | SaleCommand::TakeOut(args) => &args.endpoints,
+            SaleCommand::Add(AddArgs { goods: args, .. }) | SaleCommand::TakeOut(args) => &args.endpoints,
             SaleCommand::Show(args) => &args.endpoints,
             SaleCommand::Report(args) => &args.endpoints,
             SaleCommand::List(endpoints) => endpoints,
@@ -132,7 +132,7 @@ pub(crate) async fn run(args: SaleArgs) -> Result<(), Failure> {
         SaleCommand::Set(args) => Change::from(args.rules).send(&client, &find(&client, &args.sale).await?.sku).await?,
     };
     if json { output::json(&sale) } else { output::fields(&show::fields(&sale, None)) }?;
-    hazards::warn(&endpoints, &[sale]).await;
+    hazards::warn(&[sale]);
     Ok(())
 }
 

@@ -34,7 +34,7 @@ pub(super) async fn one(client: &Client, name: &str, endpoints: &Endpoints) -> R
     let listed: u64 = skus.iter().filter(|sku| sku.kind == SkuKind::Goods).map(|sku| sku.confirmed).sum();
     let has_retired = listed < sale.confirmed && client.audit_info(name).await?.skus.iter().any(|sku| sku.retired);
     blocks.push(if skus.is_empty() {
-        vec![format!("The sale is empty. To fill it: holdfast sku create SKU --sale {}", word(name))]
+        vec![format!("The sale is empty. To fill it: holdfast sku create SKU --sale {} --stock UNITS", word(name))]
     } else {
         let rows: Vec<_> = skus.iter().map(|sku| sku_row(sku, &availability)).collect();
         output::table_lines(["SKU", "SALE", "STATE", "STOCK", "AVAILABLE", "HELD", "CONFIRMED", "PER BUYER"], &rows)
@@ -42,7 +42,7 @@ pub(super) async fn one(client: &Client, name: &str, endpoints: &Endpoints) -> R
     blocks.extend(has_retired.then(|| vec![format!("Its numbers include retired SKUs: see `holdfast sku audit {}`.", word(name))]));
     blocks.extend((!sale.presales.is_empty()).then(|| presale::table(&[(&sale, Some(&availability))])));
     output::lines(&blocks.join(&String::new()))?;
-    sku::hazards::warn(endpoints, &[vec![sale], skus].concat()).await;
+    sku::hazards::warn(&[vec![sale], skus].concat());
     Ok(())
 }
 

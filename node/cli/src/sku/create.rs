@@ -1,20 +1,22 @@
 //! `holdfast sku create`: creates a SKU.
 
 use clap::Args;
+use holdfast_client::api::limits::MAX_STOCK;
 use holdfast_client::api::{LateConfirm, NewSku, Time};
 use holdfast_client::{Client, ClientError};
 
 use crate::endpoints::Endpoints;
 use crate::seats::PlanFlags;
-use crate::values::{OrNone, read_limit, read_millis, read_time, read_word};
+use crate::values::{OrNone, read_limit, read_millis, read_stock, read_time, read_word};
 
 #[derive(Debug, Args)]
 pub(super) struct CreateArgs {
     /// Name of the SKU: visible text of 1 to 128 bytes, which may have spaces inside, but is not . or .. by itself. No other SKU may have it.
     sku: String,
-    /// Number of units on sale. With --sale you may leave it out: then only the sale's capacity limits them.
-    #[arg(long, required_unless_present_any = ["sale", "plan"], conflicts_with = "plan")]
-    stock: Option<u64>,
+    /// Number of units on sale. Leave it out to share the seats or the capacity of the sale in --sale. In a sale, `none` means no limit.
+    #[arg(long, value_name = "UNITS", value_parser = read_stock, required_unless_present_any = ["sale", "plan"], conflicts_with = "plan")]
+    #[arg(requires_if("none", "sale"))]
+    stock: Option<OrNone<u64>>,
     #[command(flatten)]
     seats: PlanFlags,
     /// Put it into this sale, whose capacity, limit per buyer and hours then apply too.
@@ -69,7 +71,8 @@ impl Terms {
 
 impl From<CreateArgs> for NewSku {
     fn from(args: CreateArgs) -> Self {
-        args.seats.add_to(args.terms.of(args.sku, args.stock, args.title, args.sale))
+        let stock = args.stock.map(|stock| stock.0.unwrap_or(MAX_STOCK));
+        args.seats.add_to(args.terms.of(args.sku, stock, args.title, args.sale))
     }
 }
 

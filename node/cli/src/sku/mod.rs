@@ -155,7 +155,7 @@ pub(crate) async fn run(command: SkuCommand) -> Result<(), Failure> {
     };
     show(&sku, json)?;
     if changes_units {
-        hazards::warn(&endpoints, &[sku]).await;
+        hazards::warn(&[sku]);
     }
     Ok(())
 }

@@ -53,11 +53,6 @@ pub(super) async fn open(client: &Client, name: &str, asked: OpenSku) -> Result<
         }
         None => {}
     }
-    if before.counts_forgotten {
-        output::warning(&format!(
-            "warning: {name} was closed for so long that its earlier orders no longer count towards limits per buyer"
-        ));
-    }
     Ok(after)
 }
 

@@ -4,7 +4,8 @@
 
 use std::sync::Arc;
 
-use holdfast_inventory::SkuId;
+use holdfast_api::ProblemType;
+use holdfast_inventory::{Sku, SkuId};
 use holdfast_node_access::Identity;
 
 use super::Caller;
@@ -14,6 +15,9 @@ use crate::planted::{self, Planted};
 use crate::port::Port;
 use crate::reply::Reply;
 use crate::request::text::normalized;
+
+/// The `presale_of` of a token that enters the presale of its name in every sale.
+const EVERY_SALE: &str = "*";
 
 impl<P: Port> Caller<P> {
     /// Checks that a buyer's token orders only for its own buyer, and neither confirms the order nor sets its hold time.
@@ -55,14 +59,30 @@ impl<P: Port> Caller<P> {
         self.breach(Refusal::ShopsOnly("An order that names a presale in its body"))
     }
 
+    /// Refuses a token that names no sale, in an order for which its presale would matter. It entitles to nothing, and its shop must learn why.
+    pub(crate) fn check_presale_of(&self, skus: impl Iterator<Item = SkuId>) -> Result<(), Reply> {
+        let Identity::Buyer { presale: Some(presale), sale: None, .. } = self.identity_or_nobody() else { return Ok(()) };
+        let inventory = self.port.inventory();
+        let mut tops = skus.filter_map(|sku| inventory.sku(*inventory.path(sku).last()?));
+        let is_named = |top: &Sku| top.settings.options.presales().iter().any(|one| *one.name == **presale);
+        if !tops.any(|top| top.settings.opens_at > Some(inventory.clock()) && is_named(top)) {
+            return Ok(());
+        }
+        let detail = "The token names a presale, but not its sale. Sign it with presale_of: the name of the sale, or * for every sale.";
+        Err(Reply::new(ProblemType::Forbidden, detail))
+    }
+
     /// The presale to which the caller's token entitles its buyer in an order of these SKUs.
     ///
     /// An order's presale applies to all its lines. So a token that is limited to one sale grants no presale if the order also has goods of
     /// another sale that has not opened yet.
     pub(crate) fn presale_of_token(&self, skus: impl Iterator<Item = SkuId>) -> Option<&Arc<str>> {
         let Who::Known(known) = &self.who else { return None };
-        let Identity::Buyer { presale: Some(presale), sale, .. } = &known.identity else { return None };
-        let Some(sale) = sale.as_deref().map(normalized) else { return Some(presale) };
+        let Identity::Buyer { presale: Some(presale), sale: Some(sale), .. } = &known.identity else { return None };
+        let sale = normalized(sale);
+        if sale == EVERY_SALE {
+            return Some(presale);
+        }
         let inventory = self.port.inventory();
         let mut has_own = false;
         for top in skus.filter_map(|sku| inventory.sku(*inventory.path(sku).last()?)) {

@@ -12,7 +12,7 @@ use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
 
 use super::order_json::lines_to_api;
-use super::{find, reply};
+use super::{find, house, reply};
 use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
 use crate::port::Port;
@@ -65,7 +65,7 @@ fn read<P: Port>(app: &App<P>, order: OrderRef, id: &str) -> io::Result<Option<O
         shown.by = author(after(), id).or(shown.by);
         shown.written_off = written_off(after(), id);
         if place == 0 {
-            shown.house_seats = house_seats(app, &entry[..entry.partition_point(|other| other.position < position)]);
+            shown.house_seats = house_seats(app, order, &entry);
         }
         history.events.push(shown);
     }
@@ -100,15 +100,10 @@ pub(super) fn write_off_of(event: &Event, id: &str) -> Option<(SkuId, u64)> {
     }
 }
 
-/// The names of the house seats that an order bought. Selling a house seat unblocks it just before the order is accepted. So this searches
-/// `before`, the earlier events of the order's log entry, for seats unblocked since the previous order.
-fn house_seats<P: Port>(app: &App<P>, before: &[Event]) -> Vec<String> {
-    let own = before.rsplit(|event| matches!(event.kind, EventKind::Accepted { .. })).next().unwrap_or_default();
-    let names = own.iter().filter_map(|event| match &event.kind {
-        EventKind::Blocked { sku, seats, blocked: false } => Some(app.names.seating(*sku, || app.port.inventory())?.names(seats)),
-        _ => None,
-    });
-    names.flatten().collect()
+/// The names of the house seats that an order bought. `entry` has the events of its log entry.
+fn house_seats<P: Port>(app: &App<P>, order: OrderRef, entry: &[Event]) -> Vec<String> {
+    let unblocked = house::unblocked_for(order, entry).into_iter();
+    unblocked.filter_map(|(map, seats)| Some(app.names.seating(map, || app.port.inventory())?.names(seats))).flatten().collect()
 }
 
 fn to_api<P: Port>(app: &App<P>, id: &str, event: &OrderEvent) -> HistoryEvent {

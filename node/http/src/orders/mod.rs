@@ -45,6 +45,7 @@ mod find;
 pub(crate) mod fuzz;
 mod history;
 mod honour;
+mod house;
 mod imports;
 pub(crate) mod list;
 mod metadata;
@@ -139,7 +140,7 @@ endpoints! {
         newer_problems: &[K::UnknownSeat, K::NoPlan, K::OrderDropped],
         counter: Some(|metrics| &metrics.transitions),
     }
-    /// Cancels a confirmed order, or some of its units: they go back to stock, unless `restock` is `false`.
+    /// Cancels a confirmed order, or some of its units: they go back to stock, unless `restock` is `false` or they are house seats.
     CANCEL_ORDER = "cancelOrder" POST CANCEL => transition::cancel {
         listener: Both, may: Permission::Cancel, headers: &[Header::KeyOfPart, Header::ApplyBefore],
         body: Body::Optional(Schema::of::<CancelOrder<'_>>()), answer: json::<OrderInfo>(), sends: &[STAMP, REPLAYED], problems: PART_PROBLEMS,

@@ -202,6 +202,7 @@ fn put_options(out: &mut impl BufMut, view: &OrderView<'_>) {
             | OrderOption::PaymentHash(_)
             | OrderOption::Former(_)
             | OrderOption::House
+            | OrderOption::HouseSeats(_)
             | OrderOption::WriteOff
             | OrderOption::NewestOrder(_)
             | OrderOption::InCallOff

@@ -42,7 +42,7 @@ pub(super) async fn read<P: Port>(app: &App<P>, step: Step, headers: &HeaderMap,
     let parsed: CancelOrder<'_> = if step == Step::Cancel { json::parse(&bytes)? } else { json::parse::<ReleaseOrder<'_>>(&bytes)?.into() };
     let part = parsed.lines.map(|lines| Returned::new(app, headers, lines)).transpose()?;
     let options = (parsed.restock == Some(false)).then_some(OrderOption::WriteOff).into_iter().collect();
-    Ok(StepBody { part, any_age: parsed.any_age, options, ..StepBody::default() })
+    Ok(StepBody { part, any_age: parsed.any_age, names_restock: parsed.restock.is_some(), options, ..StepBody::default() })
 }
 
 impl Returned {

@@ -88,6 +88,7 @@ impl Prepared {
         if terms.names_presale {
             caller.may_name_presale()?;
         }
+        caller.check_presale_of(self.content.lines.iter().map(|line| line.sku))?;
         caller.may_sell(&terms.options, &self.content.lines)?;
         let is_entered = terms.options.entered().is_some();
         if caller.at_box_office(terms.confirm, terms.names_presale)? || is_entered {

@@ -16,7 +16,7 @@ use super::chain::Side;
 use super::find::{self, Found};
 use super::received::ReceivedOrder;
 use super::terms::Terms;
-use super::{any_age, create, honour};
+use super::{any_age, create, honour, house};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
@@ -134,6 +134,9 @@ async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[OrderL
         return Err(at(Reply::new(ProblemKind::ChainTooLong, detail).with(|problem| problem.limit = Some(MAX_CHAIN_ORDERS as u64))));
     }
     options.extend(terms.hold_ttl().map(|_| OrderOption::CartBegan(earlier.began(&found))));
+    if terms.confirm && !terms.names_restock {
+        options.extend(house::to_block(caller, &found).await?);
+    }
     Ok(options)
 }
 

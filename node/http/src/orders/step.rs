@@ -67,6 +67,8 @@ impl Step {
 pub(crate) struct StepBody {
     pub(super) part: Option<Returned>,
     pub(super) any_age: bool,
+    /// Whether a cancel says what happens to all its units. Otherwise house seats are blocked again.
+    pub(super) names_restock: bool,
     pub(super) options: OrderOptions,
     /// Whether to omit the order's payment id from the response. It is set if a confirm names the payment of another order in the chain,
     /// because clients reject a response whose payment id differs from the id that they sent.
@@ -78,8 +80,15 @@ pub(crate) struct StepBody {
 }
 
 /// A body without a payment. It is used instead of a confirm's own body if another order of the chain already has that payment.
-pub(super) static REPEATED: StepBody =
-    StepBody { part: None, any_age: false, options: OrderOptions::NONE, hides_payment: true, if_units: None, until: None };
+pub(super) static REPEATED: StepBody = StepBody {
+    part: None,
+    any_age: false,
+    names_restock: false,
+    options: OrderOptions::NONE,
+    hides_payment: true,
+    if_units: None,
+    until: None,
+};
 
 impl StepBody {
     /// Parses the body of a confirm. An empty body gives `StepBody::default()`, which is also valid for a release, cancel or extension.

@@ -20,6 +20,8 @@ pub(super) struct Terms {
     pub(super) names_presale: bool,
     /// Whether the order may replace an order whose cancel window has ended.
     pub(super) any_age: bool,
+    /// Whether the body says what happens to all units that the replaced order gives up. Otherwise house seats are blocked again.
+    pub(super) names_restock: bool,
     /// The number of units that the caller expects the replaced order to have.
     pub(super) if_units: Option<u16>,
 }
@@ -52,7 +54,14 @@ impl Terms {
             }
             options.set(OrderOption::Presale(name.into()));
         }
-        Ok(Self { confirm: order.confirm, options, names_presale: order.presale.is_some(), any_age: order.any_age, if_units })
+        Ok(Self {
+            confirm: order.confirm,
+            options,
+            names_presale: order.presale.is_some(),
+            any_age: order.any_age,
+            names_restock: order.restock.is_some(),
+            if_units,
+        })
     }
 
     /// The Desk's request for `order` on these terms.

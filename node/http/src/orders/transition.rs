@@ -21,7 +21,7 @@ use super::part::{self, PartLines, rest};
 use super::payment::Notice;
 use super::step::REPEATED;
 pub(crate) use super::step::{Step, StepBody};
-use super::{any_age, confirm, create, extension, payment, refunds, replace, reply, seat_preferences};
+use super::{any_age, confirm, create, extension, house, payment, refunds, replace, reply, seat_preferences};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
@@ -204,6 +204,9 @@ async fn read<'s, P: Port>(
         Step::Cancel => options.extend(Box::pin(refunds::payments_for_cancel(caller, &found, body)).await?),
         Step::Extend if let Some(until) = body.until => options.set(Box::pin(extension::option(caller, &found, until)).await?),
         Step::Confirm | Step::Release | Step::Extend => {}
+    }
+    if step == Step::Cancel && !body.names_restock {
+        options.extend(Box::pin(house::to_block(caller, &found)).await?);
     }
     if let Some(id) = body.options.payment().filter(|id| payment::needs_chain(caller, &found, id)) {
         match Box::pin(payment::in_chain(caller, order, id)).await? {

@@ -1,6 +1,6 @@
 //! The texts of the problems that only sales and presales have.
 
-use holdfast_api::limits::{MAX_CHOICES, MAX_LINE_SKUS, MAX_PRESALE_NAME_BYTES, MAX_SALE_SKUS};
+use holdfast_api::limits::{MAX_CHOICES, MAX_LINE_SKUS, MAX_PRESALE_NAME_BYTES, MAX_SALE_SKUS, MAX_STOCK};
 use holdfast_api::{ProblemKind, ProblemType, Time};
 use holdfast_inventory::{Halt, MAX_PAUSES, SaleRefusal, SkuId, Stamp};
 
@@ -60,12 +60,47 @@ pub(crate) fn hold_of_sale(pointer: &str, name: &str) -> Reply {
     malformed(pointer, name, format!("{name} is a sale, which has no hold times and no late_confirm. Set them on its goods."))
 }
 
+pub(crate) fn no_stock(name: &str) -> Reply {
+    let detail = format!(
+        "{name} shares neither seats nor a capacity with a sale above it, so it would never sell out. Give it a stock, or {MAX_STOCK} \
+         for no limit."
+    );
+    broken("no-limit", name, detail).with(|problem| problem.pointer = Some("/stock".into()))
+}
+
 pub(crate) fn no_limit(name: &str) -> Reply {
-    broken(
-        "no-limit",
-        name,
-        format!("{name} has no limit, so outside a sale it would never sell out. Give it a stock first, or remove it."),
-    )
+    broken("no-limit", name, format!("{name} has no stock of its own, so after the move it would never sell out. Give it a stock first."))
+}
+
+pub(crate) fn leaves_rules(name: &str, sale: &str) -> Reply {
+    let detail = format!(
+        "{name} would sell without the hours, limit and capacity of {sale}. Close it first, and open it when it has its new settings."
+    );
+    broken("leaves-rules", name, detail)
+}
+
+pub(crate) fn same_seats(name: &str, other: &str, seat: &str) -> Reply {
+    let detail = format!(
+        "{other} has the seat {seat} too, which would get two buyers. For several prices, give the plan to a sale and put the tickets \
+         under it. If {name} is another date, hall or train, send \"separate_seats\":true."
+    );
+    broken("same-seats", name, detail)
+}
+
+pub(crate) fn seats_of_retired(name: &str, other: &str) -> Reply {
+    let detail = format!(
+        "The retired {other} has sold seats that {name} could sell again. If {name} is another date, hall or train, send \
+         \"separate_seats\":true. If not, close the sale, send that too, and block the sold seats before you open it."
+    );
+    broken("same-seats", name, detail)
+}
+
+pub(crate) fn counts_forgotten(name: &str) -> Reply {
+    let detail = format!(
+        "{name} was closed for so long that its earlier orders no longer count towards its limit per buyer. Retire it and create a new \
+         SKU, or remove its limits first and set them again afterwards."
+    );
+    broken("counts-forgotten", name, detail)
 }
 
 pub(crate) fn presale_in_sale(name: &str) -> Reply {

@@ -7,7 +7,7 @@ use holdfast_api::limits::MAX_STOCK;
 use holdfast_inventory::{Command, CreateSku, SkuName};
 use http::StatusCode;
 
-use super::{command, in_sale, reply, seating, settings};
+use super::{command, in_sale, joining, reply, seating, settings};
 use crate::capacities;
 use crate::gate::Caller;
 use crate::port::Port;
@@ -38,6 +38,7 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     if let Some(id) = &body.picture {
         more.set(seating::of_picture(caller, Some(id)).await?);
     }
+    joining::check_new(caller, name.as_str(), &body, &more).await?;
     caller.drop_standing(name.as_str()).await?;
     let sale = more.sale();
     let create = Command::create_sku(CreateSku { name, stock, settings }, more);
@@ -52,11 +53,11 @@ fn stock<P: Port>(caller: &Caller<P>, body: &NewSku) -> Result<u64, Reply> {
     match body.stock {
         Some(_) if body.plan.is_some() => Err(Reply::malformed_at("/stock", "The stock of a SKU with a plan is its seats. Leave it out.")),
         None if body.plan.is_some() || !body.stops.is_empty() => Ok(0),
+        None | Some(MAX_STOCK) if !body.kind.is_goods() || body.sale.is_some() => {
+            caller.require_bootstrapped().map(|()| caller.port.inventory().params().max_stock)
+        }
+        None => Err(Reply::malformed_at("/stock", "The stock is missing. Only a sale and the SKUs in it can have no limit.")),
         Some(stock @ ..=MAX_STOCK) => Ok(stock),
         Some(_) => Err(Reply::malformed_at("/stock", format!("The stock may be at most {MAX_STOCK}."))),
-        None if body.kind.is_goods() && body.sale.is_none() => {
-            Err(Reply::malformed_at("/stock", "The stock is missing. Only a sale and the SKUs in it can have no limit."))
-        }
-        None => caller.require_bootstrapped().map(|()| caller.port.inventory().params().max_stock),
     }
 }

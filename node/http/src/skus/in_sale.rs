@@ -6,7 +6,7 @@ use holdfast_api::limits::{MAX_PATH, MAX_SALE_SKUS};
 use holdfast_api::{NewSku, ProblemType, SkuPatch, Time};
 use holdfast_inventory::{self as core, Presale, SkuId, SkuOption};
 
-use super::{command, is_unlimited, presales};
+use super::{command, joining, presales};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::port::Port;
@@ -50,13 +50,13 @@ pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId
         Some(None) => Some(None),
         None => None,
     };
-    sale.map_or(Ok(()), |sale| caller.may_move(sku, sale))?;
+    if let Some(sale) = sale {
+        caller.may_move(sku, sale)?;
+        joining::check_move(caller, sku, sale, body.separate_seats).await?;
+    }
     let settings = {
         let inventory = caller.port.inventory();
         let found = inventory.sku(sku).ok_or_else(|| command::removed(&inventory, sku))?;
-        if sale == Some(None) && !found.is_sale() && !found.has_plan() && is_unlimited(&found.view(None), &inventory) {
-            return Err(sale_problems::no_limit(name).at(inventory.last_index(), inventory.clock()));
-        }
         Arc::clone(&found.settings)
     };
     presales::check_mode(caller, presales.as_deref().unwrap_or_default(), settings.options.presales(), body.any_name)?;

@@ -4,10 +4,12 @@ mod adjust;
 pub(crate) mod audit;
 mod block;
 pub(crate) mod command;
+mod counts;
 mod create;
 pub(crate) mod halt;
 pub(crate) mod if_match;
 mod in_sale;
+mod joining;
 mod moved;
 mod patch;
 pub(crate) mod presales;
@@ -16,6 +18,7 @@ mod remove;
 pub(crate) mod reply;
 mod retire;
 mod sale;
+mod same_seats;
 pub(crate) mod seating;
 mod set_stock;
 mod settings;
@@ -40,7 +43,7 @@ endpoints! {
     /// Creates a SKU: goods, or a sale over other SKUs.
     CREATE_SKU = "createSku" POST SKUS => create::create {
         may: Permission::Manage, body: takes::<NewSku>(), status: 201, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, LOCATION],
-        problems: &[P::SkuExists, P::UnknownSku, P::Capacity], newer_problems: &[K::SaleRule, K::UnknownPlan],
+        problems: &[P::SkuExists, P::UnknownSku, P::Stale, P::Capacity], newer_problems: &[K::SaleRule, K::UnknownPlan],
     }
     /// Lists SKUs in the order of their creation.
     LIST_SKUS = "listSkus" GET SKUS => read::list {

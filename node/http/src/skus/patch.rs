@@ -7,7 +7,7 @@ use holdfast_inventory::{Command, PatchSku, SkuDone, SkuId, Version};
 use http::StatusCode;
 
 use super::if_match::IfMatch;
-use super::{command, in_sale, reply, seating, settings};
+use super::{command, counts, in_sale, reply, seating, settings};
 use crate::gate::Caller;
 use crate::limits::MAX_PATCH_TRIES;
 use crate::port::Port;
@@ -31,6 +31,9 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) ->
     let sku = command::named(caller, name).await?;
     let if_match = IfMatch::read(&headers, Some(sku))?;
     more.extend(in_sale::of_patch(caller, name, sku, &body).await?);
+    if let Some(closes_at) = settings.closes_at {
+        counts::check_closing_time(caller, sku, closes_at)?;
+    }
     if let Some(id) = &body.picture {
         more.set(seating::of_picture(caller, id.as_deref()).await?);
     }

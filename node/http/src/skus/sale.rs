@@ -7,7 +7,7 @@ use holdfast_api::headers::IDEMPOTENCY_KEY;
 use holdfast_inventory::{Command, OperatorCommand, SkuId};
 use http::{HeaderMap, StatusCode};
 
-use super::{command, if_match, reply};
+use super::{command, counts, if_match, reply};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::{Reply, problem};
@@ -39,6 +39,9 @@ async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, op
         Some(_) => opening(app, sku, headers).await?,
         None => Command::SetSale { sku, open: false },
     };
+    if open.is_some() {
+        counts::check_opening(app, sku)?;
+    }
     let done = command::run(app, name, command).await?;
     reply::current(app, done.sku, StatusCode::OK)
 }

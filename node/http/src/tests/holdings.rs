@@ -65,7 +65,7 @@ async fn in_every_mode_only_a_valid_token_names_the_buyer() {
 #[tokio::test]
 async fn a_sale_has_the_live_orders_of_all_its_goods() {
     let guarded = with_sale().await;
-    let ann = guarded.token_with("ann", r#","presale":"fans","standing":3"#);
+    let ann = guarded.token_with("ann", r#","presale":"fans","presale_of":"drop","standing":3"#);
     let ended = buy(&guarded, "1", "ann", "s").await;
     guarded.api(&ann, step(&ended, "release")).await;
     let (paid, _other, held) =

@@ -40,6 +40,7 @@ mod mishaps;
 mod money;
 mod monitors;
 mod names;
+mod omissions;
 mod order_history;
 mod overview;
 mod pages;

@@ -50,7 +50,9 @@ pub(super) async fn only_the_claim_of_a_token_entitles_its_buyer() {
         let refused = door.api(&door.token_with("eve", claim), order("k", &seats("eve", 1, None))).await;
         assert_eq!(named(&refused), "not-open tour", "{claim}");
     }
-    let first = door.api(&door.token_with("ann", r#","presale":"fans""#), order("k", &seats("ann", 1, None))).await;
+    let unbound = door.api(&door.token_with("eve", r#","presale":"fans""#), order("k", &seats("eve", 1, None))).await;
+    assert!(unbound.status == 403 && unbound.body["detail"].as_str().unwrap().contains("presale_of"), "{unbound:?}");
+    let first = door.api(&door.token_with("ann", r#","presale":"fans","presale_of":"tour""#), order("k", &seats("ann", 1, None))).await;
     assert_eq!((first.status.as_u16(), first.body.get("presale")), (201, None));
     let again = door.api(&door.token("ann"), order("k", &seats("ann", 1, None))).await;
     assert_eq!(again.body["id"], first.body["id"], "a retry may come with another token");
@@ -60,7 +62,12 @@ pub(super) async fn only_the_claim_of_a_token_entitles_its_buyer() {
 async fn the_fast_path_takes_the_presale_from_the_token_alone() {
     let door = concert(Mode::Keys).await;
     let fast = FastOrders::new(&Gate::new(Arc::clone(&door.shop.node), Metrics::new(), HttpLimits::default(), Some(door.root.clone())));
-    for (claim, in_body, status) in [("", Some("fans"), "403"), ("", None, "409"), (r#","presale":"fans""#, None, "201")] {
+    for (claim, in_body, status) in [
+        ("", Some("fans"), "403"),
+        ("", None, "409"),
+        (r#","presale":"fans""#, None, "403"),
+        (r#","presale":"fans","presale_of":"tour""#, None, "201"),
+    ] {
         let request = post("k", &format!("Authorization: Bearer {}\r\n", door.token_with("ann", claim)), &seats("ann", 1, in_body));
         let Parsed::Complete(request, _) = fast.parse(request.as_bytes()) else { panic!("not fast") };
         let mut out = Vec::new();
@@ -233,7 +240,7 @@ async fn a_token_that_names_its_sale_enters_no_other() {
     for (sku, presale) in [("seat", Some("fans")), ("gala", None)] {
         assert_eq!(door.api(&token, get(&format!("/v1/me/skus/{sku}"))).await.body["presale"], value!(presale));
     }
-    for (claim, presale) in [(r#""presale_of":2027"#, None), (r#""sale":"a claim of the shop's own""#, Some("fans"))] {
+    for (claim, presale) in [(r#""presale_of":2027"#, None), (r#""sale":"gala""#, None), (r#""presale_of":"*""#, Some("fans"))] {
         let token = door.token_with("ann", &format!(r#","presale":"fans",{claim}"#));
         assert_eq!(door.api(&token, get("/v1/me/skus/gala")).await.body["presale"], value!(presale), "{claim}");
     }

@@ -25,7 +25,9 @@ async fn goods_enter_and_leave_a_sale_while_no_order_has_units_of_them() {
     let held = buy(&shop, "ann", &[("tee", 1)]).await;
     assert_eq!(named(&shop.admin(patch("tee", &value!({ "sale": null }))).await), "sku-in-use tee");
     shop.api(super::guarded::step(held.body["id"].as_str().unwrap(), "release")).await;
-    assert_eq!(shop.admin(patch("tee", &value!({ "sale": null }))).await.body.get("sale"), None);
+    assert_eq!(named(&shop.admin(patch("tee", &value!({ "sale": null }))).await), "sale-rule leaves-rules tee");
+    shop.admin(json("POST", "/v1/skus/tee/close", &[], "")).await;
+    assert_eq!(fields(&shop.admin(patch("tee", &value!({ "sale": null }))).await.body, "sale state"), value!([null, "closed"]));
 }
 
 #[tokio::test]

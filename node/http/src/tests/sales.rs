@@ -136,7 +136,7 @@ async fn an_open_sale_is_cached_only_while_some_of_its_goods_are_open() {
 async fn no_limit_is_marked_until_a_capacity_is_set_and_only_in_sales() {
     let shop = Shop::selling(holdfast_api::limits::MAX_STOCK);
     let sale = shop.admin(create(&value!({ "sku": "stream", "kind": "sale" }))).await.body;
-    shop.admin(create(&value!({ "sku": "pass", "sale": "stream" }))).await;
+    shop.admin(create(&value!({ "sku": "pass", "sale": "stream", "stock": holdfast_api::limits::MAX_STOCK }))).await;
     assert_eq!([&sale["unlimited"], &availability(&shop, "pass").await.body["unlimited"]], [true; 2]);
     assert_eq!([&shop.get("/v1/skus/tee").await.body["unlimited"], &availability(&shop, "tee").await.body["unlimited"]], [&Value::Null; 2]);
     let more = shop.admin(json("POST", "/v1/skus/stream/adjustments", &[("idempotency-key", "m")], r#"{"delta":7,"reason":"more"}"#)).await;

@@ -95,7 +95,7 @@ async fn rows_show_no_limit_presales_and_the_hours_of_their_sale() {
     let presales = value!([{ "name": "fans", "opens_at": at(1_000) }]);
     create(&shop, value!({ "sku": "free", "kind": "sale", "opens_at": at(2_000), "presales": presales, "any_name": true })).await;
     assert_eq!(table(&shop, "sku=free").await["skus"][0]["left"], 0, "nothing is under it");
-    create(&shop, value!({ "sku": "entry", "sale": "free" })).await;
+    create(&shop, value!({ "sku": "entry", "sale": "free", "stock": holdfast_api::limits::MAX_STOCK })).await;
     for (state, presale) in [("not_open", value!(null)), ("not_open", value!("fans")), ("open", value!(null))] {
         let row = table(&shop, "sale=free").await["skus"][0].clone();
         assert_eq!(value!([row["state"], row["presale"], row["opens_at"], row["left"]]), value!([state, presale, at(2_000), null]));

@@ -28,7 +28,7 @@ def sign_buyer_token(
         expires_in: Seconds, at most 30 days.
         standing: How far you trust the account, for SKUs that ask for a standing.
         presale: The name of a presale in which the buyer may order.
-        sale: The SKU that has this presale. Without it the token enters every presale of that name.
+        sale: Required with `presale`: the SKU that has this presale, or `*` for every presale of that name.
         line_tag: The tag of the buyer's places in lines, such as a keyed hash of her network. She can read it in her token.
     """
     parts = re.fullmatch(r"([!-~]+\.[0-9]+)\.([^.\s]+)", str(shop_key).strip())
@@ -41,6 +41,8 @@ def sign_buyer_token(
         # A node would take the token, and it would entitle to nothing.
         if not isinstance(presale, str) or not re.fullmatch("[A-Za-z0-9._-]{1,64}", presale):
             raise UsageError("presale must be a name of 1 to 64 letters, digits, dots, underscores and hyphens.")
+        if sale is None:
+            raise UsageError('presale needs sale: the name of its SKU, or "*" for every presale of that name.')
         claims["presale"] = presale
     if sale is not None:
         if presale is None or not isinstance(sale, str) or not 1 <= len(sale.encode(errors="replace")) <= MAX_SKU_BYTES:

@@ -99,7 +99,7 @@ impl Inventory {
         }
         let (found, left) = self.validate_rest(cx, part, content, phase, options).map_err(Outcome::Refused)?;
         let seats = self.validate_seats_back(part, &content.lines, phase, options).map_err(Outcome::Refused)?;
-        let off = self.validate_write_off(if options.writes_off() { &part.lines } else { &[] }, &seats.back).map_err(Outcome::Refused)?;
+        let off = self.validate_returned(&part.lines, &seats.back, options).map_err(Outcome::Refused)?;
         let share =
             (*options.author() == Author::Buyer).then(|| self.free_share(&hashes, &content.buyer)).transpose().map_err(Outcome::Refused)?;
         Ok(ReturnDecision { key, share, fingerprint, found, content, left, seats, off })

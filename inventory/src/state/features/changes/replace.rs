@@ -149,10 +149,7 @@ impl Inventory {
         };
         let extended = running.is_some_and(|held| held.extended);
         planted!(RenewHold => let extended = false);
-        let mut write_off = WriteOff::default();
-        if options.writes_off() {
-            write_off = self.validate_given_up((old_lines, old_seats), (&request.lines, seats.as_deref().unwrap_or_default()))?;
-        }
+        let write_off = self.validate_given_up((old_lines, old_seats), (&request.lines, seats.as_deref().unwrap_or_default()), options)?;
         Ok(Change {
             old,
             house,

@@ -1,5 +1,5 @@
 //! Write-offs keep returned units off sale, by removing them from the stock or by blocking their seats. Both are ordinary adjustments and
-//! record the usual events.
+//! record the usual events. A request writes off all that it returns, or else only the house seats among that.
 //!
 //! Blocking seats changes the stock of the SKU that owns the seating plan, even if that SKU is a sale, because that SKU's pool must equal
 //! its free seats. Retired SKUs are skipped, because they sell nothing any more.
@@ -10,7 +10,7 @@ use crate::planted::planted;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::ledger::requests::transition::transitioned;
-use crate::{OrderLine, OrderOptions, OrderRef, Outcome, Refusal, Seated, Status, Transition, WRITTEN_OFF, seal};
+use crate::{OrderLine, OrderOptions, OrderRef, Outcome, Refusal, Seat, SeatList, Seated, Status, Transition, WRITTEN_OFF, seal};
 
 /// The units and the seats to keep off sale. Each unit is in exactly one of the two lists.
 #[derive(Default)]
@@ -20,7 +20,7 @@ pub(super) struct WriteOff {
 }
 
 impl Inventory {
-    /// A `Cancel` whose units all stay off sale.
+    /// A `Cancel` that keeps units off sale.
     pub(in crate::state) fn cancel_and_write_off(
         &mut self,
         cx: &mut EntryContext,
@@ -33,7 +33,7 @@ impl Inventory {
             Ok(decision) => decision,
             Err(outcome) => return outcome,
         };
-        let off = match self.validate_write_off(order.lines, options.seats()) {
+        let off = match self.validate_returned(order.lines, options.seats(), options) {
             Ok(off) => off,
             Err(refusal) => return Outcome::Refused(refusal),
         };
@@ -53,8 +53,22 @@ impl Inventory {
         transitioned(step.order, Status::Cancelled, false)
     }
 
+    /// Validates what a request with these `options` writes off of the `lines` and `seats` that it returns.
+    pub(super) fn validate_returned(&self, lines: &[OrderLine], seats: &[Seated], options: &OrderOptions) -> Result<WriteOff, Refusal> {
+        if options.writes_off() {
+            return self.validate_write_off(lines, seats);
+        }
+        let house_of = |seated: &Seated| {
+            self.maps.get(seated.map).filter(|map| !map.is_train)?;
+            let is_house = |seat: &Seat| options.house_seats().iter().any(|house| house.map == seated.map && house.seats.contains(seat));
+            let seats: SeatList = seated.seats.iter().copied().filter(is_house).collect();
+            (!seats.is_empty()).then_some(Seated { seats, ..*seated })
+        };
+        Ok(WriteOff { units: Vec::new(), seats: seats.iter().filter_map(house_of).collect() })
+    }
+
     /// Validates the write-off of returned `lines` with their `seats`, and splits it into units to remove and seats to block.
-    pub(super) fn validate_write_off(&self, lines: &[OrderLine], seats: &[Seated]) -> Result<WriteOff, Refusal> {
+    fn validate_write_off(&self, lines: &[OrderLine], seats: &[Seated]) -> Result<WriteOff, Refusal> {
         let mut off = WriteOff::default();
         for &line in lines {
             let refusal = Err(Refusal::NoWriteOff { sku: line.sku });
@@ -76,7 +90,12 @@ impl Inventory {
     }
 
     /// Validates the write-off for a replacement: the units and seats that the `old` order has and the `new` one does not.
-    pub(super) fn validate_given_up(&self, old: (&[OrderLine], &[Seated]), new: (&[OrderLine], &[Seated])) -> Result<WriteOff, Refusal> {
+    pub(super) fn validate_given_up(
+        &self,
+        old: (&[OrderLine], &[Seated]),
+        new: (&[OrderLine], &[Seated]),
+        options: &OrderOptions,
+    ) -> Result<WriteOff, Refusal> {
         let given_up = |seated: &Seated| {
             let same = || new.1.iter().filter(|kept| (kept.map, kept.journey) == (seated.map, seated.journey));
             Seated { seats: seated.seats.iter().copied().filter(|seat| same().all(|kept| !kept.seats.contains(seat))).collect(), ..*seated }
@@ -88,7 +107,11 @@ impl Inventory {
         };
         let lines: Vec<OrderLine> =
             old.0.iter().map(|line| OrderLine { units: units(line), ..*line }).filter(|line| line.units > 0).collect();
-        if lines.is_empty() { Err(Refusal::NothingGivenUp) } else { self.validate_write_off(&lines, &seats) }
+        if lines.is_empty() && options.writes_off() {
+            Err(Refusal::NothingGivenUp)
+        } else {
+            self.validate_returned(&lines, &seats, options)
+        }
     }
 
     /// Applies a write-off, after `order` has returned the units. The adjustments carry the order's id as their reference.

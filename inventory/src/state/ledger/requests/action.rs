@@ -22,7 +22,7 @@ pub(super) enum Action<'a> {
     Release(&'a Transition<'a>),
     Extend(&'a Transition<'a>),
     Cancel(&'a Transition<'a>),
-    /// A cancel whose units stay off sale.
+    /// A cancel whose units, or whose house seats, stay off sale.
     CancelAndWriteOff(&'a Transition<'a>),
     /// Undoes an import.
     TakeBack(&'a Transition<'a>, &'a TakeBack),
@@ -66,7 +66,7 @@ impl<'a> Action<'a> {
             Request::Release(step) => Self::Release(step),
             Request::Extend(step) => Self::Extend(step),
             Request::Cancel(step) if let Some(back) = options.take_back() => Self::TakeBack(step, back),
-            Request::Cancel(step) if options.writes_off() => Self::CancelAndWriteOff(step),
+            Request::Cancel(step) if options.writes_off() || !options.house_seats().is_empty() => Self::CancelAndWriteOff(step),
             Request::Cancel(step) => Self::Cancel(step),
             Request::ReleasePart(part) => Self::ReturnPart(part, Phase::Held),
             Request::CancelPart(part) => Self::ReturnPart(part, Phase::Confirmed),

@@ -6,12 +6,14 @@
 //! idempotency key, and the last order is older than `buyer_retention` plus `idempotency_ttl`. So the state does not grow for ever in a
 //! shop that never closes a SKU.
 //!
-//! From level 14 on, a SKU keeps all counts from an import until its next ordinary order, and while a pause outlasts its closing.
+//! From level 14 on, a SKU keeps all counts from an import until its next ordinary order, and while a pause outlasts its closing. From
+//! level 16 on, a SKU with a limit keeps them for at least [`LIMIT_RETENTION`] after the close, so that a second phase does not double it.
 //!
 //! If the SKU sells again later, or gets a limit, a buyer's count starts at zero. Cancelling an older order then subtracts at most what was
 //! counted since.
 
 use crate::state::entry::EntryContext;
+use crate::state::limits::LIMIT_RETENTION;
 use crate::state::tables::records::{Bought, Buyer};
 use crate::state::{Inventory, hooks};
 use crate::{BuyerHash, EventKind, Level, Millis, SkuId};
@@ -88,10 +90,13 @@ impl Inventory {
         has_sold && !self.is_unlimited(sku) && self.is_long_closed(sku) && !hooks::keeps_counts(self, sku)
     }
 
+    /// Whether the SKU, or a sale above it, has been closed for as long as the state remembers what the SKU's buyers have.
     pub(in crate::state) fn is_long_closed(&self, sku: SkuId) -> bool {
         let closed = self.upwards(sku).filter_map(|sku| sku.closed_since(self.clock)).min();
         closed.is_some_and(|closed| {
-            closed + self.params().buyer_retention <= self.clock && self.paused_since(sku).is_none_or(|since| closed <= since)
+            let is_limit_kept = self.level >= Level::LIMITS_OUTLAST_CLOSES && !self.is_unlimited(sku);
+            let least = if is_limit_kept { LIMIT_RETENTION } else { Millis(0) };
+            closed + self.params().buyer_retention.max(least) <= self.clock && self.paused_since(sku).is_none_or(|since| closed <= since)
         })
     }
 

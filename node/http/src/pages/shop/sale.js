@@ -125,7 +125,7 @@ export function comingPresales() {
   return coming.sort((a, b) => msOf(a.opens_at) - msOf(b.opens_at));
 }
 
-const isMySale = () => !session.sale || session.sale === (page.sale?.top_sale ?? page.sale?.sku);
+const isMySale = () => session.sale === "*" || session.sale === (page.sale?.top_sale ?? page.sale?.sku);
 
 /** The presale, by name and opening, that has refused the buyer's token. In mode `open` no token is read. */
 let refusingPresale = "";

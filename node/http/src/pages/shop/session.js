@@ -23,7 +23,7 @@ export const session = {
   token: "",
   /** The presale that the token entitles to. */
   presale: "",
-  /** The sale that has this presale. Empty: any. */
+  /** The sale that has this presale. With `*`, every sale. */
   sale: "",
   ends: 0,
   /** When to ask the shop next. */

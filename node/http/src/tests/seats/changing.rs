@@ -26,6 +26,27 @@ async fn a_party_moves_onto_its_own_seats_and_keeps_them_if_it_is_refused() {
 }
 
 #[tokio::test]
+async fn a_house_seat_is_blocked_again_unless_its_return_says_otherwise() {
+    let shop = venue().await;
+    let sold = async |key: &str, seats: &[&str], more: Value| {
+        let reply = sell(&shop, key, chosen("adult", seats), more).await;
+        reply.body["id"].as_str().unwrap_or_else(|| panic!("{reply:?}")).to_owned()
+    };
+    adjust(&shop, "floor", "k", "block", value!(["A-1", "A-2", "A-3"])).await;
+    let first = sold("a", &["A-1", "A-2", "A-3"], value!({ "house": true })).await;
+    let moved = sold("b", &["A-2", "A-3", "A-4"], value!({ "replaces": first })).await;
+    assert_eq!(sold("b", &["A-2", "A-3", "A-4"], value!({ "replaces": first })).await, moved);
+    assert_eq!(taken(&shop, "floor").await, ["A-1", "A-2", "A-3", "A-4"]);
+    let part = value!({ "lines": [chosen("adult", &["A-3"])], "restock": true }).to_string();
+    assert_eq!(cancel(&shop, &moved, "part", &part).await.status, 200);
+    assert_eq!(taken(&shop, "floor").await, ["A-1", "A-2", "A-4"]);
+    let last = sold("c", &["A-2", "A-3", "A-4"], value!({ "replaces": moved })).await;
+    assert_eq!(cancel(&shop, &last, "", "{}").await.status, 200);
+    assert_eq!(taken(&shop, "floor").await, ["A-1", "A-2"]);
+    assert_eq!(fields(&shop.get("/v1/skus/floor").await.body, "stock available confirmed"), value!([5, 5, 0]));
+}
+
+#[tokio::test]
 async fn a_house_seat_is_never_on_sale_before_or_after_its_order() {
     let shop = venue().await;
     adjust(&shop, "floor", "k", "block", value!(["A-1", "A-2"])).await;

@@ -1,5 +1,6 @@
 // Copies a sale for another date: its items, inner sales, plans and limits, under new SKUs.
 
+import { MAX_STOCK } from "../limits.js";
 import { blockedSeats } from "../seats/map.js";
 import { h, patch } from "../ui/dom.js";
 import { form, pair, radios } from "../ui/forms.js";
@@ -37,8 +38,10 @@ function itemsOf(source, under, sale) {
   return [...ordered].map((one) => {
     const { kind, hold_ttl_ms, max_hold_ttl_ms, late_confirm } = one;
     const own = { sale: renamed(source, sale, one.sale ?? ""), ...termsOf(one) };
-    const ofKind = kind ? { kind } : { hold_ttl_ms, max_hold_ttl_ms, late_confirm };
-    return [renamed(source, sale, one.sku), one.title ?? "", unitsOf(one), { ...own, ...ofKind }];
+    // If the source repeats the name of a seat, its merchant has meant that.
+    const seats = one.seating && { separate_seats: true };
+    const ofKind = kind ? { kind } : { hold_ttl_ms, max_hold_ttl_ms, late_confirm, ...(one.unlimited && !one.seating && { stock: MAX_STOCK }) };
+    return [renamed(source, sale, one.sku), one.title ?? "", unitsOf(one), { ...own, ...seats, ...ofKind }];
   });
 }
 

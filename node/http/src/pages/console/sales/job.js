@@ -13,7 +13,7 @@ import { INCOMPLETE, isIncomplete } from "./state.js";
 /** @import { Settings, Sku } from "../types.js" */
 /**
  * What a category, a ticket kind or an item of a copy has by itself. It may be an inner sale.
- * @typedef {Settings & {kind?: Sku["kind"], sale: string, plan?: string, stops?: string[]}} Own
+ * @typedef {Settings & {kind?: Sku["kind"], sale: string, plan?: string, stops?: string[], separate_seats?: boolean, stock?: number}} Own
  */
 /** @typedef {[sku: string, title: string, units: number | null, own?: Own]} Item */
 /**

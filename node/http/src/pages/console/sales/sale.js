@@ -90,7 +90,7 @@ export async function saleView(name, part = "") {
   const tab = await chosen.open(first, sku);
   const job = unfinishedJobs().find(({ plan }) => plan.sale === first.sku);
   const top = h("div", "stack live");
-  const [warnings, readHazards] = [h("div", { id: "hazards", class: "stack", hidden: true }), hazardsOf(first.sku)];
+  const warnings = h("div", { id: "hazards", class: "stack", hidden: true });
 
   async function refresh() {
     const row = await readRow();
@@ -104,7 +104,7 @@ export async function saleView(name, part = "") {
       part === "" && nextStep(row, job && jobAddress(job.id, job.plan)),
     );
     await tab.refresh?.(row);
-    const hazards = part === "" || part === "seats" ? await readHazards() : [];
+    const hazards = part === "" ? await hazardsOf(first.sku) : [];
     patch(warnings, ...hazards.map((text) => notice("warn", h("p", {}, text))));
     warnings.hidden = hazards.length === 0;
   }

@@ -12,7 +12,7 @@ export const [FREE, PARTLY, TAKEN, BLOCKED, HELD, UNSOLD] = [0, 1, 2, 3, 4, 5];
 export const STATE_WORDS = ["free", "partly taken", "taken", "blocked", "held", "not sold here"];
 
 /** The full names of the seats, by their numbers. @param {Plan} plan */
-export const namesOf = (plan) => plan.rows.flatMap((row) => row.seats.map((seat) => `${row.name}-${seat}`));
+const namesOf = (plan) => plan.rows.flatMap((row) => row.seats.map((seat) => `${row.name}-${seat}`));
 
 /** Their full names. @param {string} sku */
 export async function blockedSeats(sku) {
