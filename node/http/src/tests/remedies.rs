@@ -86,6 +86,18 @@ impl Run {
         }
     }
 
+    /// Only closed goods leave a sale that is stopped.
+    async fn move_to(&self, goods: &str, sale: &str) {
+        let was_open = self.sku(goods).await["stopped"] != true;
+        if was_open {
+            act(&self.shop, goods, "close").await;
+        }
+        self.shop.admin(patch(goods, &value!({ "sale": sale }))).await;
+        if was_open {
+            act(&self.shop, goods, "open").await;
+        }
+    }
+
     async fn step(&mut self, buyer: &str) {
         let (sku, sale, goods, kind) = (SKUS[self.below(5)], SKUS[self.below(2)], SKUS[2 + self.below(3)], self.below(32));
         match kind {
@@ -110,7 +122,7 @@ impl Run {
                 let to = value!({ "opens_at": Time(self.shop.node.time().now.0 + 500) }).to_string();
                 self.shop.admin(json("POST", &format!("/v1/skus/{sku}/postpone"), &[], &to)).await;
             }
-            28 => _ = self.shop.admin(patch(goods, &value!({ "sale": sale }))).await,
+            28 => self.move_to(goods, sale).await,
             29 => {
                 if self.sku(sku).await["halt"]["kind"] == "called_off" && act(&self.shop, sku, "retire").await.status == 200 {
                     self.void.insert(sku);
