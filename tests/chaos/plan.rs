@@ -14,9 +14,9 @@ use super::machine::Machine;
 /// Only one round drops history (F49), so that the others can check all of it at their end.
 const ROUTINES: [&[FaultKind]; 4] = [
     &[F28, F29, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F50, F51],
-    &[F31],
+    &[F31, F50],
     &[F28, F30, F31, F33, F34, F35, F36, F37, F38, F39, F43, F45, F49, F50, F51],
-    &[F29, F30, F33, F34, F35, F36, F37, F38, F43],
+    &[F29, F30, F33, F34, F35, F36, F37, F38, F43, F50],
 ];
 
 /// The plan of one round.

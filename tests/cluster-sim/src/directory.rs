@@ -34,6 +34,7 @@ pub(crate) struct Known {
     /// A plan without faults may demand that there is none.
     may_cut: bool,
     has_struck_a_cancel: bool,
+    has_struck_a_call_off: bool,
 }
 
 impl Directory {
@@ -104,6 +105,12 @@ impl Driver for Directory {
             Cue::Erasing if actor.one_in(3) => self.strike(Duration::ZERO, ms(20..1_200), Fault::Kill, any),
             // It may be scrubbing its files.
             Cue::Erased if actor.one_in(2) => self.strike(ms(50..500), ms(20..1_200), *actor.any(&[Fault::Kill, Fault::PowerCut]), any),
+            // The next leader must go on with its work.
+            Cue::CallOff
+                if self.known().may_cut && actor.one_in(3) && !std::mem::replace(&mut self.known().has_struck_a_call_off, true) =>
+            {
+                self.strike(ms(0..150), ms(20..1_200), *actor.any(&[Fault::Kill, Fault::PowerCut, Fault::CutOff]), Target::Leader);
+            }
             _ => {}
         }
     }

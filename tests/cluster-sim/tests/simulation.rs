@@ -100,7 +100,7 @@ fn every_fault_of_the_scenarios_fires() {
 }
 
 /// The cases that give the rules of mishaps and of entered orders something to judge.
-const MISHAPS_AND_ENTRIES: [&str; 15] = [
+const MISHAPS_AND_ENTRIES: [&str; 23] = [
     "Mishaps: a basket refused in a pause",
     "Mishaps: a hold that a pause has lengthened",
     "Mishaps: an offer that a pause has lengthened",
@@ -109,6 +109,14 @@ const MISHAPS_AND_ENTRIES: [&str; 15] = [
     "Mishaps: a removal taken back",
     "Mishaps: a payment refunded by a call-off",
     "Mishaps: a payment refused and refunded after a call-off",
+    "Mishaps: a call-off that the cluster finished",
+    "Mishaps: a part of an order refunded by the cluster",
+    "Mishaps: a call-off that keeps its orders",
+    "Mishaps: an undecided call-off in the alarms",
+    "Mishaps: a call-off decided after the upgrade",
+    "Mishaps: a plain opening in a pause",
+    "Mishaps: a plain opening in a call-off",
+    "Mishaps: a purchase after the end of a call-off",
     "Entered: entered past a presale and a line",
     "Entered: refused by a rule that it did not name",
     "Entered: refused by the stock",

@@ -10,7 +10,7 @@ use memchr::memmem;
 
 use crate::changes::CHANGED;
 use crate::entered::ENTERED;
-use crate::mishaps::MISHAP;
+use crate::mishaps::{FESTIVAL, MISHAP};
 use crate::money::PRICED;
 use crate::seats::SEATED;
 use crate::shop::HELD;
@@ -37,6 +37,8 @@ pub struct Feed {
     pub(crate) priced: Vec<ChangeEvent>,
     /// The events of SKUs that are paused and called off.
     pub(crate) mishaps: Vec<ChangeEvent>,
+    /// The events of SKUs whose call-offs may end.
+    pub(crate) festivals: Vec<ChangeEvent>,
     /// The events of SKUs at which staff enter orders.
     pub(crate) entered: Vec<ChangeEvent>,
     /// The time before which its history is dropped.
@@ -58,9 +60,9 @@ impl Feed {
         if memmem::find(text, past::ARCHIVED.as_bytes()).is_some() {
             return Ok(());
         }
-        let Self { seats, seasons, changes, priced, mishaps, entered, .. } = self;
+        let Self { seats, seasons, changes, priced, mishaps, festivals, entered, .. } = self;
         let kept = [(SEATED, seats), (past::SEASON, seasons), (CHANGED, changes), (PRICED, priced), (MISHAP, mishaps), (ENTERED, entered)];
-        for (name, events) in kept {
+        for (name, events) in kept.into_iter().chain([(FESTIVAL, festivals)]) {
             events.extend(memmem::find(text, name.as_bytes()).map(|_| serde_json::from_slice(text)).transpose()?);
         }
         if memmem::find(text, ASIDE.as_bytes()).is_some() {

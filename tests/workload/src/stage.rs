@@ -57,6 +57,8 @@ pub enum Cue {
     Erasing,
     /// They are erased.
     Erased,
+    /// The cluster is about to get the decision of a call-off.
+    CallOff,
 }
 
 /// What differs between a run of seconds and one of minutes.

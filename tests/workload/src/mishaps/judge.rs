@@ -133,7 +133,9 @@ impl Case<'_> {
         ensure!(returns.all(|(event, _)| self.is_called_off(order, event.index)), "I7: an order is returned without a call-off");
         ensure!(cancels.iter().all(|(_, cancelled)| cancelled.payment.as_ref() == kept), "I45: a cancel refunds another payment");
         Ok(match with(OrderStatus::Released).next() {
-            Some(_) => Some("a payment refused and refunded after a call-off"),
+            Some(_) => {
+                self.heard.notices.iter().any(|it| it.order == order.id).then_some("a payment refused and refunded after a call-off")
+            }
             None => (!cancels.is_empty() && kept.is_some()).then_some("a payment refunded by a call-off"),
         })
     }

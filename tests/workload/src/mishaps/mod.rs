@@ -1,5 +1,5 @@
 //! Sales go wrong while they sell. Operators pause and resume a show, one of its goods, a shirt and a raffle, at once and at any nodes. The
-//! raffle is put off and loses some buyers. In the end the show and the raffle are called off.
+//! raffle is put off and loses some buyers. In the end the show and the raffle are called off, and so is a festival.
 //!
 //! An attempt without an answer may take effect at any later time. So the judges take the acts from the audit log, and compare them with the
 //! change feed and with all answers.
@@ -7,6 +7,8 @@
 //! | module | holds |
 //! |---|---|
 //! | `show` | buyers who hold and pay, and the refunds of a call-off |
+//! | `festival` | a call-off with each kind of decision, also across an upgrade, and its end |
+//! | `call_offs`, `refunds` | the calls that both make; the judge of what the cluster has refunded |
 //! | `raffle` | a draw that is put off and loses buyers, and its judge |
 //! | `hall` | a line in which one item is paused, and an entered order settles a place |
 //! | `bots` | a line with tags and a notice, whose winner is removed |
@@ -14,10 +16,13 @@
 //! | `judge` | orders, deadlines and payments against them |
 
 mod bots;
+mod call_offs;
+mod festival;
 mod hall;
 mod halts;
 mod judge;
 mod raffle;
+mod refunds;
 mod show;
 
 use std::cell::RefCell;
@@ -26,6 +31,8 @@ use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
 use holdfast_client::api::{SkuInfo, paths};
 
+pub(crate) use self::festival::FESTIVAL;
+use self::festival::Festival;
 use self::halts::Halts;
 use self::judge::Heard;
 use self::raffle::Raffle;
@@ -48,15 +55,33 @@ pub(crate) struct Mishaps {
     actor: Actor,
     heard: RefCell<Heard>,
     sales: RefCell<Vec<(Show, Raffle)>>,
+    festivals: RefCell<Vec<Festival>>,
 }
 
 impl Mishaps {
     pub(crate) fn new(actor: &Actor) -> Self {
-        Self { actor: actor.fork(), heard: RefCell::default(), sales: RefCell::default() }
+        Self { actor: actor.fork(), heard: RefCell::default(), sales: RefCell::default(), festivals: RefCell::default() }
+    }
+
+    /// A festival may wait for the upgrade, which must not delay the other sales.
+    pub(crate) async fn play(&self) -> Result<()> {
+        tokio::try_join!(Box::pin(self.play_shows()), Box::pin(self.play_festivals())).map(drop)
+    }
+
+    async fn play_festivals(&self) -> Result<()> {
+        for number in 0..usize::MAX {
+            let mut festival = Festival::open(&self.actor, number).await?;
+            festival.play(&self.actor).await.with_context(|| format!("{festival:?}"))?;
+            self.festivals.borrow_mut().push(festival);
+            if !self.actor.turn(20..80).await {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// One sale after another.
-    pub(crate) async fn play(&self) -> Result<()> {
+    async fn play_shows(&self) -> Result<()> {
         loop {
             let name = format!("aside{MISHAP}{}", self.sales.borrow().len());
             let (show, mut raffle) = tokio::try_join!(Show::open(&self.actor, &name), Raffle::open(&self.actor, &name))?;
@@ -74,6 +99,8 @@ impl Mishaps {
 
     /// Every hold ends once nothing is paused. A late attempt may have paused a SKU again.
     pub(crate) async fn settle(&self) -> Result<()> {
+        let festivals = self.festivals.borrow().clone();
+        try_join_all(festivals.into_iter().map(|festival| festival.settle(&self.actor))).await?;
         let skus: Vec<String> =
             self.sales.borrow().iter().flat_map(|(show, raffle)| show.goods.iter().chain([&raffle.sku]).cloned()).collect();
         // A basket waits for all of its SKUs, so each pass resumes them all.
@@ -96,7 +123,15 @@ impl Mishaps {
         let acts = keys::all_acts(&self.actor, node).await?;
         let (halts, end) = (Halts::of(&acts), (feed.end, feed.end_ms));
         let gaps = holdfast_client::oracle::Gaps::of(&self.actor.recorder.book().history, &feed.ledger);
-        let seen = judge::judge(&self.heard.borrow(), &halts, (&feed.mishaps, gaps), end)?;
+        let mut seen = judge::judge(&self.heard.borrow(), &halts, (&feed.mishaps, gaps), end)?;
+        let shows: Vec<String> = self.sales.borrow().iter().map(|(show, _)| show.sale.clone()).collect();
+        for show in &shows {
+            refunds::check_records(show, &feed.mishaps, &call_offs::records(&self.actor, node, show, feed.end).await?)?;
+        }
+        let festivals = self.festivals.borrow().clone();
+        for festival in &festivals {
+            seen.extend(festival.check(&self.actor, node, &acts, feed).await.with_context(|| format!("{festival:?}"))?);
+        }
         self.actor.count_once(&seen);
         let raffles: Vec<Raffle> = self.sales.borrow().iter().map(|(_, raffle)| raffle.clone()).collect();
         for raffle in &raffles {

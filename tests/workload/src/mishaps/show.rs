@@ -1,14 +1,14 @@
 //! A show with two goods, and a shirt beside it. Buyers hold baskets of them, extend and pay, also late. The show is called off, and the
-//! shop cancels and refunds what it has sold.
+//! cluster, the shop or both at once cancel what it has sold.
 
 use anyhow::{Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{LineInfo, OrderInfo, OrderPage, OrderStatus, Rule, paths};
+use holdfast_client::api::{CallOff, LineInfo, OrderInfo, OrderPage, OrderStatus, Rule, paths};
 use holdfast_client::oracle::Step;
 use serde_json::{Value, json};
 
 use super::judge::Notice;
-use super::{HOLD, Mishaps};
+use super::{HOLD, Mishaps, call_offs};
 use crate::buyer::change;
 use crate::payments::notice;
 use crate::ware::audit;
@@ -91,6 +91,20 @@ impl Show {
         }
         run.close_and_open(&self.sale).await?;
         tokio::try_join!(self.order(run, BUYERS + 1, BASKETS[3], false), self.order(run, BUYERS + 2, BASKETS[1], true))?;
+        let mut decision = CallOff::refund();
+        decision.whole_orders = true;
+        let is_decided = !actor.one_in(5) && call_offs::decide(actor, &self.sale, &decision).await?.is_ok();
+        if !is_decided || actor.one_in(4) {
+            return self.cancel_by_hand(actor).await;
+        }
+        call_offs::await_done(actor, &self.sale).await?;
+        let audit = actor.must(&audit(&self.sale)).await?;
+        ensure!(audit["confirmed"] == 0 && audit["held"] == 0, "I53: a call-off is done, and leaves {audit}");
+        actor.count(call_offs::FINISHED);
+        Ok(())
+    }
+
+    async fn cancel_by_hand(&self, actor: &Actor) -> Result<()> {
         // A list may be from before the call-off.
         let cancel_all = async || {
             let list = Request::get(format!("{}?sku={}&status=confirmed", paths::ORDERS, self.sale)).admin();
