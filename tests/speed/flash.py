@@ -8,7 +8,6 @@ Generator and nodes share the processors, so each sale also prints the processor
 """
 
 import json
-import os
 import re
 import resource
 import socket
@@ -16,7 +15,6 @@ import time
 from collections import Counter
 from contextlib import ExitStack, suppress
 from ipaddress import IPv4Address
-from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
@@ -94,15 +92,9 @@ def statuses(lines: list[Line]) -> Counter[int]:
     return Counter(int(status) for line in lines for status in re.findall(ANSWER + rb"(\d{3})", line.heard))
 
 
-def processor_seconds(cluster: Cluster) -> float:
-    """User and system time of all nodes."""
-    stats = (Path(f"/proc/{node.pid}/stat").read_text().rsplit(")", 1)[1].split() for node in cluster.processes.values())
-    return sum(int(stat[11]) + int(stat[12]) for stat in stats) / os.sysconf("SC_CLK_TCK")
-
-
 def exchange(lines: list[Line], cluster: Cluster) -> tuple[float, Progress]:
     """Runs until every request has its answer. Returns the offered rate, and the progress when nine tenths of the orders were accepted."""
-    began, generator_began, nodes_began = time.monotonic(), time.process_time(), processor_seconds(cluster)
+    began, generator_began, nodes_began = time.monotonic(), time.process_time(), cluster.processor_seconds()
     writing, reading, written_at = lines, lines, 0.0
     progress = [Progress(0, 0, 0, 0, 0)]
     while reading:
@@ -117,7 +109,7 @@ def exchange(lines: list[Line], cluster: Cluster) -> tuple[float, Progress]:
         reading = [line for line in reading if line.answered < len(line.requests)]
         answered, accepted = sum(line.answered for line in lines), sum(line.accepted for line in lines)
         if answered > progress[-1].answered:
-            used = time.process_time() - generator_began, processor_seconds(cluster) - nodes_began
+            used = time.process_time() - generator_began, cluster.processor_seconds() - nodes_began
             progress.append(Progress(time.monotonic() - began, answered, accepted, *used))
         time.sleep(max(0.0, began + now + TICK_SECONDS - time.monotonic()))
     most = next(tick for tick in progress if tick.accepted >= 0.9 * progress[-1].accepted)

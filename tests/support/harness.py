@@ -355,6 +355,11 @@ class Cluster(Site):
                 return float(line.split()[1])
         raise Refused(f"node {node} has no metric {name}")
 
+    def processor_seconds(self) -> float:
+        """User and system time of all nodes."""
+        stats = (Path(f"/proc/{node.pid}/stat").read_text().rsplit(")", 1)[1].split() for node in self.processes.values())
+        return sum(int(stat[11]) + int(stat[12]) for stat in stats) / os.sysconf("SC_CLK_TCK")
+
     def peers_encrypted(self) -> list[bool]:
         """For each member, whether it neither has nor takes a plain connection to a peer."""
         health = call(f"{self.url(self.leader(), 'admin')}/v1/cluster/health", credential=self.operator_key)
