@@ -262,7 +262,7 @@ class Run:
         cluster, expected, erased = self.cluster, listed(self.cluster), {order for buyer in self.erased for order in buyer.orders}
         print(", ".join(f"{count:,} {what}" for what, count in sorted(Counter(record["reason"] for record in expected.values()).items())))
         responses = self.store.responses + [json.loads(line) for line in (cluster.dir / "responses.jsonl").read_text().splitlines()]
-        # The command of the call-off got their responses.
+        # The cluster has made these cancels, so no caller got a response.
         unseen = {name for name, record in expected.items() if record["reason"] == "call_off" and not record["whole_payment"]}
         checks.none(differences(expected, responses, erased, unseen), f"differences between the list and {len(responses):,} responses")
         compare_nodes(checks, "at rest", cluster, self.key, expected)

@@ -127,7 +127,7 @@ class Draw:
         return {
             "close": [post(f"skus/{sku}/close"), reopen],
             "pause": [post(f"skus/{sku}/pause"), post(f"skus/{sku}/resume")],
-            "call-off": [post(f"skus/{sku}/call-off"), reopen],
+            "call-off": [post(f"skus/{sku}/call-off"), post(f"skus/{sku}/open", end_call_off=True)],
             "postpone": [post(f"skus/{sku}/postpone", opens_at=later(HOUR)), on_time],
             "closing": [typed(f"sku set {sku} --closes-at {later(-1)}"), typed(f"sku set {sku} --closes-at none")],
             "limit": [typed(f"sku set {sku} --per-buyer-limit 1"), typed(f"sku set {sku} --per-buyer-limit none")],

@@ -186,7 +186,9 @@ class Features:
         ask("POST", f"skus/{gala}/call-off")
         ask("POST", f"orders/{paid}/cancel")
         ask("POST", f"orders/{paid}/confirm", payment=gala)
-        ask("POST", f"skus/{gala}/open")
+        # A node of 0.8.0 refuses that field, and a plain opening ends a call-off at its level.
+        opened = ask("POST", f"skus/{gala}/open", **({"end_call_off": True} if ask("GET", "cluster")["level"] >= 16 else {}))
+        self.checks.that(opened["state"] == "open", f"after the end of its call-off, a sale is {opened['state']}")
         refunds = [(row["order"], row["in_call_off"], row["payments"]) for row in ask("GET", f"skus/{gala}/refunds")["refunds"]]
         self.checks.that(refunds == [(paid, True, [gala])], f"a reopened call-off keeps its refund, with the late payment: {refunds}")
         self.changed |= {

@@ -79,7 +79,7 @@ def call_off(shop: Shop) -> None:
     shop.soon("the called-off units of a mixed order are refunded", lambda: outcome(shop, mixed) == (1, 0, [PRICE]))
     shop.soon("so are the unshipped ones of a partly shipped order", lambda: outcome(shop, split) == (2, 1, [2 * PRICE]))
     shop.that([ship(shop, charge, "socks") for charge in (mixed, split)] == ["", ""], "the rest of both ships")
-    shop.cluster.run("sku", "open", "gala")
+    shop.cluster.run("sku", "open", "gala", "--end-call-off")
     brief_call_offs(shop)
     outcomes = [outcome(shop, charge) for charge in (mixed, split, shipped)]
     shop.that(outcomes == [(1, 1, [PRICE]), (2, 2, [2 * PRICE]), (1, 1, [])], f"each unit has shipped or has one refund: {outcomes}")
@@ -95,7 +95,7 @@ def brief_call_offs(shop: Shop) -> None:
     pay(charges)
     ends(shop, "orders are paid before two brief call-offs", charges, sold=4)
     with Server.all_frozen():
-        for command in ("call-off brief --apply", "open brief", "call-off retired --apply", "retire retired --apply"):
+        for command in ("call-off brief --apply", "open brief --end-call-off", "call-off retired --apply", "retire retired --apply"):
             shop.cluster.run("sku", *command.split())
     ends(shop, "a sale is reopened or retired between two polls", charges, refunded=4)
 
