@@ -19,7 +19,7 @@ COPY --from=build /holdfast /usr/local/bin/holdfast
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/ca-certificates.crt
 RUN install -d -m 700 -o 10001 -g 10001 /var/lib/holdfast
 USER 10001:10001
-# Published ports do not reach a container's loopback. Only `dev` reads this.
+# Published ports do not reach a container's loopback. Only `dev` reads this, and then requires keys.
 ENV HOLDFAST_DEV_BIND_HOST=0.0.0.0
 # api, admin, peer
 EXPOSE 7110 7111 7112

@@ -1,6 +1,6 @@
 # Three nodes on one machine, to try Holdfast out: docker compose -f deploy/docker/compose.yaml up --build
 #
-# They have the ports of `holdfast dev`, so every command and example finds them. Not for production: the secret is public, and with
+# They have the ports of `holdfast dev`, so every command and example finds them. Not for production: there is no TLS, and with
 # --bootstrap three lost volumes would silently become a new cluster.
 name: holdfast
 
@@ -9,8 +9,6 @@ x-node: &node
   image: holdfast-untrained
   pull_policy: never
   working_dir: /etc/holdfast
-  environment:
-    HOLDFAST_CLUSTER_SECRET: only-for-trying-holdfast-out
   # Also after a restart of Docker. --stay-down keeps a node off a failed disk.
   restart: unless-stopped
   stop_grace_period: 90s
@@ -23,14 +21,14 @@ x-node: &node
     start_period: 1m
 
 services:
-  # Makes the access secret once, so that the cluster can make keys. In a node, this prints an operator's key:
+  # Makes both secrets once. In a node, this prints an operator's key:
   #   holdfast key root --secret-file /run/holdfast/access.secret
   secret:
     image: holdfast-untrained
     build: { context: ../.., dockerfile: deploy/docker/Dockerfile, args: { TRAINED: "no" } }
     pull_policy: build
     working_dir: /var/lib/holdfast
-    entrypoint: [sh, -c, "test -e access.secret || holdfast access init"]
+    entrypoint: [sh, -c, '(test -e access.secret || holdfast access init) && (test -e cluster.secret || holdfast access init cluster.secret >/dev/null)']
     volumes: ["secret:/var/lib/holdfast"]
   node-1:
     <<: *node

@@ -652,6 +652,7 @@ spec:
             - { name: FOUNDED_ALONE, valueFrom: { secretKeyRef: { name: holdfast-founding, key: cluster, optional: true } } }
             - { name: FOUNDED_IN_PARENT, valueFrom: { secretKeyRef: { name: holdfast-holdfast-founding, key: cluster, optional: true } } }
             - { name: FOUNDED_AS, valueFrom: { secretKeyRef: { name: holdfast-holdfast-name, key: name, optional: true } } }
+            - { name: HOLDFAST_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: holdfast, key: cluster-secret, optional: true } } }
             - name: OPTIONS
               value: |
                 --node 1

@@ -19,3 +19,7 @@ install -m 640 -g prometheus alertmanager/alertmanager.yml /etc/prometheus
 sed -i "s|PAGE_URL|$(literal "$3")|; s|TICKET_URL|$(literal "$4")|; s|HEARTBEAT_URL|$(literal "$5")|" /etc/prometheus/alertmanager.yml
 echo 'ARGS="--web.listen-address=127.0.0.1:9093 --cluster.listen-address="' >/etc/default/prometheus-alertmanager
 systemctl restart prometheus-alertmanager
+
+# Prometheus shows every sale's figures without a key. An address that you have set stays.
+sed -i "/web.listen-address/!s|^ARGS=[\"']|&--web.listen-address=127.0.0.1:9090 |" /etc/default/prometheus
+systemctl restart prometheus

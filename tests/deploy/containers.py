@@ -11,7 +11,7 @@ import subprocess
 from typing import Any
 
 import yaml
-from harness import NODES, TOP, Site, arguments, call, run, until
+from harness import NODES, TOP, Site, arguments, call, http, run, until
 
 MANIFEST = TOP / "deploy/kubernetes/holdfast.yaml"
 OLDEST_KUBERNETES = "1.31"
@@ -47,13 +47,12 @@ def configure(site: Site, files: dict[str, str], hosts: list[str]) -> None:
 
     (site.dir / "config").mkdir(exist_ok=True)
     for name, text in files.items():
-        (site.dir / "config" / name).write_text(re.sub(r'(api|admin|peer) = "(.*):\d+"', moved, text).replace("0.0.0.0", "127.0.0.1"))
+        (site.dir / "config" / name).write_text(re.sub(r'(api|admin|peer) = "(.*):\d+"', moved, text))
 
 
-def start(site: Site, name: str, container: str, folder: str, env: dict[str, str], command: list[str]) -> subprocess.Popen[bytes]:
+def start(site: Site, name: str, container: str, folder: str, command: list[str]) -> subprocess.Popen[bytes]:
     run("buildah", "copy", container, site.dir / "config", "/etc/holdfast")
-    options = [f"--workingdir={folder}", *(f"--env={key}={value}" for key, value in env.items())]
-    return site.start(name, "buildah", "run", "--isolation=chroot", *options, container, *command)
+    return site.start(name, "buildah", "run", "--isolation=chroot", f"--workingdir={folder}", container, *command)
 
 
 def ready(site: Site) -> None:
@@ -79,15 +78,16 @@ def compose_sells(site: Site, base: str) -> None:
     for name, service in services.items():
         container = site.container(image)
         run("buildah", "copy", "--chown=10001", container, site.dir / "secret", "/run/holdfast")
-        start(site, name, container, service["working_dir"], service["environment"], ["holdfast", *service["command"].split()])
-    assert sell(site)["status"] == "confirmed"
+        start(site, name, container, service["working_dir"], ["holdfast", *service["command"].split()])
     site.operator_key = site.run("key", "root", "--secret-file", site.dir / "secret/access.secret")
+    assert sell(site)["status"] == "confirmed"
+    assert http("GET", f"{site.url(1, 'admin')}/v1/orders").status == 401
     assert site.run("key", "create", "shop", "--role", "shop").startswith("shop.1.")
     _, *probe = services["node-1"]["healthcheck"]["test"]
     for port, is_healthy in ((site.port(1, "admin"), True), (site.base_port, False)):
         moved = [word.replace("7111", str(port)) for word in probe]
         assert (subprocess.run(["buildah", "run", "--isolation=chroot", site.container(image), *moved], check=False).returncode == 0) == is_healthy
-    print("ok: the services of the compose file sell, make keys, and pass their health check")
+    print("ok: the services of the compose file sell only with a key, make keys, and pass their health check")
 
 
 def main() -> None:

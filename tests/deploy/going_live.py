@@ -14,6 +14,7 @@ import threading
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
 from http.client import HTTPException
 from pathlib import Path
 
@@ -225,6 +226,8 @@ def surround(checks: Checks, operator: Operator, network: Network) -> None:
     for number, machine in pair.items():
         machine.types(pager.fit(prepare, number))
         machine.types(install)
+        until("Prometheus", partial(machine.types, "ss --no-header --listening --tcp --numeric 'sport = :9090'"))
+        checks.that(not machine.types("ss --no-header --listening --tcp 'sport = :9090 and not src 127.0.0.1'"), "Prometheus is on loopback")
     pair[min(pair)].types(send.replace("https://shop.example", "http://127.0.0.1"))
     until("doctor to print what the page shows", lambda: is_printed(operator.awaits(*blocks(PAGE, "Ask the doctor"))))
     key = (operator.dir / "cluster/shop-web.key").read_text().strip()

@@ -83,6 +83,13 @@ def the_demo_sells(site: Site, image: Path) -> None:
         order = machine.types(f"holdfast buy demo --buyer ann --confirm --json --api http://127.0.0.1:{port}")
         assert json.loads(order)["status"] == "confirmed"
     print(f"ok: `{command}` serves the pages and sells, from outside its container")
+    machine.types("podman stop --all")
+    start, export = blocks("docs/operating/installing.md", "Docker")[1].replace("docker", "podman").splitlines()
+    machine.types(start)
+    until("the cluster", lambda: "\nready" in machine.types("podman logs holdfast"))
+    assert machine.types("curl --silent --output /dev/null --write-out '%{http_code}' http://127.0.0.1:7111/v1/orders") == "401"
+    assert json.loads(machine.types(f"{export}\nholdfast buy demo --buyer ann --confirm --json"))["status"] == "confirmed"
+    print(f"ok: `{start}` sells only with a key")
 
 
 def main() -> None:

@@ -23,8 +23,7 @@ from harness import NODES, Checks, Cluster, arguments, call, isolate, run, until
 from sellers import Sellers, Sold
 
 # Snapshots come early and the Raft log is short, so that it cannot make up for the order log. The timeouts suit a busy machine.
-SETTINGS = """bind_host = "0.0.0.0"
-[raft]
+SETTINGS = """[raft]
 snapshot_every_entries = 20
 log_keep_entries = 100
 clean_every_ms = 1000
@@ -35,7 +34,8 @@ resend_after_ms = 1000
 [orders]
 request_ttl_ms = 10000
 """
-PEER_HOST, NO_ROUTE_TO_PEERS = "127.0.1.{node}", ("prohibit", "127.0.1.0/24", "table", "local")
+# A rule, because a route would also keep the nodes from binding these addresses.
+PEER_HOST, NO_ROUTE_TO_PEERS = "127.0.1.{node}", ("pref", "1", "to", "127.0.1.0/24", "prohibit")
 DISKS = ("ext4", "xfs", "cache")
 DISK_BYTES = 16 << 30
 # What the cuts of a cluster are aimed at. An erasure causes a rotation and then a sealing.
@@ -201,7 +201,7 @@ class Life:
         refuse_damage(self.cluster, node, log, may_lack_history="snapshot installed" in log)
 
     def restart(self, is_cut_again: bool) -> None:
-        run("ip", "route", "add", *NO_ROUTE_TO_PEERS)
+        run("ip", "rule", "add", *NO_ROUTE_TO_PEERS)
         if is_cut_again:
             self.start_and_cut()
         began = time.monotonic()
@@ -211,7 +211,7 @@ class Life:
         self.start_seconds = time.monotonic() - began
         for node in NODES:
             self.examine(node)
-        run("ip", "route", "del", *NO_ROUTE_TO_PEERS)
+        run("ip", "rule", "del", *NO_ROUTE_TO_PEERS)
         until("the cluster", lambda: all(map(self.cluster.is_ready, NODES)))
         self.settle()
 
@@ -262,6 +262,9 @@ def main() -> None:
     parser.add_argument("--seed", type=int, help="decides the delays, the lost writes and the sample, but not the timing of the nodes")
     args = parser.parse_args()
     isolate()
+    # The rule for local addresses comes first, so move it behind ours.
+    run("ip", "rule", "add", "pref", "2", "lookup", "local")
+    run("ip", "rule", "del", "pref", "0")
     seed = Random().getrandbits(32) if args.seed is None else args.seed
     print(f"seed {seed}", flush=True)
     checks, random = Checks(), Random(seed)

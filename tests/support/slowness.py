@@ -59,6 +59,7 @@ def slow_cluster(args: argparse.Namespace, slowness: Slowness, peer_host: str = 
             outer.enter_context(relays(ports, slowness.round_trip_ms / 1000))
             cluster.configure(f'bind_host = "{HOST}"{access}', RELAY_HOST)
         else:
-            cluster.configure(access, peer_host)
+            # A node does not trust a name to stay on loopback.
+            cluster.configure(f'bind_host = "{HOST}"{access}', peer_host)
         cluster.open()
         yield cluster

@@ -240,6 +240,23 @@ async fn a_dev_on_ports_of_another_cluster_is_never_ready() -> Result<()> {
     Ok(())
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn dev_at_every_address_asks_for_keys_and_has_no_demo() -> Result<()> {
+    let turn = Turn::share().await?;
+    let room = tempfile::tempdir()?;
+    for keyless in ["--demo", "--test-clock"] {
+        let said = command_line::run(holdfast(program!(), &["dev", "--bind-host=0.0.0.0", keyless])).await?;
+        ensure!(said.code == Some(2) && said.stderr.contains("--bind-host 127.0.0.1"), "{said:?}");
+    }
+    let data = room.path().join("cluster");
+    let dev = Dev::start_with(&turn, program!(), &data, ports::free_base(1)?, &["--bind-host=0.0.0.0", "--nodes=1"]).await?;
+    let key = std::fs::read_to_string(data.join("operator.key"))?;
+    http::call(dev.admin(1), &Call::get("/v1/orders")).await?.expect(401)?;
+    http::call(dev.admin(1), &Call::get("/v1/orders").key(key.trim())).await?.expect(200)?;
+    ensure!(dev.interrupt().await? == Some(0), "Ctrl-C must end `dev` with exit code 0");
+    Ok(())
+}
+
 /// Whether a line reports the end of node 2, in any wording.
 fn tells_of_node_two(line: &str) -> bool {
     line.contains("node 2") && ["died", "exited", "ended", "killed", "stopped", "left"].iter().any(|word| line.contains(word))

@@ -107,6 +107,14 @@ async fn two_members_are_warned_that_the_loss_of_either_stops_the_sale() -> Resu
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_configuration_that_is_open_to_the_network_is_refused_with_every_cure() -> Result<()> {
+    let said = with_config(|text| text.replacen("secret = ", "bind_host = \"0.0.0.0\"\n#", 1)).await?;
+    ["cluster.secret_file", "access.required", "tls.private_network"]
+        .into_iter()
+        .try_for_each(|cure| ensure_refused(&said, EXIT_FAILED, cure))
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_configuration_with_a_missing_certificate_is_refused() -> Result<()> {
     let said = with_config(|text| format!("{text}\n[tls]\ncertificate = \"absent.pem\"\nkey = \"absent.pem\"\n")).await?;
     ensure_refused(&said, EXIT_FAILED, "absent.pem")

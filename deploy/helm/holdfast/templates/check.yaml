@@ -41,6 +41,7 @@ spec:
               exec holdfast config check
           env:
             {{- include "holdfast.foundings" . | nindent 12 }}
+            - { name: HOLDFAST_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: {{ $name }}, key: cluster-secret, optional: true } } }
             - name: OPTIONS
               value: |
                 {{- range .Values.members }}
