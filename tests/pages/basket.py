@@ -211,7 +211,7 @@ def choices_for_a_line_survive_a_sign_in_in_another_tab(stage: Stage) -> None:
 def there_and_back_have_a_journey_each(stage: Stage) -> None:
     stage.call("POST", "/v1/skus", {"sku": "trip", "kind": "sale", "title": "Day trip"})
     for name, stops in (("There", STOPS), ("Back", STOPS[::-1])):
-        sell_seats(stage, f"trip-{name.lower()}", [row("1-1", 4)], stops=stops, sale="trip", title=name)
+        sell_seats(stage, f"trip-{name.lower()}", [row("1-1", 4)], stops=stops, sale="trip", separate_seats=True, title=name)
     ann = device(stage, f"{stage.front}/shop/trip", "ann")
     for name, start, end in (("There", "Berlin", "Nürnberg"), ("Back", "Nürnberg", "Berlin")):
         add(ann, name)
@@ -226,7 +226,7 @@ def there_and_back_have_a_journey_each(stage: Stage) -> None:
 def a_ticket_keeps_its_journey_when_another_train_gets_one(stage: Stage) -> None:
     stage.call("POST", "/v1/skus", {"sku": "pair", "kind": "sale"})
     for name, stops in (("Long", STOPS), ("Short", STOPS[1:])):
-        sell_seats(stage, f"pair-{name}", [row("1-1", 4)], stops=stops, sale="pair", title=name)
+        sell_seats(stage, f"pair-{name}", [row("1-1", 4)], stops=stops, sale="pair", separate_seats=True, title=name)
     ann = device(stage, f"{stage.front}/shop/pair", "ann")
     plan_with(ann, "4 of 4 seats are free")
     add(ann, "Long", "Short")

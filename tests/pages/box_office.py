@@ -204,40 +204,24 @@ def a_viewer_sees_the_map_and_blocks_nothing(stage: Stage) -> None:
     stage.look(page, "seats-viewer")
 
 
-def repeated_seats_and_seatless_items_are_warned_of_until_the_advice_is_followed(stage: Stage) -> None:
+def an_item_beside_seats_needs_its_units(stage: Stage) -> None:
     stage.run("sale", "create", "ball", "--stock", 99)
-    for sku, rows in (("ball-old", HALL[:1]), ("ball-new", HALL)):
-        stage.call("POST", "/v1/skus", {"sku": sku, "sale": "ball", "plan": add_plan(stage, rows)})
-    stage.call("POST", "/v1/skus", {"sku": "ball-child", "sale": "ball"})
-    page = merchant(stage, "sales/ball")
-    says(page, "“ball-new” repeats 5 seats of its sale, such as A-1 of “ball-old”")
-    says(page, "“ball-child” has no seats and no stock")
-    says(page, "before any is sold")
-    seat(stage, "hal", "ball-new", "C-1")
-    says(page, "open the order and change it")
-    expect(page.locator("#hazards")).not_to_contain_text("create one")
-    stage.look(page, "seats-hazards")
+    stage.call("POST", "/v1/skus", {"sku": "ball-seats", "sale": "ball", "plan": add_plan(stage, HALL)})
+    stage.run("sku", "create", "ball-child", "--sale", "ball", "--stock", "none")
     stage.run("sku", "adjust", "ball-child", "--delta", -1, "--reason", "slip")
+    page = merchant(stage, "sales/ball")
+    says(page, "which is as good as no limit")
+    stage.look(page, "seats-hazards")
     act(page, "Change stock: ball-child")
     enter(page, {"Units in all, with those that are sold": "4", "Reason": "on laps"})
     act(page, "Change the stock")
-    expect(page.locator("#hazards .notice")).to_have_count(1)
+    expect(page.locator("#hazards")).to_be_hidden()
     assert stage.call("GET", "/v1/skus/ball-child")["stock"] == 4
 
-    visit(page, "sales", "ball-new", "seats")
-    counts(page, 14, 1, 0)
-    says(page, "repeats 5 seats")
-    act(page, "Choose the whole row", "Block")
-    enter(page, {"Reason": "twice"})
-    act(page, "Block 5 seats")
-    expect(page.locator("#hazards")).to_be_hidden()
-    act(page, "2 blocked", "Unblock")
-    enter(page, {"Reason": "slip"})
-    act(page, "Unblock 1 seat")
-    says(page, "repeats 1 seat of its sale, such as A-2")
-
+    seat(stage, "hal", "ball-seats", "C-1")
     visit(page, "sales", "ball", "add")
     says(page, "New items get no seats")
+    says(page, "open the order and change it")
     enter(page, {"Sizes or ticket kinds": "Student"})
     act(page, "Add the items")
     says(page, "1 wrong line. Nothing was created.")
@@ -277,7 +261,7 @@ def a_seated_sale_is_copied_for_another_date_also_if_that_breaks_off(stage: Stag
 
     for sku in [
         {"sku": "may-1", "kind": "sale", "per_buyer_limit": 6},
-        {"sku": "may-1-adult", "sale": "may-1", "title": MARKUP, "hold_ttl_ms": 60_000, "max_hold_ttl_ms": 90_000},
+        {"sku": "may-1-adult", "sale": "may-1", "stock": 10**12, "title": MARKUP, "hold_ttl_ms": 60_000, "max_hold_ttl_ms": 90_000},
         {"sku": "may-1-front", "sale": "may-1", "kind": "sale", "title": "Front", "plan": add_plan(stage, HALL[:2])},
         {"sku": "may-1-child", "sale": "may-1-front", "stock": 4, "per_buyer_limit": 2, "late_confirm": "reacquire"},
         {"sku": "may-1-rear", "sale": "may-1", "plan": add_plan(stage, HALL[2:])},
@@ -339,7 +323,7 @@ if __name__ == "__main__":
             a_train_is_shown_by_journey,
             named_seats_are_cancelled_and_exported,
             a_viewer_sees_the_map_and_blocks_nothing,
-            repeated_seats_and_seatless_items_are_warned_of_until_the_advice_is_followed,
+            an_item_beside_seats_needs_its_units,
             who_has_a_seat_is_found_from_the_plan_and_by_its_name,
             a_seated_sale_is_copied_for_another_date_also_if_that_breaks_off,
         )

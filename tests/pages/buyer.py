@@ -203,12 +203,12 @@ def a_presale_opens_only_with_its_entitlement(stage: Stage) -> None:
     for kind in ("Adult", "Child"):
         stage.call("POST", "/v1/skus", {"sku": f"tour-{kind.lower()}", "sale": "tour", "title": kind})
     url = f"{stage.front}/shop/tour"
-    fan = device(stage, url, "ann", presale="fans")
+    fan = device(stage, url, "ann", presale="fans", presale_of="tour")
     says(fan, "Your presale opens at")
     add(fan, "Adult", "Adult")
     expect(fan.get_by_role("button", name="One more: Child")).to_be_disabled()
     expect(fan.locator("#go")).to_be_disabled()
-    other, nobody = device(stage, url, "bob", presale="staff"), device(stage, f"{url}?from=mail")
+    other, nobody = device(stage, url, "bob", presale="staff", presale_of="tour"), device(stage, f"{url}?from=mail")
     says(other, "Your account has no access to it.")
     says(device(stage, url, "eve", presale="fans", presale_of="another-tour"), "Your account has no access to it.")
     says(nobody, "Sign in to see whether you have access.")
@@ -226,25 +226,25 @@ def a_presale_opens_only_with_its_entitlement(stage: Stage) -> None:
     expect(other.locator("#go")).to_be_disabled()
     stage.look(other, "buyer-no-access")
 
-    late = device(stage, url, "cy", presale="fans")
+    late = device(stage, url, "cy", presale="fans", presale_of="tour")
     add(late, "Child", "Child")
     choose(late, "Hold for me")
     says(late, "The presale has too few left.")
     late.get_by_role("button", name="One fewer: Child").click()
     choose(late, "Hold for me")
     says(late, "It is yours, for now")
-    says(device(stage, url, "dan", presale="fans"), "Your presale has nothing left.")
+    says(device(stage, url, "dan", presale="fans", presale_of="tour"), "Your presale has nothing left.")
 
 
 def a_presale_that_refuses_is_not_called_open(stage: Stage) -> None:
     set_up_shop(stage, **SHOP)
     url = sell_sizes(stage, "early", {"41": 4, "42": 4}, opens_at=after(200_000), presales=[{"name": "fans", "opens_at": after(-60)}])
     patch(stage, "early-42", opens_at=after(100_000))
-    fan = device(stage, url, "ann", presale="fans")
+    fan = device(stage, url, "ann", presale="fans", presale_of="early")
     pick(fan, "42")
     choose(fan, "Hold for me")
     says(fan, "Nothing was ordered.")
-    for page in (fan, device(stage, f"{url}-42", "ann", presale="fans")):
+    for page in (fan, device(stage, f"{url}-42", "ann", presale="fans", presale_of="early")):
         expect(page.get_by_role("timer")).to_contain_text("1 day 03:")
         never_says(page, "Your presale is open")
     pick(fan, "41")

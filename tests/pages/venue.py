@@ -245,7 +245,7 @@ def two_dates_with_one_picture_keep_their_own_seats(stage: Stage) -> None:
     for date, categories in {"fri": {"Stalls": 6}, "sat": {"Stalls": 4, "Balcony": 3}}.items():
         stage.call("POST", "/v1/skus", {"sku": date, "kind": "sale", "sale": "week"})
         for name, count in categories.items():
-            sell_seats(stage, f"{date}-{name}", [row(f"{name}-A", count)], sale=date, title=name)
+            sell_seats(stage, f"{date}-{name}", [row(f"{name}-A", count)], sale=date, separate_seats=True, title=name)
     page.goto(f"{stage.front}/shop/week")
     plan_with(page, "6 of 6 seats are free")
     page.get_by_label("Show the seats of").select_option("sat-Balcony")
@@ -258,7 +258,7 @@ def two_halls_keep_their_own_labels(stage: Stage) -> None:
     for name, text in (("Club", "Sofa"), ("Barn", "Bench")):
         picture = stage.call("POST", "/v1/plans", {"rows": [row("1", 4)], "labels": [{"kind": "row", "row": "1", "text": text}]})["id"]
         stage.call("POST", "/v1/skus", {"sku": name, "kind": "sale", "sale": "house", "picture": picture})
-        sell_seats(stage, f"{name}-all", [row("1", 4)], sale=name, title="All")
+        sell_seats(stage, f"{name}-all", [row("1", 4)], sale=name, separate_seats=True, title="All")
     ann = device(stage, f"{stage.front}/shop/house", "ann")
     add_from_list(ann, "sofa", "1")
     ann.get_by_label("Show the seats of").select_option("Barn-all")

@@ -109,7 +109,7 @@ def a_presale_and_a_later_draw_are_set_in_one_sitting(stage: Stage) -> None:
     follow(page, "Presales")
     expect(page.get_by_role("button", name="Add a presale")).to_be_visible()
 
-    fan = device(stage, url, "fan", presale="fans")
+    fan = device(stage, url, "fan", presale="fans", presale_of="*")
     says(fan, "Your account has access to the presale.")
     patch(stage, "gig", presales=[{"name": "fans", "opens_at": "2020-01-01T00:00:00Z", "closes_at": "2040-02-02T12:00:00Z"}])
     says(fan, "Your presale is open")

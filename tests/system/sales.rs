@@ -164,7 +164,7 @@ async fn only_keys_and_entitled_tokens_order_in_a_presale_and_only_within_its_bo
 
     let order = async |node: u64, buyer: &str, claim: Option<&str>, in_body: Option<&str>| {
         let token = claim
-            .map_or_else(|| keys::token(&keys.shop, buyer), |presale| keys::entitling_token(&keys.shop, buyer, presale))
+            .map_or_else(|| keys::token(&keys.shop, buyer), |presale| keys::entitling_token(&keys.shop, buyer, "tour", presale))
             .context("no key")?;
         let mut body = json!({ "buyer": buyer, "lines": [{ "sku": "adult", "quantity": 1 }] });
         if let Some(presale) = in_body {
@@ -245,7 +245,8 @@ async fn wrong_requests_change_nothing_and_the_orders_of_a_sale_are_exported_and
     let (tour, child, mug) = (shop.run("sale show tour").await?, shop.run("sku show child").await?, shop.run("sku show mug").await?);
     ensure!(tour["state"] == "closed" && tour["held"] == 0 && tour["confirmed"] == 0, "{tour}");
     ensure!(child["halt"]["kind"] == "called_off" && mug["confirmed"] == 2, "{child} {mug}");
-    shop.run_all(&["sku set adult --stock 3", "sale take-out tour adult", "buy adult --buyer ann", "sku audit"]).await?;
+    shop.run_all(&["sku set adult --stock 3", "sku close adult", "sale take-out tour adult"]).await?;
+    shop.run_all(&["sku open adult", "buy adult --buyer ann", "sku audit"]).await?;
     cluster.end().await
 }
 

@@ -1,4 +1,4 @@
-//! The commands warn of a sale that can sell too much, and their advice is safe when followed to the letter.
+//! The commands refuse a sale that could sell too much, and their advice is safe when followed to the letter.
 
 use std::fs;
 
@@ -42,72 +42,67 @@ pub(crate) fn advised(said: &str, start: &str) -> Result<String> {
     Ok(command.with_context(|| format!("no {start} in {said}"))?.replace("FILE", "new.csv").replace("UNITS", "3"))
 }
 
+/// The message of a command that must fail, which must contain `text`.
+async fn refusal(shop: &Operator<'_>, line: &str, text: &str) -> Result<String> {
+    let said = shop.enter(line).await?;
+    ensure!(said.code != Some(0) && said.stderr.contains(text), "{line}: {said:?}");
+    Ok(said.stderr)
+}
+
 #[tokio::test(flavor = "multi_thread")]
-async fn every_way_to_a_repeated_seat_warns_and_the_advice_adds_only_the_new_row() -> Result<()> {
-    const TWICE: &str = "repeats 2 seats of its sale, such as A-1 of gala-seats";
+async fn every_way_to_a_repeated_seat_is_refused_and_the_advice_adds_only_the_new_row() -> Result<()> {
     let (cluster, plan) = gala().await?;
     let shop = Operator(&cluster, "");
-    let refusal = shop.enter("plan import grown.csv --sale gala --apply").await?.stderr;
-    ensure!(!refusal.contains("sku remove") && !refusal.contains("import into another"), "{refusal}");
+    let said = refusal(&shop, "plan import grown.csv --sale gala --apply", "gala-seats").await?;
+    ensure!(!said.contains("sku remove") && !said.contains("import into another"), "{said}");
     are_quiet(&shop, &["sale create inner --sale gala", &format!("sku create loose --plan {plan}")]).await?;
-    says(&shop, "plan import grown.csv --sale inner", TWICE).await?;
-    for way in [
-        format!("sku create more --sale gala --plan {plan} --json").as_str(),
-        &format!("sale create more --sale gala --plan {plan}"),
-        "plan import grown.csv --sale inner --apply",
-        "sale add inner loose",
+    for (way, sku) in [
+        (format!("sku create more --sale gala --plan {plan}").as_str(), "more"),
+        (&format!("sale create more --sale gala --plan {plan}"), "more"),
+        ("plan import grown.csv --sale inner --apply", "inner-seats"),
+        ("sale add inner loose", "loose"),
     ] {
-        let said = says(&shop, way, TWICE).await?;
-        says(&shop, "sale show gala", TWICE).await?;
-        are_quiet(&shop, &[&advised(&said, "sku remove")?, "sale show gala"]).await?;
+        ensure!(refusal(&shop, way, "gala-seats has the seat A-1 too").await?.contains("--separate-seats"));
+        are_quiet(&shop, &[&format!("{way} --separate-seats"), "sale show gala", &format!("sku remove {sku}")]).await?;
     }
-    let said = says(&shop, &format!("sku create more --sale gala --plan {plan}"), TWICE).await?;
-    are_quiet(&shop, &["sku block more --rows A --reason twice", "sale show gala"]).await?;
-    says(&shop, "sku unblock more --rows A --reason slip", TWICE).await?;
 
-    ensure!(advised(&said, "plan import")? == advised(&refusal, "plan import")?);
-    are_quiet(&shop, &["sku remove more", &advised(&refusal, "plan import")?, "sale show gala"]).await?;
+    are_quiet(&shop, &[&advised(&said, "plan import")?, "sale show gala"]).await?;
     ensure!(shop.run("buy gala-extra:2 --buyer bob").await?["lines"][0]["seats"] == json!(["B-1", "B-2"]));
     shop.is_refused("buy gala-extra --buyer cy", "sold-out").await?;
 
     shop.run_all(&["sku close gala-seats", "sku retire gala-seats --apply"]).await?;
-    let said = says(&shop, "plan import old.csv --sale gala", "the retired gala-seats has sold 2 units").await?;
-    says(&shop, &advised(&said, "order export")?, "A-1, A-2").await?;
+    shop.is_refused("plan import old.csv --sale gala --apply", "The retired gala-seats has sold seats").await?;
     cluster.end().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_way_to_unlimited_goods_beside_seats_warns() -> Result<()> {
-    const SEATLESS: &str = "has no seats and no stock";
+async fn goods_are_unlimited_only_if_the_command_says_so() -> Result<()> {
     let (cluster, plan) = gala().await?;
     let shop = Operator(&cluster, "");
     are_quiet(&shop, &["sale create floor --sale gala --stock 9", "sku create standing --sale floor", "sale create club"]).await?;
-    are_quiet(&shop, &["sku create guest --sale club", &format!("sale create day --plan {plan}"), "sku create adult --sale day"]).await?;
-    says(&shop, "plan import old.csv --sale club", SEATLESS).await?;
-    for way in ["sku create child --sale gala", "sku set child --stock none", "sale set floor --stock none", "sale add gala guest"] {
-        let said = says(&shop, way, SEATLESS).await?;
-        are_quiet(&shop, &[&advised(&said, "sku set")?, "sale show gala"]).await?;
+    are_quiet(&shop, &[&format!("sale create day --plan {plan}"), "sku create adult --sale day"]).await?;
+    for line in ["sku create child --sale gala", "sku create guest --sale club"] {
+        shop.is_refused(line, "--stock none").await?;
+        ensure!(shop.run(&format!("{line} --stock none")).await?["unlimited"] == true);
     }
-    are_quiet(&shop, &["sku create member --sale club"]).await?;
-    says(&shop, &format!("sku create chairs --sale club --plan {plan}"), SEATLESS).await?;
+    shop.is_refused("sku create mug --stock none", "--sale").await?;
     cluster.end().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_move_names_the_sale_that_is_left_and_lifts_no_last_limit() -> Result<()> {
+async fn a_move_lifts_no_last_limit_and_puts_nothing_on_sale() -> Result<()> {
     let (cluster, plan) = gala().await?;
     let shop = Operator(&cluster, "");
     are_quiet(&shop, &["sale create club --stock 9", "sale create free", "sku create guest --sale club"]).await?;
-    shop.is_refused("sale add free guest", "without limit").await?;
-    let said = says(&shop, "sku adjust guest --delta -1 --reason slip", "as good as no limit").await?;
-    for line in ["sale add free guest", "sale take-out club guest"] {
-        shop.is_refused(line, "without limit").await?;
-    }
+    says(&shop, "sku adjust guest --delta -1 --reason slip", "as good as no limit").await?;
+    shop.is_refused("sale add free guest", "never sell out").await?;
+    let said = refusal(&shop, "sale take-out club guest", "never sell out").await?;
     are_quiet(&shop, &[&advised(&said, "sku set")?]).await?;
-    let said = says(&shop, "sale add free guest", "has left the sale club").await?;
-    ensure!(shop.run(&advised(&said, "sale add")?).await?[0]["sale"] == "club");
+    let said = refusal(&shop, "sale add free guest", "Close it first").await?;
+    are_quiet(&shop, &[&advised(&said, "sku close")?, "sale add free guest"]).await?;
+    shop.is_refused("buy guest --buyer ann", "closed").await?;
     // A train has no stock, but its seats limit it.
-    shop.run_all(&[&format!("sku create g1 --sale club --plan {plan} --stops A,B,C"), "sale take-out club g1"]).await?;
+    shop.run_all(&[&format!("sku create g1 --sale club --plan {plan} --stops A,B,C"), "sku close g1", "sale take-out club g1"]).await?;
     cluster.end().await
 }
 

@@ -59,9 +59,9 @@ pub fn token(shop_key: &str, buyer: &str) -> Option<String> {
     signed_token(shop_key, json!({ "sub": buyer }))
 }
 
-/// The same for a buyer who is entitled to a presale.
-pub fn entitling_token(shop_key: &str, buyer: &str, presale: &str) -> Option<String> {
-    signed_token(shop_key, json!({ "sub": buyer, "presale": presale }))
+/// The same for a buyer who is entitled to the presale of a sale.
+pub fn entitling_token(shop_key: &str, buyer: &str, sale: &str, presale: &str) -> Option<String> {
+    signed_token(shop_key, json!({ "sub": buyer, "presale": presale, "presale_of": sale }))
 }
 
 fn signed_token(shop_key: &str, mut claims: Value) -> Option<String> {

@@ -171,6 +171,7 @@ impl Actor {
         let mut parts = [json!({ "alg": "HS256", "kid": name }), json!({ "sub": buyer, "exp": self.scale.tokens_end.as_secs() })];
         if let Some(presale) = presale {
             parts[1]["presale"] = presale.into();
+            parts[1]["presale_of"] = "*".into();
         }
         signed(secret.as_bytes(), &parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join("."))
     }

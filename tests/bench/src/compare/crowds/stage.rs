@@ -123,12 +123,14 @@ async fn trains(admin: SocketAddr) -> Result<()> {
     }
     for number in 0..MAX_SALE_SKUS + 3 {
         let (sale, title) = (if number + 1 < MAX_SALE_SKUS { "east" } else { "few" }, "票".repeat(MAX_TITLE_CHARS));
-        create_sku_with(admin, &json!({ "sku": format!("train-{number}"), "sale": sale, "plan": plan, "stops": stops, "title": title }))
-            .await?;
+        let sku = format!("train-{number}");
+        let train = json!({ "sku": sku, "sale": sale, "plan": plan, "separate_seats": true, "stops": stops, "title": title });
+        create_sku_with(admin, &train).await?;
     }
     for number in 0..UNSHARED_SKUS {
         let title = "票".repeat(MAX_TITLE_CHARS);
-        create_sku_with(admin, &json!({ "sku": format!("hall-{number}"), "sale": "halls", "plan": plan, "title": title })).await?;
+        let hall = json!({ "sku": format!("hall-{number}"), "sale": "halls", "plan": plan, "separate_seats": true, "title": title });
+        create_sku_with(admin, &hall).await?;
     }
     Ok(())
 }
