@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use holdfast_inventory::{Inventory, Journey, Plan, PlanId, Seat, SeatMap, Sku, SkuId};
+use holdfast_inventory::{Inventory, Plan, PlanId, Seat, Sku, SkuId};
 
 use super::upwards;
 use crate::app::App;
@@ -16,8 +16,8 @@ use crate::reply::{Reply, sale_problems};
 struct Seller {
     name: String,
     plan: Arc<Plan>,
-    /// A retired SKU has no map, so any seat of its plan may be sold.
-    map: Option<SeatMap>,
+    /// A retired SKU has no map, so any seat of its plan may be sold. That plan may even have been removed.
+    is_retired: bool,
 }
 
 /// Checks that no SKU under the top sale of `sale` has a seat of `plan`, which the SKU called `name` would bring into `sale`.
@@ -42,21 +42,18 @@ fn sellers(inventory: &Inventory, sale: SkuId) -> Vec<Seller> {
     let top = inventory.path(sale).last().copied().unwrap_or(sale);
     let all = inventory.skus_under(top).into_iter().chain(inventory.retired_under(top)).filter_map(|sku| inventory.sku_or_removed(sku));
     let seller = |sku: &Sku| {
-        // A seat is blocked on all legs, so the first one tells.
-        let map = inventory.seat_map(sku.id, Journey::HALL);
-        Some(Seller { name: sku.name.as_str().to_owned(), plan: inventory.seating(sku.id)?.plan, map })
+        Some(Seller { name: sku.name.as_str().to_owned(), plan: inventory.seating(sku.id)?.plan, is_retired: sku.retired })
     };
     all.filter(|sku| sku.has_plan() && (!sku.retired || sku.confirmed > 0)).filter_map(seller).collect()
 }
 
 impl Seller {
-    /// A blocked seat does not count, because blocking it is how a seat moves to another category.
+    /// A blocked seat counts too, because it can be unblocked or sold as a house seat.
     fn refusal(&self, name: &str, plan: &Plan) -> Option<Reply> {
-        let on_sale = (0..self.plan.seat_count()).map(Seat).filter(|seat| self.map.as_ref().is_none_or(|map| !map.is_blocked(*seat)));
-        let shared = on_sale.filter_map(|seat| self.plan.name(seat)).find(|seat| plan.find(seat).is_some());
-        match (shared, &self.map) {
-            (Some(seat), Some(_)) => Some(sale_problems::same_seats(name, &self.name, &seat)),
-            (None, _) if !self.plan.is_removed() => None,
+        let mut seats = (0..self.plan.seat_count()).filter_map(|seat| self.plan.name(Seat(seat)));
+        match seats.find(|seat| plan.find(seat).is_some()) {
+            Some(seat) if !self.is_retired => Some(sale_problems::same_seats(name, &self.name, &seat)),
+            None if !self.plan.is_removed() => None,
             _ => Some(sale_problems::seats_of_retired(name, &self.name)),
         }
     }

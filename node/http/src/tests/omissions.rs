@@ -54,7 +54,7 @@ async fn goods_need_a_stock_unless_they_share_seats_or_a_capacity() {
 }
 
 #[tokio::test]
-async fn a_seat_gets_a_second_sku_in_its_sale_only_if_it_is_blocked_or_declared_separate() {
+async fn a_seat_gets_a_second_sku_in_its_sale_only_if_it_is_declared_separate() {
     let shop = Shop::selling(9);
     let (old, grown) = (plan(&shop, &["1", "2"]).await, plan(&shop, &["2", "3"]).await);
     let skus = [
@@ -74,10 +74,6 @@ async fn a_seat_gets_a_second_sku_in_its_sale_only_if_it_is_blocked_or_declared_
     }
     assert_eq!(shop.admin(create(&skus[2])).await.problem(), "sku-exists");
     assert_eq!(shop.admin(patch("front", &value!({ "sale": "inner" }))).await.status, 200);
-
-    let block = r#"{"block":["A-2"],"reason":"now premium"}"#;
-    shop.admin(json("POST", "/v1/skus/front/adjustments", &[("idempotency-key", "k")], block)).await;
-    add(&shop, &[value!({ "sku": "premium", "sale": "gala", "plan": grown })]).await;
     add(&shop, &[value!({ "sku": "matinee", "sale": "gala", "plan": old, "separate_seats": true })]).await;
     assert_eq!(shop.admin(patch("loose", &value!({ "sale": "gala", "separate_seats": true }))).await.status, 200);
 }
