@@ -2,9 +2,11 @@
 //!
 //! The state does not know them, so the node reads them from history, and its request to return them names them.
 
+use std::io;
 use std::sync::Arc;
 
 use holdfast_inventory::{Event, EventKind, Level, Millis, OrderOption, OrderRef, Seat, Seated, SkuId, Status};
+use holdfast_storage::OrderLog;
 
 use super::chain::Side;
 use super::find::{self, Found};
@@ -28,7 +30,7 @@ pub(super) async fn to_block<P: Port>(caller: &Caller<P>, found: &Found) -> Resu
             continue;
         }
         let (log, at) = (caller.port.orders().clone(), order.order.at);
-        let Some(entry) = find::blocking(move || log.events_of(at.index)).await? else {
+        let Some(entry) = find::blocking(move || entry_if_unblocking(&log, at)).await? else {
             if find::is_lost(caller, OrderRef { position: 0, ..at }) {
                 break;
             }
@@ -50,6 +52,16 @@ pub(super) fn unblocked_for(order: OrderRef, entry: &[Event]) -> Vec<(SkuId, &[S
         _ => None,
     });
     unblocked.collect()
+}
+
+/// The events of the order's log entry, or none if the event before the order shows that it took no house seat. That spares a call-off from
+/// reading a whole entry for each order. `None` if history is missing.
+fn entry_if_unblocking(log: &OrderLog, order: OrderRef) -> io::Result<Option<Vec<Event>>> {
+    let Some(before) = order.position.checked_sub(1) else { return Ok(Some(Vec::new())) };
+    match log.events((order.index, before), 1)?.first() {
+        Some((_, _, event)) if !matches!(event.kind, EventKind::Blocked { .. }) => Ok(Some(Vec::new())),
+        _ => log.events_of(order.index),
+    }
 }
 
 /// Only such an order can have house seats.
