@@ -52,6 +52,10 @@ pub const EXPORT_START_BYTES: u64 = 4 << 10;
 pub const MAX_WORKSHEET_ROWS: u32 = 1_048_576;
 /// Most attempts of `sku set`, which retries if somebody else changes the SKU's settings at the same moment.
 pub const PATCH_ATTEMPTS: u32 = 5;
+/// Pause between two reads of a call-off's progress.
+pub const CALL_OFF_PAUSE: Duration = Duration::from_millis(100);
+/// How long a command that follows a call-off waits for a cluster that does not answer.
+pub const CALL_OFF_PATIENCE: Duration = Duration::from_secs(300);
 /// Most orders of one run of `order cancel --sku`, which keeps them in memory.
 pub const MAX_CANCELLED_ORDERS: usize = 1_000_000;
 /// Requests that `order cancel --sku` has in flight.

@@ -18,8 +18,8 @@ pub(crate) struct SkuArgs {
 enum Group {
     #[command(flatten)]
     Sku(Box<SkuCommand>),
-    /// Call a sale off: nobody can order, join or pay any more. Cancels its orders, and lists all refunds. Shows what it would do until you
-    /// add --apply. Repeat it to continue, or to get the list again.
+    /// Call a sale off: nobody can order, join or pay any more. The cluster cancels its orders, and the command waits and lists all
+    /// refunds. Shows what it would do until you add --apply. Repeat it to see the progress, or to get the list again.
     CallOff(Box<CallOffArgs>),
 }
 

@@ -3,7 +3,7 @@
 use clap::Args;
 use holdfast_api::alarms::{in_words, of_certificates, warnings};
 use holdfast_client::Client;
-use holdfast_client::api::{AccessInfo, AccessMode, AuditInfo, ClusterHealth, ClusterStatus, Member, MemberChange, Standing};
+use holdfast_client::api::{AccessInfo, AccessMode, AuditInfo, CallOffState, ClusterHealth, ClusterStatus, Member, MemberChange, Standing};
 use holdfast_node_process::stop;
 use serde::Serialize;
 
@@ -136,6 +136,8 @@ fn lines(status: &Status) -> Vec<String> {
         blocks.push(output::trimmed_table_lines(["SKU", "STOCK", "POOL", "SLICES", "HELD", "CONFIRMED", "CONSERVED", "SALE"], &rows));
     }
     let changes = status.changes.iter().filter(|change| !change.blocked).map(|change| change.detail.clone());
+    let call_offs = status.health.iter().flat_map(|health| &health.call_offs).filter(|call_off| call_off.state == CallOffState::Running);
+    let changes = changes.chain(call_offs.map(|call_off| call_off.detail.clone()));
     let warnings = status.warnings.iter().map(|warning| format!("WARNING {warning}"));
     let alarms = status.alarms.iter().map(|alarm| format!("ALARM {alarm}"));
     blocks.push(changes.chain(warnings).chain(alarms).chain(status.alarms.is_empty().then(|| "no alarms".to_owned())).collect());

@@ -23,7 +23,7 @@ pub(super) struct ReleaseArgs {
 #[derive(Debug, Args)]
 pub(super) struct CancelArgs {
     /// Id of the order.
-    #[arg(required_unless_present = "sku", conflicts_with_all = ["sku", "apply", "whole_orders"])]
+    #[arg(required_unless_present = "sku", conflicts_with_all = ["sku", "apply", "whole_orders", "past", "refund", "spare"])]
     pub(super) id: Option<String>,
     #[command(flatten)]
     pub(super) part: Part,

@@ -86,11 +86,7 @@ impl PostponeArgs {
         hours::note(if self.dry_run { "would move" } else { "moved" }, &sku.moved);
         note_line(client, &sku).await;
         if sku.stopped {
-            output::warning(&format!(
-                "warning: {0} is {1}. To let it open then: holdfast sku open {0}",
-                word(&sku.sku),
-                super::state(&sku)
-            ));
+            output::warning(&format!("warning: {} is {}. To let it open then: {}", word(&sku.sku), super::state(&sku), open::way(&sku)));
         }
         Ok(())
     }

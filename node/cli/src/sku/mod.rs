@@ -71,8 +71,7 @@ pub(crate) enum SkuCommand {
     /// Stop the sale of SKUs, or of everything in a sale, at once. Held orders can still be confirmed, but go on expiring: to keep them,
     /// see `pause`.
     Close(SwitchArgs),
-    /// Open SKUs that were closed, paused or called off. Their opening hours still apply. If a SKU was closed during its
-    /// pause or call-off, this ends only that close. At a terminal it asks before it ends a call-off.
+    /// Open SKUs that were closed. Their opening hours still apply. A pause lasts until `resume`, and a call-off until --end-call-off.
     Open(OpenArgs),
     /// Pause a SKU or a sale: it takes no order and makes no offer. Its holds and offers can be paid, and do not expire.
     Pause(OneSku),

@@ -1,59 +1,38 @@
-//! The warnings of `holdfast sku open`: that it ends a pause or a call-off, or that the SKU is still not on sale.
+//! The calls of `holdfast sku open`, and why a SKU may still not be on sale afterwards.
 
-use futures_util::{StreamExt as _, stream};
-use holdfast_client::api::{HaltKind, OpenSku, SaleState, SkuInfo};
+use holdfast_client::api::{Halt, HaltKind, OpenSku, ProblemType, SaleState, SkuInfo};
 use holdfast_client::{Client, ClientError, Holdfast};
 
-use crate::failure::Failure;
-use crate::limits::SWITCHES_AT_ONCE;
 use crate::output::{self, word};
 
-const AFTER_CALL_OFF: &str = "Its returned units go on public sale, also former house seats. Waiting buyers get offers, and late confirms \
-                              work again where they are allowed. Cancelled orders stay cancelled, and their refunds stay due.";
-
-/// Asks a person whether the opening shall end the call-offs among these SKUs. After a no, it fails before any SKU is opened.
-pub(super) async fn ask_about_call_offs(client: &Client, names: &[String]) -> Result<(), Failure> {
-    // All reads end before the first question, which would hold them up.
-    let read: Vec<_> = stream::iter(names).map(|name| client.sku_info(name)).buffered(SWITCHES_AT_ONCE).collect().await;
-    for sku in read {
-        let sku = match sku {
-            Err(ClientError::Refused(_)) => continue,
-            read => read?,
-        };
-        let ends = sku.halt.is_some_and(|halt| halt.kind == HaltKind::CalledOff && halt.sku == sku.sku && !halt.closed_since_halt);
-        if ends && !crate::ask::agrees(&format!("This would end the call-off of {}. {AFTER_CALL_OFF} Go on?", sku.sku)) {
-            return Err(Failure::Failed("nothing was opened. To end only a close, add --only-close".into()));
-        }
-    }
-    Ok(())
-}
-
-/// Opens a SKU, and says what that has ended.
+/// Opens a SKU.
 pub(super) async fn open(client: &Client, name: &str, asked: OpenSku) -> Result<SkuInfo, ClientError> {
     let holdfast = Holdfast::from(client.clone());
-    let before = match client.sku_info(name).await {
-        // Ignore the refusal here: the request to open the SKU will report it.
-        Err(ClientError::Refused(_)) => return holdfast.skus().open_with(name, asked).await,
-        read => read?,
+    let counts_forgotten = client.sku_info(name).await.is_ok_and(|before| before.counts_forgotten);
+    let after = match holdfast.skus().open_with(name, asked).await {
+        // A node of 0.8.0 does not know the field. There a plain opening ends a call-off, once a later close has ended.
+        Err(ClientError::Refused(problem)) if asked.end_call_off && problem.kind() == Some(ProblemType::Malformed) => {
+            let sku = client.resume_sku(name).await?;
+            let is_called_off = own_halt(&sku).is_some_and(|halt| halt.kind == HaltKind::CalledOff);
+            if is_called_off { holdfast.skus().open_with(name, OpenSku::default()).await? } else { sku }
+        }
+        opened => opened?,
     };
-    let halted = before.halt.as_ref().filter(|halt| halt.sku == before.sku && !asked.only_close);
-    let after = holdfast.skus().open_with(name, asked).await?;
-    match halted.map(|halt| halt.kind) {
-        _ if asked.only_close => {}
-        _ if after.stopped => {
-            output::warning(&format!("note: this ends only the close of {name}, which came during a pause or a call-off"));
-        }
-        Some(HaltKind::CalledOff) => output::warning(&format!(
-            "warning: this ends the call-off of {name}. {AFTER_CALL_OFF} To stop selling: holdfast sku close {}",
-            word(name)
-        )),
-        Some(_) => {
-            output::warning(&format!("warning: this ends the pause of {name}. To pause it again: holdfast sku pause {}", word(name)));
-            super::hours::offer(&before.overrun);
-        }
-        None => {}
+    if counts_forgotten {
+        output::warning(&format!(
+            "warning: {name} was closed for so long that its earlier orders no longer count towards limits per buyer"
+        ));
     }
     Ok(after)
+}
+
+/// The command that ends the next stop of a SKU that is itself closed, paused or called off.
+pub(super) fn way(sku: &SkuInfo) -> String {
+    match own_halt(sku) {
+        Some(halt) if halt.kind == HaltKind::CalledOff => format!("holdfast sku open {} --end-call-off", word(&sku.sku)),
+        Some(halt) if !halt.stays_closed => format!("holdfast sku resume {}", word(&sku.sku)),
+        _ => format!("holdfast sku open {}", word(&sku.sku)),
+    }
 }
 
 /// Warns if a SKU that was just opened is not on sale.
@@ -71,11 +50,11 @@ pub(super) async fn warn(client: &Client, sku: SkuInfo) {
 /// opening hours.
 fn cause(path: &[SkuInfo], state: SaleState) -> Option<String> {
     if let Some(halt) = path.first()?.halt.as_ref().filter(|halt| halt.kind == HaltKind::CalledOff) {
-        return Some(format!("the sale {} is called off", halt.sku));
+        return Some(format!("the sale {} is called off. To end that: holdfast sku open {} --end-call-off", halt.sku, word(&halt.sku)));
     }
     let (sku, what, flag) = match (state, path.iter().find(|sku| sku.stopped)) {
         (_, Some(sale)) => {
-            return Some(format!("the sale {} is {}. To sell now: holdfast sku open {}", sale.sku, stop_of(sale), word(&sale.sku)));
+            return Some(format!("the sale {} is {}. To sell now: {}", sale.sku, stop_of(sale), way(sale)));
         }
         (SaleState::NotOpen, _) => {
             let sku = path.iter().max_by_key(|sku| sku.opens_at)?;
@@ -91,7 +70,11 @@ fn cause(path: &[SkuInfo], state: SaleState) -> Option<String> {
 }
 
 fn stop_of(sku: &SkuInfo) -> String {
-    sku.halt.as_ref().filter(|halt| halt.sku == sku.sku).map_or_else(|| "closed".to_owned(), |halt| halt.kind.to_string())
+    own_halt(sku).map_or_else(|| "closed".to_owned(), |halt| halt.kind.to_string())
+}
+
+fn own_halt(sku: &SkuInfo) -> Option<&Halt> {
+    sku.halt.as_ref().filter(|halt| halt.sku == sku.sku)
 }
 
 #[cfg(test)]
@@ -110,5 +93,10 @@ mod tests {
         assert!(cause(&path, SaleState::Closed).unwrap().starts_with("its sale ended at"));
         path[1].stopped = true;
         assert!(cause(&path, SaleState::Closed).unwrap().ends_with("holdfast sku open tour"));
+        for (kind, way) in [(HaltKind::Paused, "sku resume tour"), (HaltKind::CalledOff, "sku open tour --end-call-off")] {
+            let halt = Some(Halt::new(kind, "tour".into(), Time(1), 1));
+            (path[0].halt, path[1].halt) = (halt.clone(), halt);
+            assert!(cause(&path, SaleState::Closed).unwrap().ends_with(way));
+        }
     }
 }

@@ -49,7 +49,7 @@ pub(super) const OR_CLOSE: &str = "With --close-if-short it loses all free units
 pub(super) fn way_to_reopen(sku: &str) -> String {
     format!(
         "Holds can still be confirmed. Release or cancel orders (`holdfast order list --sku {sku}`), repeat this command, and then run \
-         `holdfast sku open {sku} --only-close`."
+         `holdfast sku open {sku}`."
     )
 }
 

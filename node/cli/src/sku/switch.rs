@@ -28,17 +28,19 @@ pub(super) struct SwitchArgs {
 pub(super) struct OpenArgs {
     #[command(flatten)]
     pub(super) switch: SwitchArgs,
-    /// End only a close, and leave any pause or call-off. Use it after a stock count.
+    /// End only a close. That is the default.
     #[arg(long)]
     only_close: bool,
+    /// Also end a call-off. Its returned units go on sale, and waiting buyers get offers. Cancelled orders stay cancelled, and their refunds
+    /// stay due. Orders that are not cancelled yet stay valid.
+    #[arg(long, conflicts_with = "only_close")]
+    end_call_off: bool,
 }
 
 impl OpenArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
-        if !self.only_close && !self.switch.endpoints.json && crate::ask::is_possible() {
-            open::ask_about_call_offs(client, &self.switch.skus).await?;
-        }
-        self.switch.run(client, Some(if self.only_close { OpenSku::only_close() } else { OpenSku::default() })).await
+        let asked = if self.only_close || !self.end_call_off { OpenSku::only_close() } else { OpenSku::end_call_off() };
+        self.switch.run(client, Some(asked)).await
     }
 }
 

@@ -1,17 +1,17 @@
 //! `holdfast sku call-off`: calls a sale off, cancels its orders, and shows the payments that the shop must refund.
 //!
-//! It differs from `order cancel --sku` in two ways, as the console does. The merchant chooses which of the sale's `items` stay sold. And
-//! its list of refunds, which comes from the node, includes orders that somebody else has cancelled.
+//! Its list of refunds comes from the node. So unlike the report of `order cancel --sku`, it has the orders of every run.
 
 use clap::Args;
-use holdfast_client::api::{Halt, HistoryBegin, HistoryGap, Refund, RefundQuery};
+use holdfast_client::api::{CallOffInfo, CallOffState, Halt, HistoryBegin, HistoryGap, Refund, RefundQuery};
 use holdfast_client::{Client, ClientError};
 use holdfast_node_export::refunds::{HEADINGS, in_call_off, is_of_earlier_call_off, rows};
 use serde::Serialize;
 
-use super::items::{Choices, Items};
+use super::items::{self, Choices, Items};
 use super::report::{Action, Entry, Report};
-use super::{Job, broken_off, contents, goods_of};
+use super::scope::{self, Scope};
+use super::{broken_off, follow};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::history;
@@ -31,9 +31,9 @@ pub(crate) struct CallOffArgs {
     /// Call the sale off, and cancel its orders. That cannot be undone.
     #[arg(long)]
     apply: bool,
-    /// Cancel confirmed orders completely, including their other SKUs. Default: they keep those. Held orders are always released whole.
-    #[arg(long)]
-    whole_orders: bool,
+    /// Cancel no further order: those that are left stay as they are. This also ends the alarm of a call-off that is undecided or stuck.
+    #[arg(long, conflicts_with_all = ["whole_orders", "past", "refund", "spare"])]
+    keep_orders: bool,
     #[command(flatten)]
     choices: Choices,
     #[command(flatten)]
@@ -47,6 +47,11 @@ pub(crate) struct CallOffArgs {
 struct Summary<'a> {
     sku: &'a str,
     applied: bool,
+    #[serde(skip)]
+    keeps_orders: bool,
+    /// How far the call-off was before this command.
+    #[serde(skip)]
+    before: Option<&'a CallOffInfo>,
     #[serde(skip_serializing_if = "Option::is_none")]
     call_off: Option<Halt>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -86,48 +91,44 @@ impl CallOffArgs {
             }
             sku => sku?,
         };
-        let (under, mut retired) = contents(client, &sku).await?;
-        let mut items = Items::read(client, &sku, &under, &retired).await;
-        items.choose(&self.choices, &sku)?;
-        if self.apply && !self.endpoints.json {
-            items.ask()?;
+        if self.keep_orders {
+            if self.apply {
+                scope::keep_orders(client, &sku.sku).await?;
+            }
+            return self.show(client, None).await;
         }
-        // Goods with paid orders cannot be retired during a call-off.
-        items.retire_spared(client, self.apply).await?;
-        items.warning().filter(|_| self.apply).inspect(|warning| output::warning(&format!("warning: {warning}")));
-        if self.apply {
-            client
-                .call_off_sku(&sku.sku, &holdfast_client::api::CallOff::default())
-                .await
-                .map_err(|error| Failure::of_change(error, "Repeat the command: it does nothing twice"))?;
+        let mut scope = Scope::read(client, sku, &self.choices).await?;
+        if !self.apply {
+            return self.show(client, Some((&scope.plan().await?, &scope))).await;
         }
-        let failed = |failure: Failure| if self.apply { broken_off(&sku.sku, &failure) } else { failure };
-        // Goods may have entered the sale during the question.
-        let under = if self.apply { contents(client, &sku).await.map_err(failed)?.0 } else { under };
-        let mut goods = goods_of(&sku, under);
-        goods.retain(|goods| !items.spares(&goods.sku, false));
-        retired.retain(|goods| !items.spares(&goods.sku, true));
-        let job = Job { client, sku: &sku.sku, goods: &goods, retired: &retired, whole_orders: self.whole_orders };
-        let mut report = job.plan().await.map_err(failed)?;
-        let outcome = if self.apply { job.carry_out(&mut report).await } else { Ok(()) };
+        scope.resolve(!self.endpoints.json).await?;
+        let (report, outcome) = if scope.before.is_some() {
+            let end = scope.refund().await?;
+            let stuck = end.stuck_orders.iter().map(|id| Entry::new(id.clone(), String::new(), None).refused(follow::STUCK));
+            (Report { sku: end.sku.clone(), orders: stuck.collect(), ..Report::default() }, follow::verdict(&end, &scope.items))
+        } else {
+            scope.cancel_listed().await?
+        };
         // List no refunds yet if a failure has left orders to cancel or release: the next run will list them all. Orders whose cancel
         // was refused do not count here, because another run could not cancel them either.
         if outcome.is_err() && report.count(Action::Cancel) + report.count(Action::Release) > 0 {
             return outcome;
         }
-        self.show(client, Some((&report, &items))).await.map_err(failed).and(outcome)
+        self.show(client, Some((&report, &scope))).await.map_err(|failure| broken_off(&self.sku, &failure)).and(outcome)
     }
 
-    /// `work` is `None` if the sale is gone.
-    async fn show(&self, client: &Client, work: Option<(&Report, &Items)>) -> Result<(), Failure> {
-        let (work, items) = work.unzip();
+    /// `work` is `None` if the sale is gone, or keeps its orders.
+    async fn show(&self, client: &Client, work: Option<(&Report, &Scope<'_>)>) -> Result<(), Failure> {
+        let (work, scope) = work.unzip();
         let idle = Report { sku: self.sku.clone(), ..Report::default() };
         let report = work.unwrap_or(&idle);
         let refused = report.orders.iter().filter(|entry| entry.action == Action::Refused);
         let mut summary = Summary {
             sku: &report.sku,
             applied: self.apply,
-            items,
+            keeps_orders: self.keep_orders,
+            before: scope.and_then(|scope| scope.before.as_ref()),
+            items: scope.map(|scope| &scope.items),
             to_cancel: report.count(Action::Cancel),
             to_release: report.count(Action::Release),
             refused: refused.map(|Entry { order, note, .. }| Refused { order, note }).collect(),
@@ -138,14 +139,10 @@ impl CallOffArgs {
             let mut export = self.target.begin(&HEADINGS, self.endpoints.json)?;
             summary.read(client, |refund| export.record(&refund, rows(&refund))).await?;
             export.finish("refund")?;
-            if summary.call_off.is_some() && summary.units_left > 0 {
-                let incomplete = format!("the file is incomplete: orders still have {}", counted(summary.units_left, "unit"));
-                // With `--apply`, the cancels decide the exit code. No run can list the units of dropped orders.
-                if self.apply || report.orders.is_empty() && report.gaps.is_empty() && report.history_begin.is_some() {
-                    output::warning(&format!("warning: {incomplete}"));
-                } else {
-                    outcome = Err(Failure::Failed(format!("{incomplete}. Repeat with --apply")));
-                }
+            // With `--apply`, the cancels decide the exit code.
+            if !self.apply && summary.call_off.is_some() && summary.units_left > 0 {
+                let left = counted(summary.units_left, "unit");
+                outcome = Err(Failure::Failed(format!("the file is incomplete: orders still have {left}. Repeat with --apply")));
             }
         } else {
             let (progress, mut all) = (Progress::of_items("listing refunds", None), Vec::new());
@@ -211,6 +208,7 @@ impl Summary<'_> {
             state.or_else(|| (self.in_call_off > 0).then(|| format!("{name} was called off earlier. Your shop has {refunds} to make.")));
         let has_work = report.is_some() && self.call_off.is_none() || self.to_cancel + self.to_release > 0;
         let work = format!("{} to cancel, {} to release", counted(self.to_cancel, "order"), self.to_release);
+        let progress = self.before.filter(|info| !self.applied && matches!(info.state, CallOffState::Running | CallOffState::Stuck));
         let remarks = [
             history::passed(&self.gaps, "refunds"),
             history::begins(self.history_begin),
@@ -221,11 +219,13 @@ impl Summary<'_> {
                 format!("That includes {} of an earlier call-off, with a note. Make none twice.", counted(self.earlier, "refund"))
             }),
             report.is_some_and(|report| report.has_more).then(|| "There are more orders than one run takes.".into()),
-            self.items.filter(|_| !self.applied).and_then(Items::warning),
+            report.and_then(|report| items::doubt(&report.undecided)),
+            progress.map(|info| info.detail.clone()),
+            (self.keeps_orders && !self.applied).then(|| "No order to cancel. Nothing was changed: repeat with --apply.".into()),
             (has_work && !self.applied).then(|| format!("{work}. Nothing was changed: repeat with --apply.")),
         ];
         let refused = self.refused.iter().map(|Refused { order, note }| format!("{order} cannot be cancelled: {note}"));
-        let items = self.items.filter(|items| !self.applied && has_work || items.spares_any()).map_or_default(Items::table);
+        let items = self.items.filter(|items| !self.applied && has_work || items.leaves_any()).map_or_default(Items::table);
         items.into_iter().chain(refused).chain(remarks.into_iter().flatten()).collect()
     }
 }

@@ -16,15 +16,17 @@ pub(super) async fn find_payments(client: &Client, entries: &mut [Entry]) -> Res
 }
 
 /// Updates the payments to refund in `entry` after its order was cancelled, because a confirm may have added one since the order was
-/// listed. `cancelled` is the cancel's response. Payments after a full cancel need no listing: their confirm tells the shop to refund them.
-pub(super) async fn complete_payments(client: &Client, entry: &mut Entry, cancelled: OrderInfo) -> Result<(), ClientError> {
-    if cancelled.payment.is_some() {
-        entry.set_payment(cancelled.payment);
+/// listed. `payment` is the newest one known after the cancel at `index`. Payments after a full cancel need no listing:
+/// their confirm tells the shop to refund them.
+pub(super) async fn complete_payments(client: &Client, entry: &mut Entry, payment: Option<String>, index: u64) -> Result<(), ClientError> {
+    if payment.is_some() {
+        entry.set_payment(payment);
     }
     // The orders that this one replaced may have got a payment too. Mark those without one as unread before rereading them, so that the
     // report warns of them if the read fails. This is the last chance to warn, because a later run skips cancelled orders.
     entry.earlier.iter_mut().for_each(|earlier| earlier.is_unread |= earlier.payment.is_none());
-    if entry.earlier.iter().any(|earlier| earlier.is_unread) { look_back(client, entry, cancelled.index).await } else { Ok(()) }
+    let is_unread = entry.replaces.is_some() && entry.earlier.is_empty() || entry.earlier.iter().any(|earlier| earlier.is_unread);
+    if is_unread { look_back(client, entry, index).await } else { Ok(()) }
 }
 
 /// Fills `entry.earlier` with the chain of orders that this order has replaced, as they were at log index `index` or later.

@@ -1,8 +1,9 @@
 //! What `order cancel --sku` does with each order. With `--json` this is its output.
 
-use holdfast_client::api::{HistoryBegin, HistoryGap, LateConfirm, LineInfo, OrderInfo, SaleState, SkuInfo, SkuKind};
+use holdfast_client::api::{HistoryBegin, HistoryGap, LateConfirm, LineInfo, OrderInfo, Refund, SaleState, SkuInfo};
 use serde::Serialize;
 
+use super::items;
 use crate::failure::Failure;
 use crate::history;
 use crate::order::show::{links, marked_lines};
@@ -14,6 +15,9 @@ pub(super) struct Report {
     #[serde(rename = "applied")]
     pub(super) is_applied: bool,
     pub(super) orders: Vec<Entry>,
+    /// The items that nobody has decided on. `orders` lacks their paid orders.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) undecided: Vec<String>,
     /// Whether the run reached its limit of orders, and left older ones unread.
     #[serde(rename = "more")]
     pub(super) has_more: bool,
@@ -98,6 +102,19 @@ impl Entry {
         self.payment = own.or_else(|| self.earlier.iter().find_map(|earlier| earlier.payment.clone()));
     }
 
+    /// Records a cancel of the order, or of a part of it. Its units replace those that were planned.
+    pub(super) fn note_cancel(&mut self, refund: Refund) {
+        if self.action != Action::Cancelled {
+            self.keeps.append(&mut self.returns);
+        }
+        self.keeps.retain(|kept| refund.partial && refund.lines.iter().all(|line| line.sku != kept.sku));
+        self.returns.extend(refund.lines);
+        if self.retired.is_empty() {
+            self.retired = refund.retired;
+        }
+        (self.action, self.replaces, self.note) = (Action::Cancelled, refund.replaces, String::new());
+    }
+
     /// Marks the order as replaced, and clears its payments and units so that nobody refunds it.
     pub(super) fn end_as_replaced(&mut self, successor: String) {
         let entry = Self::new(self.order.clone(), self.buyer.clone(), self.reference.clone());
@@ -163,11 +180,8 @@ impl Report {
             let (cancelled, released) = (counted(self.count(Action::Cancelled), "order"), self.count(Action::Released));
             return vec![format!("The sale of {name} is closed. {cancelled} cancelled, {released} released. Refunds are up to your shop.")];
         }
-        let old = self.orders.iter().filter(|entry| entry.retired_returns().next().is_some()).count() as u64;
         let remarks = [
-            (old > 0 && sku.kind == SkuKind::Sale).then(|| {
-                format!("This includes {} of retired SKUs. To spare them, call off each current SKU with --sku.", counted(old, "order"))
-            }),
+            items::doubt(&self.undecided),
             (sku.state != SaleState::Closed).then(|| format!("--apply first closes the sale of {name}.")),
             goods.iter().any(|sku| sku.late_confirm != LateConfirm::Refuse).then(|| "--apply turns late confirms off.".to_owned()),
         ];
