@@ -64,7 +64,7 @@ pub struct CallOffInfo {
     /// The call-off of this SKU or of a sale above it. Absent if there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub halt: Option<Halt>,
-    /// The held and paid units that the cluster has still to take back, or that wait for a decision.
+    /// The held and paid units that the cluster has still to take back, or that have no decision.
     pub units_left: u64,
     /// `units_left` when the latest decision was made.
     pub units_total: u64,

@@ -28,7 +28,7 @@ pub struct RefundPage {
     /// The present call-off of the SKU or of a sale above it; of several, the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub call_off: Option<Halt>,
-    /// The units that held and confirmed orders still have, without those of retired goods. A call-off is finished when it is 0.
+    /// The units that held and confirmed orders still have, without those that stay sold. A call-off is finished when it is 0.
     pub units_left: u64,
     /// Cursor of the next page. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -549,6 +549,20 @@ tests:
               summary: "A sale has been paused for an hour."
               manual: "docs/operating/alerts.md#holdfastsalepaused"
       - {eval_time: 64m, alertname: HoldfastSalePaused, exp_alerts: []}
+  # A running call-off is no trouble. It is stuck from the tenth minute on.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_call_offs{node="1", state="running"}', values: '1x9 0x10'}
+      - {series: 'holdfast_call_offs{node="1", state="stuck"}', values: '0x9 1x10'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: HoldfastCallOffUnfinished, exp_alerts: []}
+      - eval_time: 16m
+        alertname: HoldfastCallOffUnfinished
+        exp_alerts:
+          - exp_labels: {severity: ticket}
+            exp_annotations:
+              summary: "A sale is called off, but its buyers get no refunds."
+              manual: "docs/operating/alerts.md#holdfastcalloffunfinished"
   # The level is raised after a day and three minutes.
   - interval: 1m
     input_series:

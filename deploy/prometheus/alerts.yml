@@ -281,6 +281,14 @@ groups:
           summary: "A sale has been paused for an hour."
           manual: docs/operating/alerts.md#holdfastsalepaused
 
+      - alert: HoldfastCallOffUnfinished
+        expr: max by (job, cluster) (holdfast_call_offs{state=~"undecided|stuck"}) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "A sale is called off, but its buyers get no refunds."
+          manual: docs/operating/alerts.md#holdfastcalloffunfinished
+
       - alert: HoldfastMemberLags
         # `exported_node` is the member that lags; `node` is the leader, which reports it.
         expr: max by (job, cluster, exported_node) (holdfast_raft_member_lag_seconds) > 30

@@ -25,7 +25,7 @@
 //! | `gaps` | lost history that an operator has accepted |
 //! | `access` | the access policy; operators' commands and their entries in the audit log |
 //! | `sale` | sales (SKUs with other SKUs under them): implied order lines, presales, limits |
-//! | `halt` | pauses and call-offs |
+//! | `halt`, `call_off` | pauses and call-offs; what a call-off does with its orders |
 //! | `seat` | seating plans, train journeys and the seats of orders |
 //! | `line` | the waiting line of a SKU: its settings, places and public board; the draw |
 //! | `upkeep` | maintenance: changes of parameters and their bounds; erasing buyers, and how history shows their orders |
@@ -41,6 +41,7 @@
 
 mod access;
 mod buyer_name;
+mod call_off;
 pub mod codec;
 mod command;
 pub mod desk;
@@ -78,6 +79,7 @@ mod with;
 
 pub use access::*;
 pub use buyer_name::BuyerName;
+pub use call_off::*;
 pub use command::*;
 pub use desk::{Answer, BuyerRequest, ClusterTime, Desk, DeskConfig, Effect, NodeRecords, Records, SessionNow, SkuDemand};
 pub use event::*;

@@ -14,6 +14,8 @@ pub const WARN_CAPACITY_PERCENT: u64 = 80;
 pub const HEALTH_TIMEOUT: Duration = Duration::from_secs(1);
 /// A pause that has lasted this long may be forgotten.
 pub const ALARM_PAUSE: Duration = Duration::from_hours(1);
+/// A call-off that has cancelled no order for this long is stuck. A new leader may first have to skip millions of cancelled orders.
+pub const ALARM_CALL_OFF_STALL: Duration = Duration::from_mins(5);
 /// A certificate that ends within this time is an alarm, and its node logs a warning. A short-lived one gets less notice.
 pub const ALARM_CERTIFICATE_LEFT: Duration = Duration::from_hours(14 * 24);
 /// A shop's key counts as calling a node for this long after its last call there.

@@ -7,12 +7,12 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::words::{of_halt, of_member, of_params, of_terms, settings, utc};
+use super::words::{of_decision, of_halt, of_member, of_params, of_terms, settings, utc};
 use super::{AuditAction, SetPolicy, Who};
 use crate::{
-    AdjustStock, Block, BuyerErasure, Command, CreateSku, Erasure, Fingerprint, Gap, HaltChange, Label, Level, LineCommand, LogIndex,
-    MemberCommand, Monitor, MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions, Stamp, Ticket,
-    Version,
+    AdjustStock, Block, BuyerErasure, Command, CreateSku, Decision, Erasure, Fingerprint, Gap, HaltChange, Label, Level, LineCommand,
+    LogIndex, MemberCommand, Monitor, MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions,
+    Stamp, Stuck, Ticket, Version,
 };
 
 /// A command that an operator issues, as carried by [`Command::By`]. The serialized layout is frozen: append variants, but never add a
@@ -191,6 +191,20 @@ pub enum OperatorCommand {
         /// The SKU or sale.
         sku: SkuId,
     },
+    /// Say what happens to the orders of a SKU that is called off itself.
+    DecideCallOff {
+        /// The SKU or sale.
+        sku: SkuId,
+        /// It replaces any earlier one.
+        decision: Decision,
+    },
+    /// The leader gives up on the remaining orders of a call-off.
+    NoteCallOffStuck {
+        /// The entry of the decision.
+        decided: LogIndex,
+        /// Why.
+        stuck: Stuck,
+    },
 }
 
 impl OperatorCommand {
@@ -229,6 +243,7 @@ impl OperatorCommand {
             Self::Open { .. } => Level::OPEN_KEEPS_HALT,
             Self::EndClose { .. } => Level::END_CLOSE,
             Self::SetNotice { .. } => Level::LINE_NOTICES,
+            Self::DecideCallOff { .. } | Self::NoteCallOffStuck { .. } => Level::CALL_OFFS_FINISH,
         }
     }
 
@@ -287,6 +302,8 @@ impl OperatorCommand {
             Self::SetMonitors(monitors) => AuditAction::new("monitor report", monitors.first().map_or("", |first| &first.name), ""),
             Self::RemoveMonitors(name) => AuditAction::new("monitor remove", name, ""),
             Self::Halt { sku, change } => AuditAction::new(of_halt(*change), &name(*sku), ""),
+            Self::DecideCallOff { sku, decision } => AuditAction::new("call-off decide", &name(*sku), &of_decision(decision, &name)),
+            Self::NoteCallOffStuck { .. } => AuditAction::new("call-off stuck", "", ""),
             Self::Postpone { sku, opens_at, .. } => AuditAction::new("sku postpone", &name(*sku), &format!("opens_at={}", utc(*opens_at))),
             Self::Bar { sku, tickets, undo } => {
                 AuditAction::new(if *undo { "line restore" } else { "line remove" }, &name(*sku), &format!("buyers={}", tickets.len()))

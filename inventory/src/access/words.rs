@@ -1,8 +1,8 @@
 //! Formats the arguments of commands for the audit log. All replicas must write the same text, so changing a word requires a new level.
 
 use crate::{
-    HaltChange, LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, MoreParamsPatch, ParamsPatch, Presale, RecordChange, SettingsPatch,
-    SkuId, SkuOption, SkuOptions, Stamp,
+    Decision, HaltChange, LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, MoreParamsPatch, ParamsPatch, Presale, RecordChange,
+    SettingsPatch, SkuId, SkuOption, SkuOptions, Stamp,
 };
 
 pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
@@ -20,6 +20,13 @@ pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
         RecordChange::Weight(weight) => ("member weight", weight.to_string()),
         RecordChange::Addresses(addresses) => ("member move", addresses.peer.to_string()),
     }
+}
+
+pub(super) fn of_decision(decision: &Decision, name: impl Fn(SkuId) -> String) -> String {
+    let Decision::Refund { spared, whole_orders } = decision else { return "orders=keep".into() };
+    let whole = if *whole_orders { ", whole_orders=true" } else { "" };
+    let spare = if spared.is_empty() { "" } else { ", spare=" };
+    format!("orders=refund{whole}{spare}{}", spared.iter().copied().map(name).collect::<Vec<_>>().join(" "))
 }
 
 pub(super) fn of_halt(change: HaltChange) -> &'static str {

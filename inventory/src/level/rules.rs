@@ -214,4 +214,8 @@ impl Level {
     pub const HOUSE_SEATS_RETURN: Self = Self::L16_DEFAULTS;
     /// A limit per buyer keeps its counts for a year after its SKU has closed.
     pub const LIMITS_OUTLAST_CLOSES: Self = Self::L16_DEFAULTS;
+    /// The state keeps what a call-off does with its orders, and the leader carries that out.
+    pub const CALL_OFFS_FINISH: Self = Self::L16_DEFAULTS;
+    /// A plain opening ends only a close.
+    pub const OPEN_ENDS_ONLY_CLOSE: Self = Self::L16_DEFAULTS;
 }

@@ -122,6 +122,9 @@ pub enum OrderOption {
     /// In a cancel, or the replacement of a confirmed order: the order's house seats, as a node has read them. Those that the buyer gives
     /// up are blocked again. A retry may lack it, so the request's fingerprint excludes it.
     HouseSeats(Seats),
+    /// This release or cancel carries out the [decision](crate::Decision) of a call-off that was made in this entry. It is refused as
+    /// outdated if that decision no longer holds.
+    ForCallOff(LogIndex),
 }
 
 /// The options of a request or an event.
@@ -191,6 +194,7 @@ impl OrderOption {
             Self::Refund(_) => Traits { rank: 31, level: Level::REFUND_RECORDS, is_kept: false, is_personal: true },
             Self::SettlesPlace => Traits { rank: 32, level: Level::ENTERED_LOWERS_PLACE, is_kept: false, is_personal: false },
             Self::HouseSeats(_) => Traits { rank: 33, level: Level::HOUSE_SEATS_RETURN, is_kept: false, is_personal: false },
+            Self::ForCallOff(_) => Traits { rank: 34, level: Level::CALL_OFFS_FINISH, is_kept: false, is_personal: false },
         }
     }
 }
@@ -228,6 +232,7 @@ impl Optional for OrderOption {
             | Self::Reseated
             | Self::HistoryRead { .. }
             | Self::SettlesPlace
+            | Self::ForCallOff(_)
             | Self::By(_)
             | Self::Forgotten { .. }
             | Self::Seats(_)
@@ -296,6 +301,7 @@ impl OrderOption {
                     | Request::ReleasePart(_)
                     | Request::CancelPart(_)
             ),
+            Self::ForCallOff(_) => matches!(request, Request::Release(_) | Request::Cancel(_) | Request::CancelPart(_)),
             Self::TakeBack(_) => matches!(request, Request::Cancel(_)),
             Self::SeatsBack(_) | Self::ReplacedBy(_) | Self::TakenBack | Self::Reseated => false,
             Self::By(_) => true,

@@ -89,6 +89,11 @@ impl OrderOptions {
         self.iter().find_map(|option| if let OrderOption::Refund(refund) = option { Some(&**refund) } else { None })
     }
 
+    /// See [`OrderOption::ForCallOff`].
+    pub fn for_call_off(&self) -> Option<LogIndex> {
+        self.iter().find_map(|option| if let OrderOption::ForCallOff(decided) = option { Some(*decided) } else { None })
+    }
+
     /// Whether the list has this option, with this value.
     pub fn has(&self, option: &OrderOption) -> bool {
         self.iter().any(|other| other == option)

@@ -233,6 +233,14 @@ pub enum Planted {
     DropLiveChoice,
     /// A set-aside place that gains a choice is not queued for it.
     NewChoiceNotQueued,
+    /// A call-off also refunds the goods that it should spare.
+    RefundSpared,
+    /// A cancel of a call-off is applied although its decision was replaced, or the call-off has ended.
+    CancelAfterCallOff,
+    /// The decision of a call-off stays when the call-off ends.
+    DecisionOutlastsCallOff,
+    /// Goods that leave a called-off sale take its decision along.
+    DecisionMovesAlong,
 }
 
 #[cfg(feature = "planted-bugs")]

@@ -78,4 +78,7 @@ pub enum SaleRefusal {
         /// The later of the present opening and the cluster time.
         than: Stamp,
     },
+    /// The orders of a SKU would be decided on, although it is not called off itself.
+    #[error("it is not called off")]
+    NotCalledOff,
 }

@@ -40,6 +40,7 @@ impl Inventory {
             }
         }
         self.set_pauses_back(by);
+        self.remedies.set_back(by);
         self.set_lines_back(by);
     }
 

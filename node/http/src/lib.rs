@@ -73,6 +73,7 @@ pub use cors::Cors;
 pub use fast::FastOrders;
 pub use front::Front;
 pub use gate::Gate;
+pub use orders::call_off::run_call_offs;
 pub use request::listed_origin::Origin;
 pub use request::origin::AdminNames;
 pub use router::{endpoint_table, openapi_document};

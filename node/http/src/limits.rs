@@ -196,6 +196,18 @@ pub(crate) const LISTED_TAGS: usize = 20;
 pub const MAX_DRAW_ALARMS: usize = 10;
 /// Most paused SKUs that get their own alarm. One further alarm counts the rest.
 pub const MAX_PAUSE_ALARMS: usize = 10;
+/// Most unfinished call-offs that the cluster's health shows. One further alarm counts the rest.
+pub const MAX_CALL_OFFS_SHOWN: usize = 16;
+/// Most orders that a call-off cancels in one batch. More would collide in their cancel slots, and delay the orders of other sales.
+pub const CALL_OFF_PAGE: usize = 256;
+/// How long a call-off rests for each order of a batch. So it cancels fewer than 2,500 orders a second.
+pub const CALL_OFF_REST_EACH: Duration = Duration::from_micros(400);
+/// How long a call-off rests after each read of history.
+pub const CALL_OFF_SCAN_REST: Duration = Duration::from_millis(10);
+/// How often a node looks whether it has a call-off to carry out, and how soon it tries again after a failure.
+pub const CALL_OFF_LOOK_EVERY: Duration = Duration::from_millis(250);
+/// A call-off is stuck after this many passes that change no order. A single pass can miss an order that replaces another meanwhile.
+pub const CALL_OFF_IDLE_PASSES: u32 = 2;
 /// Longest body of a bulk removal from a waiting line or of an import look-up, in bytes. It fits the maximum number of buyers or ids at
 /// their maximum length, unless they contain JSON escapes.
 pub const MAX_NAMES_BODY_BYTES: usize = 1 << 20;

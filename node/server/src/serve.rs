@@ -15,7 +15,7 @@ use std::time::Duration;
 use futures_util::future::LocalBoxFuture;
 use holdfast_node_http::Gate;
 use holdfast_node_http::metrics::Metrics;
-use holdfast_node_http::{Cors, Entrance, FastOrders, Front, Origin, run_alarm_log};
+use holdfast_node_http::{Cors, Entrance, FastOrders, Front, Origin, run_alarm_log, run_call_offs};
 use holdfast_node_listen as listen;
 use holdfast_node_listen::{Dismissal, ListenConfig, NoFastPath, Tls};
 use holdfast_node_process::{log, systemd};
@@ -219,6 +219,7 @@ pub(crate) async fn start(options: &ServeOptions, data: DataDir, peers: PeerList
     runtime.report_access_of(&gate);
     gate.name(wiring::admin_names(&options.config));
     gate.trust(&options.config.http.trusted_proxies);
+    tokio::spawn(run_call_offs(Arc::clone(&gate)));
     Ok(Node { runtime, raft, gate, metrics })
 }
 

@@ -96,6 +96,10 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         | Planted::LateTakesSharedCapacity
         | Planted::ReseatNamed
         | Planted::HonourRefused
+        | Planted::RefundSpared
+        | Planted::CancelAfterCallOff
+        | Planted::DecisionOutlastsCallOff
+        | Planted::DecisionMovesAlong
         | Planted::DropLiveChoice
         | Planted::NewChoiceNotQueued => &[],
         Planted::ReturnWithoutRefund | Planted::RefundMissesPayment => &[Invariant::OneRefund],

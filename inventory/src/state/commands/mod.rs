@@ -95,6 +95,8 @@ impl Inventory {
             OperatorCommand::Block(block) => CommandOutcome::Sku(self.block(cx, block)),
             OperatorCommand::SetStock(set) => CommandOutcome::Sku(self.set_stock(cx, set)),
             OperatorCommand::Halt { sku, change } => CommandOutcome::Sku(self.halt(cx, *sku, *change)),
+            OperatorCommand::DecideCallOff { sku, decision } => CommandOutcome::Sku(self.decide_call_off(cx, *sku, decision)),
+            OperatorCommand::NoteCallOffStuck { decided, stuck } => CommandOutcome::Upkeep(self.note_call_off_stuck(*decided, stuck)),
             OperatorCommand::Postpone { sku, opens_at, if_version } => CommandOutcome::Sku(self.postpone(cx, *sku, *opens_at, *if_version)),
             OperatorCommand::Bar { sku, tickets, undo } => CommandOutcome::Sku(self.bar(cx, *sku, tickets, *undo)),
             OperatorCommand::SetNotice { sku, text } => CommandOutcome::Sku(self.set_notice(cx, *sku, text.as_deref())),
@@ -137,6 +139,7 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::Block(_)
         | OperatorCommand::SetStock(_)
         | OperatorCommand::Halt { .. }
+        | OperatorCommand::DecideCallOff { .. }
         | OperatorCommand::Postpone { .. }
         | OperatorCommand::Bar { .. }
         | OperatorCommand::SetNotice { .. }
@@ -152,6 +155,7 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::Erase(_)
         | OperatorCommand::EraseBuyer(_)
         | OperatorCommand::NoteBackup { .. }
+        | OperatorCommand::NoteCallOffStuck { .. }
         | OperatorCommand::SetMonitors(_)
         | OperatorCommand::RemoveMonitors(_)
         | OperatorCommand::DropHistory { .. }

@@ -13,6 +13,7 @@ impl Inventory {
     pub(in crate::state) fn raise_level(&mut self, to: Level) -> CommandOutcome {
         let most = if self.member_records.is_empty() { Level::LAST_WITHOUT_MEMBER_RECORDS } else { to };
         let had_remedies = self.level >= Level::REMEDIES_ARE_STORED;
+        let had_decisions = self.level >= Level::CALL_OFFS_FINISH;
         self.level = self.level.max(to.min(most));
         if self.level >= Level::REMEDIES_ARE_STORED && !had_remedies {
             self.begin_remedies();
@@ -23,6 +24,9 @@ impl Inventory {
         }
         if self.level >= Level::REFUND_RECORDS {
             self.refunds_begin.get_or_insert(self.last_index);
+        }
+        if self.level >= Level::CALL_OFFS_FINISH && !had_decisions {
+            self.begin_decisions();
         }
         CommandOutcome::Done
     }

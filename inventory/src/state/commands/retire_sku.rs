@@ -19,11 +19,11 @@ impl Inventory {
         if sku.held > 0 {
             return Err(SkuRefusal::HasHolds { held: sku.held });
         }
-        // A call-off spares retired goods, so these buyers would get neither goods nor a refund.
-        let owes_refunds = self.level >= Level::CALL_OFF_STOPS_RETIRING && !sku.is_sale() && sku.confirmed > 0 && self.is_called_off(id);
+        let owed = self.units_owed(sku);
+        let owes_refunds = self.level >= Level::CALL_OFF_STOPS_RETIRING && owed > 0;
         planted!(RetireUnrefunded => let owes_refunds = false);
         if owes_refunds {
-            return Err(SkuRefusal::InUse { held: 0, confirmed: sku.confirmed });
+            return Err(SkuRefusal::InUse { held: 0, confirmed: owed });
         }
         self.validate_removal_by_sales(sku)?;
         Ok(sku)

@@ -1,9 +1,9 @@
 //! `SetSale`, `Open`, `EndClose`: stop or resume the selling of a SKU at once. The SKU's version does not change, because the version covers only the
 //! settings, and being stopped is not a setting.
 //!
-//! Opening also ends a pause or a call-off, because released programs see those as a stop. But from level 14 on, if the SKU was
-//! closed during its halt, opening ends only that close. A job that closes, adjusts and opens so leaves the halt as it found it. Only
-//! the key of `Open` tells its retry from a second opening. `EndClose` never ends a halt, also not one that began after the close.
+//! `EndClose` never ends a halt, and is what a plain opening proposes from level 16 on. `SetSale` and `Open` also end a pause or a call-off.
+//! But from level 14 on, if the SKU was closed during its halt, they end only that close. Only the key of `Open` tells its retry from a
+//! second opening.
 
 use crate::planted::planted;
 use crate::state::Inventory;

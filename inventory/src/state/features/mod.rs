@@ -6,7 +6,7 @@
 //! | `lines` | waiting lines: places, draws, serving |
 //! | `seats` | seating plans and seat maps |
 //! | `pauses` | pauses and call-offs, and how pauses move the deadlines of holds |
-//! | `remedies` | past call-offs, postponing, and what else keeps a remedy from doing harm |
+//! | `remedies` | the orders of call-offs, past call-offs, postponing, and what else keeps a remedy from doing harm |
 //! | `imports` | orders that staff enter or import |
 //! | `changes` | replacements, partial returns and write-offs |
 //!

@@ -269,7 +269,7 @@ impl Inventory {
             Part::Halt(part) => self.fill_halt(part),
             Part::ClockStops(part) => self.level >= Level::OUTAGES && self.pauses.fill_clock_stops(part),
             Part::RefundsBegin(begin) => self.level >= Level::REFUND_RECORDS && self.refunds_begin.replace(begin).is_none(),
-            Part::Remedy(part) => self.level >= Level::REMEDIES_ARE_STORED && self.remedies.fill(part),
+            Part::Remedy(part) => self.level >= part.level() && self.remedies.fill(part),
             Part::Short(skus) => self.level >= Level::SHORTFALLS && skus.into_iter().all(|sku| self.skus.mark_short(sku)),
             Part::Retired(skus) => skus.into_iter().all(|sku| self.skus.mark_retired(sku)),
             Part::Erased(first, orders) => self.erased.pages_mut().push_page(first, orders),

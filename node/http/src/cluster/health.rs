@@ -1,5 +1,5 @@
-//! `GET /v1/cluster/health`: what each member says about itself, which history is lost, which draws and pauses are overdue, and how full
-//! the cluster is.
+//! `GET /v1/cluster/health`: what each member says about itself, which history is lost, which draws, pauses and call-offs are overdue,
+//! and how full the cluster is.
 
 use axum::response::Response;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
@@ -12,8 +12,10 @@ use crate::app::App;
 use crate::app::gap_to_api;
 use crate::capacities;
 use crate::gate::Caller;
+use crate::limits::MAX_CALL_OFFS_SHOWN;
 use crate::port::{HealthReply, Port, Resource};
 use crate::reply::json_answer;
+use crate::skus::call_off::progress;
 
 /// Reports the cluster's health. Needs no leader.
 pub(crate) async fn health<P: Port>(caller: Caller<P>) -> Response {
@@ -32,6 +34,7 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
     health.last_outage = super::outage::read(app);
     health.alarms = crate::line::alarms::of_draws(app);
     health.alarms.extend(crate::skus::halt::alarms(app));
+    add_call_offs(app, &mut health);
     health.capacities = capacities::read(&app.port);
     health.alarms.extend(health.capacities.iter().filter(|capacity| capacity.alarm).filter_map(CapacityUse::sentence));
     if app.port.shortage() == Some(Resource::Memory) {
@@ -55,6 +58,16 @@ pub(crate) async fn read<P: Port>(app: &App<P>) -> ClusterHealth {
 fn upgrade_warnings(health: &ClusterHealth, level: Level) -> Vec<String> {
     let troubles = health.upgrade_troubles(level.0).into_iter().filter(|(member, ..)| member.facts.is_some() || level >= Level::PREVIOUS);
     troubles.map(|(_, problem, fix)| format!("{problem}: {fix}")).collect()
+}
+
+fn add_call_offs<P: Port>(app: &App<P>, health: &mut ClusterHealth) {
+    health.call_offs = progress::unfinished(app);
+    let mut alarms = health.call_offs.iter().filter(|call_off| call_off.state.is_alarm());
+    health.alarms.extend(alarms.by_ref().take(MAX_CALL_OFFS_SHOWN).map(|call_off| call_off.detail.clone()));
+    if let more @ 1.. = alarms.count() {
+        health.alarms.push(format!("further call-offs that are undecided or stuck: {more}"));
+    }
+    health.call_offs.truncate(MAX_CALL_OFFS_SHOWN);
 }
 
 fn member(node: NodeId, reply: HealthReply, accepted: &AcceptedGaps) -> MemberHealth {

@@ -15,7 +15,7 @@ use crate::line::board;
 use crate::metrics::{MAX_SKU_SERIES, MemberVote, ProcessUse, Scrape, SkuNumbers};
 use crate::port::{ClusterView, MemberView, Port, Resource};
 use crate::reply::NO_STORE;
-use crate::skus::is_unlimited;
+use crate::skus::{call_off, is_unlimited};
 
 /// Answers in the Prometheus text format.
 pub(crate) async fn metrics<P: Port>(caller: Caller<P>) -> Response {
@@ -69,6 +69,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
         expiry_lag,
         unwritten_bytes: caller.port.orders().unwritten_bytes() as u64,
         longest_pause: age(first_pause),
+        call_offs: call_off::progress::unfinished(caller).iter().map(|call_off| call_off.state).collect(),
         remembered: records.keys,
         remembered_orders: records.keys + records.keyless_orders,
         params,

@@ -176,6 +176,7 @@ impl<'a> LockedSku<'a> {
         row.sale = sku.settings.options.sale().and_then(|sale| Some(inventory.sku(sale)?.name.as_str().to_owned()));
         row.seating = seating::own(sku, inventory);
         row.halt = crate::skus::halt::to_api(inventory, sku.id);
+        row.call_off = crate::skus::call_off::progress::state(inventory, sku.id, now);
         row.presale = self.presale(now).map(str::to_owned);
         let board = inventory.board(sku.id).filter(|board| !board.ended);
         row.line = board.map(|board| if board.terms.order.draw_at().is_some() { LineOrder::Draw } else { LineOrder::Arrival });

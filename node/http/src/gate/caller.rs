@@ -57,6 +57,13 @@ impl Who {
     }
 }
 
+impl<P: Port> Gate<P> {
+    /// The caller of the work that the node does by itself.
+    pub(crate) fn own_caller(self: &Arc<Self>) -> Caller<P> {
+        Caller::new(self, Who::Open)
+    }
+}
+
 impl<P: Port> Caller<P> {
     pub(super) fn new(gate: &Arc<Gate<P>>, who: Who) -> Self {
         Self { gate: Arc::clone(gate), who, permit: None }

@@ -159,6 +159,8 @@ metrics! {
         "Units in slices of unreachable nodes. Nobody can sell them until the leader reclaims them. Measured on the leader; 0 elsewhere.";
     LONGEST_PAUSE = "holdfast_longest_pause_seconds", Gauge, "",
         "How long the SKU that was paused first has been paused. 0 if none is paused.";
+    CALL_OFFS = "holdfast_call_offs", Gauge, "state",
+        "Call-offs that are not done: `undecided` (nobody has said what happens to the paid orders), `running`, or `stuck`.";
     EXPIRY_LAG = "holdfast_expiry_lag_seconds", Gauge, "",
         "How late the units of expired holds return to sale, for the oldest such hold.";
     REMEMBERED = "holdfast_remembered_keys", Gauge, "",

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use std::fmt::Display;
 use std::time::Duration;
 
-use holdfast_api::{CapacityUse, Monitor};
+use holdfast_api::{CallOffState, CapacityUse, Monitor};
 use holdfast_inventory::{LogIndex, Millis, NodeId, Params};
 use holdfast_node_access::ReplacedKey;
 use holdfast_raft::Comparison;
@@ -35,6 +35,8 @@ pub struct Scrape {
     pub unwritten_bytes: u64,
     /// The longest time for which a SKU is now paused. See [`c::LONGEST_PAUSE`].
     pub longest_pause: Millis,
+    /// The state of each call-off that is not done. See [`c::CALL_OFFS`].
+    pub call_offs: Vec<CallOffState>,
     /// The number of idempotency keys that the cluster remembers. See [`c::REMEMBERED`].
     pub remembered: u64,
     /// The number of orders that count towards `max_orders`. See [`c::REMEMBERED_ORDERS`].
@@ -216,6 +218,11 @@ impl Scrape {
     }
 
     fn render_checks(&self, page: &mut String) {
+        head(page, &c::CALL_OFFS);
+        for (word, state) in [("undecided", CallOffState::Undecided), ("running", CallOffState::Running), ("stuck", CallOffState::Stuck)] {
+            let count = self.call_offs.iter().filter(|other| **other == state).count();
+            line(page, format_args!("{}{{state=\"{word}\"}} {count}", c::CALL_OFFS.name));
+        }
         head(page, &c::REPLACED_KEYS);
         for ReplacedKey { name, has_ended, .. } in &self.replaced_keys {
             let state = if *has_ended { "ended" } else { "ending" };

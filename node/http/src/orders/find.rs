@@ -178,6 +178,14 @@ fn holds_in(inventory: &Inventory, orders: &[OrderRef]) -> (Vec<Option<Found>>, 
     (holds, missing)
 }
 
+/// An order that the order log has listed, with its status in the state. `None` if the state has a later version of its content. It names
+/// no retired SKUs.
+pub(super) fn listed(inventory: &Inventory, stored: StoredOrder) -> Option<Found> {
+    let is_old = inventory.is_current(&stored.order, stored.options.seats()) == Some(false);
+    let status = inventory.order(stored.order.at).map_or(stored.status.status, |now| now.status.status);
+    (!is_old).then(|| Found::of(stored, Vec::new(), status, inventory.last_index(), inventory.clock()))
+}
+
 /// Like [`find`], but also reads what only the order log has: all of the order's options, and its lines before any partial return.
 pub(crate) async fn find_whole<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
     let found = find(caller, order).await?;

@@ -19,6 +19,7 @@
 //! | `find`, `chain` | look up an order, and its chain of replacements |
 //! | `read`, `history`, `imports` | the handlers that read an order, its events, and the ids of imported orders |
 //! | `list`, `search`, `facts` | lists of orders and of refunds |
+//! | `call_off`, `called_off` | the leader cancels the orders of a call-off; a payment that arrives afterwards |
 //! | `erase`, `take_back` | erase a buyer; undo the import of an order |
 //! | `reply`, `order_json` | write the response with one order |
 //! | `results`, `postponed` | write the response to a batch |
@@ -30,6 +31,7 @@ pub(crate) mod batch;
 mod batch_body;
 mod batch_pieces;
 mod buyer_request;
+pub(crate) mod call_off;
 mod called_off;
 mod chain;
 mod confirm;

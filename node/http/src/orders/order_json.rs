@@ -214,6 +214,7 @@ fn put_options(out: &mut impl BufMut, view: &OrderView<'_>) {
             | OrderOption::Payments(_)
             | OrderOption::Refund(_)
             | OrderOption::SettlesPlace
+            | OrderOption::ForCallOff(_)
             | OrderOption::CartBegan(_)
             | OrderOption::Audited(_) => {}
         }

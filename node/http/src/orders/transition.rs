@@ -201,7 +201,7 @@ async fn read<'s, P: Port>(
     };
     match step {
         Step::Confirm if !is_known_hold => options.extend(confirm::check_refunds(caller, order, body).await?),
-        Step::Cancel => options.extend(Box::pin(refunds::payments_for_cancel(caller, &found, body)).await?),
+        Step::Cancel => options.extend(Box::pin(refunds::payments_for_cancel(caller, &found, body.part.is_some())).await?),
         Step::Extend if let Some(until) = body.until => options.set(Box::pin(extension::option(caller, &found, until)).await?),
         Step::Confirm | Step::Release | Step::Extend => {}
     }
@@ -220,7 +220,7 @@ async fn read<'s, P: Port>(
 
 /// Removes the payment id from the options of a step on an erased order. Fails with `stale` if this node has not applied the erasure yet.
 /// The order can look erased before that, if this node fetched its history from a peer that is further ahead.
-fn masked<P: Port>(app: &App<P>, order: OrderRef, options: &OrderOptions) -> Result<OrderOptions, Reply> {
+pub(super) fn masked<P: Port>(app: &App<P>, order: OrderRef, options: &OrderOptions) -> Result<OrderOptions, Reply> {
     let inventory = app.port.inventory();
     inventory.erased().contains(order).then(|| inventory.masked_options(order, options)).ok_or_else(find::behind)
 }

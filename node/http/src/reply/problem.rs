@@ -239,8 +239,8 @@ pub(crate) fn of_retirement(refusal: SkuRefusal, name: &str, name_of: impl Fn(Sk
         SkuRefusal::InUse { confirmed, .. } => active(
             "called-off",
             format!(
-                "{name} is called off, and paid orders still have units of it: {confirmed}. Finish the call-off first, so that their buyers \
-                 get refunds. If they cannot be cancelled, give the SKU or sale that was called off a past closing time, and only then open it."
+                "{name} is called off, and paid orders still have units of it: {confirmed}. Let the call-off refund them first, or tell \
+                 it to keep the orders."
             ),
         ),
         _ => return of_sku_refusal(refusal, name, name_of, index, stamp),

@@ -45,6 +45,25 @@ pub(crate) fn halted(closed: Reply, name: &str, halt: Halt) -> Reply {
     closed.with(|problem| (problem.rule, problem.detail) = (Some(rule.to_owned()), detail.into()))
 }
 
+pub(crate) fn undecided_items(name: &str, items: &[&str]) -> Reply {
+    let detail = format!(
+        "The sale has stopped, but no order is cancelled. Say with past, refund or spare whether the buyers of these items, which are \
+         retired or over, get a refund: {}.",
+        items.join(", ")
+    );
+    broken("undecided-items", name, detail)
+}
+
+pub(crate) fn call_off_needs_level(name: &str) -> Reply {
+    let detail = "The sale has stopped, but the cluster decides on orders only from level 16 on. Finish the upgrade and repeat this call, \
+                  or run `holdfast sku call-off`.";
+    broken("level", name, detail.to_owned())
+}
+
+pub(crate) fn called_off_above(name: &str, sale: &str) -> Reply {
+    broken("called-off", name, format!("The sale {sale} above it is called off. End that call-off first."))
+}
+
 pub(crate) fn bad_presale_name(pointer: String) -> Reply {
     let detail =
         format!("The name of a presale must have 1 to {MAX_PRESALE_NAME_BYTES} ASCII letters, digits, points, underscores or hyphens.");
@@ -162,6 +181,9 @@ pub(crate) fn of_settings(refusal: SaleRefusal, name: &str, name_of: impl Fn(Sku
         }
         SaleRefusal::PresaleWithLine => presale_with_line(name),
         SaleRefusal::CalledOff => broken("called-off", name, format!("{name} is called off, so it cannot be paused or resumed.")),
+        SaleRefusal::NotCalledOff => {
+            broken("not-called-off", name, format!("Somebody has ended the call-off of {name} during this call. No order is cancelled."))
+        }
         SaleRefusal::TooManyPauses => {
             let detail = format!("{name} was paused {MAX_PAUSES} times while one hold was live. Close it instead, or repeat this later.");
             broken("too-many-pauses", name, detail).with(|problem| problem.limit = Some(MAX_PAUSES as u64))

@@ -1,4 +1,4 @@
-//! `POST /v1/skus/{sku}/pause`, `/resume`, `/call-off` and `/postpone`: what a merchant does when a sale goes wrong.
+//! `POST /v1/skus/{sku}/pause`, `/resume` and `/postpone`: what a merchant does when a sale goes wrong.
 //!
 //! Each call is idempotent, and the audit log records it in every access mode.
 
@@ -26,11 +26,6 @@ pub(crate) async fn pause<P: Port>(caller: Caller<P>, name: PathParam, headers: 
 /// Ends a pause.
 pub(crate) async fn resume<P: Port>(caller: Caller<P>, name: PathParam, headers: HeaderMap) -> Response {
     change(&caller, &name, &headers, HaltChange::Resume).await
-}
-
-/// Calls a sale off.
-pub(crate) async fn call_off<P: Port>(caller: Caller<P>, name: PathParam, headers: HeaderMap) -> Response {
-    change(&caller, &name, &headers, HaltChange::CallOff).await
 }
 
 /// Postpones a sale.

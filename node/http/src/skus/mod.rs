@@ -3,6 +3,7 @@
 mod adjust;
 pub(crate) mod audit;
 mod block;
+pub(crate) mod call_off;
 pub(crate) mod command;
 mod counts;
 mod create;
@@ -27,8 +28,8 @@ pub(crate) use command::{known as known_sku, run_adding};
 pub(crate) use reply::{is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, state_word, upwards};
 
 use holdfast_api::{
-    AuditInfo, AuditPage, NewAdjustment, NewSku, PageQuery, Postpone, ProblemKind as K, ProblemType as P, RetireSku, Retirement, SkuInfo,
-    SkuPage, SkuPatch, SkuQuery,
+    AuditInfo, AuditPage, CallOff, CallOffInfo, NewAdjustment, NewSku, PageQuery, Postpone, ProblemKind as K, ProblemType as P, RetireSku,
+    Retirement, SkuInfo, SkuPage, SkuPatch, SkuQuery,
 };
 
 use crate::gate::endpoints;
@@ -86,11 +87,11 @@ endpoints! {
     CLOSE_SKU = "closeSku" POST CLOSE => sale::close {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU,
     }
-    /// Opens the sale of a SKU again immediately. It also ends a pause or a call-off, unless the SKU was closed during that.
+    /// Opens the sale of a SKU again immediately. A pause stays, and so does a call-off without `end_call_off`.
     OPEN_SKU = "openSku" POST OPEN => sale::open {
         may: Permission::Manage, headers: &[Header::IfMatchOptional, Header::KeyOfOpening], answer: json::<SkuInfo>(),
         body: Body::Optional(Schema::of::<holdfast_api::OpenSku>()), sends: &[STAMP, ETAG],
-        problems: &[P::UnknownSku, P::Stale],
+        problems: &[P::UnknownSku, P::Stale], newer_problems: &[K::SaleRule],
     }
     /// Pauses a sale: it takes no order and makes no offer. Its holds can be paid, and do not expire.
     PAUSE_SKU = "pauseSku" POST PAUSE => halt::pause {
@@ -108,10 +109,14 @@ endpoints! {
         answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
         problems: &[P::UnknownSku, P::Stale],
     }
-    /// Calls a sale off: nobody can order, join or pay any more. It cancels no order.
-    CALL_OFF_SKU = "callOffSku" POST CALL_OFF => halt::call_off {
-        may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
-        problems: &[P::UnknownSku, P::Stale],
+    /// Calls a sale off: nobody can order, join or pay any more. With `"orders":"refund"` the cluster then cancels its orders.
+    CALL_OFF_SKU = "callOffSku" POST CALL_OFF => call_off::call_off {
+        may: Permission::Manage, headers: &[Header::IfMatchOptional], body: Body::Optional(Schema::of::<CallOff>()),
+        answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: &[P::UnknownSku, P::Stale], newer_problems: &[K::SaleRule],
+    }
+    /// Shows how far a call-off is, and what happens to each item (linearizable).
+    READ_CALL_OFF = "readCallOff" GET CALL_OFF => call_off::read {
+        may: Permission::ReadSales, answer: json::<CallOffInfo>(), problems: &[P::UnknownSku, P::NoLeader, P::Stale],
     }
     /// Shows where every unit of a SKU is (linearizable).
     AUDIT_SKU = "auditSku" GET AUDIT => audit::audit {

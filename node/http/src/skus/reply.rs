@@ -4,7 +4,7 @@ use std::hash::Hasher;
 
 use axum::response::Response;
 use holdfast_api::headers::HOLDFAST_STAMP;
-use holdfast_api::{LateConfirm, Mode, MovedTime, SaleState, SkuInfo, SkuKind, Time, paths};
+use holdfast_api::{CallOffInfo, LateConfirm, Mode, MovedTime, SaleState, SkuInfo, SkuKind, Time, paths};
 use holdfast_inventory::{self as core, Inventory, SkuDone, SkuId, Stamp};
 use http::header::{ETAG, LOCATION};
 use http::{HeaderName, HeaderValue, StatusCode};
@@ -31,6 +31,11 @@ pub(crate) fn replayed<P: Port>(app: &App<P>, done: &SkuDone) -> Result<Response
 /// Builds the response to a postponement.
 pub(super) fn postponed<P: Port>(app: &App<P>, sku: SkuId, moved: Vec<MovedTime>) -> Result<Response, Reply> {
     answer(app, sku, StatusCode::OK, |body| body.moved = moved)
+}
+
+/// Builds the response to a call-off.
+pub(super) fn called_off<P: Port>(app: &App<P>, sku: SkuId, info: CallOffInfo) -> Result<Response, Reply> {
+    answer(app, sku, StatusCode::OK, |body| body.call_off = Some(info))
 }
 
 fn answer<P: Port>(app: &App<P>, sku: SkuId, status: StatusCode, complete: impl FnOnce(&mut SkuInfo)) -> Result<Response, Reply> {

@@ -1,16 +1,18 @@
 //! `POST /v1/skus/{sku}/close` and `/open`: stop and resume a sale immediately.
+//!
+//! A job that closes, counts and opens must not sell a cancelled show. So an opening ends a call-off only if it says so, and never a pause.
 
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::OpenSku;
 use holdfast_api::headers::IDEMPOTENCY_KEY;
-use holdfast_inventory::{Command, OperatorCommand, SkuId};
+use holdfast_inventory::{Command, Halt, Level, OperatorCommand, SkuId};
 use http::{HeaderMap, StatusCode};
 
 use super::{command, counts, if_match, reply};
 use crate::gate::Caller;
 use crate::port::Port;
-use crate::reply::{Reply, problem};
+use crate::reply::{Reply, problem, sale_problems};
 use crate::request::params::PathParam;
 use crate::request::{asked, body};
 
@@ -34,8 +36,13 @@ async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, op
     let name = name.text()?;
     if_match::require(app, name, headers, None).await?;
     let sku = command::named(app, name).await?;
+    let level = app.port.inventory().level();
     let command = match open {
-        Some(asked) if asked.only_close => Command::Operate(Box::new(OperatorCommand::EndClose { sku })),
+        Some(asked) if asked.only_close && asked.end_call_off => {
+            return Err(Reply::malformed_at("/end_call_off", "only_close and end_call_off contradict each other. Send one of them."));
+        }
+        Some(asked) if asked.end_call_off => ending_call_off(app, name, sku).await?,
+        Some(asked) if asked.only_close || level >= Level::OPEN_ENDS_ONLY_CLOSE => ending_close(sku),
         Some(_) => opening(app, sku, headers).await?,
         None => Command::SetSale { sku, open: false },
     };
@@ -46,7 +53,28 @@ async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, op
     reply::current(app, done.sku, StatusCode::OK)
 }
 
-/// The opening of a halted SKU is audited in every access mode, like the halt: the feed reports both from the audit log.
+fn ending_close(sku: SkuId) -> Command<'static> {
+    Command::Operate(Box::new(OperatorCommand::EndClose { sku }))
+}
+
+/// The end of a call-off is audited in every access mode, like its beginning: the feed reports both from the audit log.
+async fn ending_call_off<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId) -> Result<Command<'static>, Reply> {
+    caller.port.linearize().await.map_err(problem::of_unavailable)?;
+    let is_closed_too = {
+        let inventory = caller.port.inventory();
+        match inventory.halt_of(sku) {
+            Some((own, Halt::CalledOff(_))) if own.id == sku => inventory.is_closed_since_halt(sku),
+            Some((sale, Halt::CalledOff(_))) => return Err(sale_problems::called_off_above(name, sale.name.as_str())),
+            _ => return Ok(ending_close(sku)),
+        }
+    };
+    if is_closed_too {
+        command::run(caller, name, ending_close(sku)).await?;
+    }
+    Ok(caller.audited(OperatorCommand::SetSale { sku, open: true }))
+}
+
+/// A plain opening at the previous level, which also ends a halt.
 async fn opening<P: Port>(caller: &Caller<P>, sku: SkuId, headers: &HeaderMap) -> Result<Command<'static>, Reply> {
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
     let is_halted = caller.port.inventory().sku(sku).is_some_and(|sku| sku.halt.is_some());

@@ -41,9 +41,8 @@ pub(super) async fn check<P: Port>(app: &App<P>, name: &str, plan: Option<PlanId
 fn sellers(inventory: &Inventory, sale: SkuId) -> Vec<Seller> {
     let top = inventory.path(sale).last().copied().unwrap_or(sale);
     let all = inventory.skus_under(top).into_iter().chain(inventory.retired_under(top)).filter_map(|sku| inventory.sku_or_removed(sku));
-    let seller = |sku: &Sku| {
-        Some(Seller { name: sku.name.as_str().to_owned(), plan: inventory.seating(sku.id)?.plan, is_retired: sku.retired })
-    };
+    let seller =
+        |sku: &Sku| Some(Seller { name: sku.name.as_str().to_owned(), plan: inventory.seating(sku.id)?.plan, is_retired: sku.retired });
     all.filter(|sku| sku.has_plan() && (!sku.retired || sku.confirmed > 0)).filter_map(seller).collect()
 }
 

@@ -16,6 +16,7 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("resumeSku", "mo"),
     ("postponeSku", "mo"),
     ("callOffSku", "mo"),
+    ("readCallOff", "vmo"),
     ("auditSku", "vmo"),
     ("listAudits", "vmo"),
     ("readAvailability", "nbsvmdko"),

@@ -130,6 +130,10 @@ impl Port for Serving {
         self.runtime.config.node
     }
 
+    fn leads(&self) -> bool {
+        self.runtime.leads.load(Ordering::Acquire)
+    }
+
     fn cluster_id(&self) -> u128 {
         super::status::cluster_id(&self.raft)
     }

@@ -167,6 +167,7 @@ impl Change<'_> {
             SaleRefusal::TooManySkus { .. }
             | SaleRefusal::PresaleBeforeLine { .. }
             | SaleRefusal::CalledOff
+            | SaleRefusal::NotCalledOff
             | SaleRefusal::TooManyPauses
             | SaleRefusal::NotLater { .. } => false,
             // The longest hold is written in a form of its own, as the only change of its command.

@@ -3,8 +3,8 @@
 //! A pause is apart from a stop, so its end reopens nothing that an operator, a shortfall or a restore has stopped. Unlike a stop, it does
 //! not let the state forget what buyers have bought, and does not let a late confirm pass the line.
 //!
-//! A call-off is a stop that also refuses joins and payments. It cancels no order. Its entry tells the cancels that belong to it from
-//! earlier ones, so a repeated call-off keeps the first entry.
+//! A call-off is a stop that also refuses joins and payments. It cancels no order before a decision. Its entry tells the cancels that belong
+//! to it from earlier ones, so a repeated call-off keeps the first entry.
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;

@@ -80,6 +80,7 @@ impl Inventory {
             self.note_end_of_halt(id, cx.index);
         }
         self.touch(cx, id, |sku| sku.halt = halt);
+        self.note_halt(id);
         if let Some(began) = paused_at {
             Arc::make_mut(&mut self.pauses.by_sku).entry(id).or_default().push(Pause { began, ended: cx.clock });
             self.unpark_holds(id, cx.clock);

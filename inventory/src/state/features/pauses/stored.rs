@@ -85,6 +85,8 @@ impl Inventory {
         if let Some(ended) = ended {
             Arc::make_mut(&mut self.pauses.by_sku).insert(id, ended);
         }
-        is_valid && self.skus.get_mut(id).map(|sku| sku.halt = halt).is_some()
+        let is_known = self.skus.get_mut(id).map(|sku| sku.halt = halt).is_some();
+        self.note_halt(id);
+        is_valid && is_known
     }
 }

@@ -1,11 +1,12 @@
 //! What the state remembers so that no remedy does harm: a call-off, its end, a close during a halt, or an import. `postpone` is the one
-//! remedy that needs no memory.
+//! remedy that needs no memory. `call_offs` has what a call-off does with its orders.
 //!
 //! History has the cancels. Whether one belongs to a call-off depends on the halts and on the sale of its goods at that log index, so the
 //! state keeps the call-offs that have ended and the moves of goods. A restore keeps log indexes in order.
 //!
 //! A move is kept only if a SKU on its old or new path was ever called off. Any other move cannot change what a cancel belongs to.
 
+mod call_offs;
 mod postpone;
 mod stored;
 
@@ -37,6 +38,7 @@ pub(in crate::state) struct Remedies {
     openings: Arc<BTreeMap<SkuId, Fingerprint>>,
     /// The SKUs that have had only entered orders since an import.
     unsold: Arc<BTreeSet<SkuId>>,
+    decisions: call_offs::Decisions,
 }
 
 impl Remedies {
@@ -114,6 +116,7 @@ impl Inventory {
 
     /// Call it before the goods move.
     pub(in crate::state) fn note_move(&mut self, goods: SkuId, (from, to): (Option<SkuId>, Option<SkuId>), index: LogIndex) {
+        self.forget_decision(goods);
         planted!(ForgetMove => return);
         let has_call_off = |sku| self.upwards(sku).any(|sku| self.call_offs_of(sku.id).next().is_some());
         if self.level >= Level::CALL_OFFS_ARE_REMEMBERED && (has_call_off(goods) || to.is_some_and(has_call_off)) {

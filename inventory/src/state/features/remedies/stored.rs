@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::{Move, Remedies, Span};
 use crate::state::hashing::Keyed;
 use crate::state::{Inventory, Sku};
-use crate::{Fingerprint, Level, SkuId, codec};
+use crate::{Decided, Fingerprint, Level, Millis, SkuId, Stamp, codec};
 
 /// A part of a snapshot. The serialized layout is frozen and hashed: append variants, but never add a field.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,15 +17,31 @@ pub(in crate::state) enum RemedyPart {
     ClosedLater(SkuId),
     Unsold(SkuId),
     Opening(SkuId, Fingerprint),
+    Decided(SkuId, Decided),
+    CallOffsActive(Stamp),
+}
+
+impl RemedyPart {
+    /// The lowest level whose snapshots may have it.
+    pub(in crate::state) fn level(&self) -> Level {
+        if matches!(self, Self::Decided(..) | Self::CallOffsActive(_)) { Level::CALL_OFFS_FINISH } else { Level::REMEDIES_ARE_STORED }
+    }
 }
 
 impl Remedies {
+    /// Use it only in a restore.
+    pub(in crate::state) fn set_back(&mut self, by: Millis) {
+        self.decisions.active_at = self.decisions.active_at.map(|at| at.before(by));
+    }
+
     pub(in crate::state) fn parts(&self) -> impl Iterator<Item = RemedyPart> {
         (self.call_offs.iter().map(|(sku, spans)| RemedyPart::CallOffs(*sku, spans.clone())))
             .chain(self.moves.iter().map(|(sku, moves)| RemedyPart::Moves(*sku, moves.clone())))
             .chain(self.closed_later.iter().copied().map(RemedyPart::ClosedLater))
             .chain(self.unsold.iter().copied().map(RemedyPart::Unsold))
             .chain(self.openings.iter().map(|(sku, key)| RemedyPart::Opening(*sku, *key)))
+            .chain(self.decisions.of_goods.iter().map(|(goods, decided)| RemedyPart::Decided(*goods, decided.clone())))
+            .chain(self.decisions.active_at.map(RemedyPart::CallOffsActive))
     }
 
     /// Loads a part of a snapshot. Returns false if it repeats another.
@@ -35,6 +51,8 @@ impl Remedies {
             RemedyPart::Moves(sku, moves) => Arc::make_mut(&mut self.moves).insert(sku, moves).is_none(),
             RemedyPart::ClosedLater(sku) => Arc::make_mut(&mut self.closed_later).insert(sku),
             RemedyPart::Opening(sku, key) => Arc::make_mut(&mut self.openings).insert(sku, key).is_none(),
+            RemedyPart::Decided(goods, decided) => Arc::make_mut(&mut self.decisions.of_goods).insert(goods, decided).is_none(),
+            RemedyPart::CallOffsActive(at) => self.decisions.active_at.replace(at).is_none(),
             RemedyPart::Unsold(sku) => Arc::make_mut(&mut self.unsold).insert(sku),
         }
     }

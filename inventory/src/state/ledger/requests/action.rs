@@ -3,7 +3,7 @@
 
 use crate::state::tables::records::Phase;
 use crate::{
-    ChangePlace, Join, OrderOptions, OrderRequest, Part, Passes, PlaceRef, RefundDue, Request, SkuId, Stamp, TakeBack, Transition,
+    ChangePlace, Join, LogIndex, OrderOptions, OrderRequest, Part, Passes, PlaceRef, RefundDue, Request, SkuId, Stamp, TakeBack, Transition,
 };
 
 /// A decoded request, with one variant for each command. It borrows from the request, and is never stored.
@@ -24,6 +24,8 @@ pub(super) enum Action<'a> {
     Cancel(&'a Transition<'a>),
     /// A cancel whose units, or whose house seats, stay off sale.
     CancelAndWriteOff(&'a Transition<'a>),
+    /// A release or a cancel that carries out the decision of a call-off in this entry.
+    ForCallOff(&'a Request<'a>, LogIndex),
     /// Undoes an import.
     TakeBack(&'a Transition<'a>, &'a TakeBack),
     /// A partial return of an order that must be in this phase.
@@ -63,6 +65,9 @@ impl<'a> Action<'a> {
             Request::Confirm(step) if let Some(refund) = options.refund() => Self::RecordRefund(step, refund),
             Request::Confirm(step) if let Some(passes) = options.honour() => Self::Honour(step, passes),
             Request::Confirm(step) => Self::Confirm(step),
+            Request::Release(_) | Request::Cancel(_) | Request::CancelPart(_) if let Some(decided) = options.for_call_off() => {
+                Self::ForCallOff(bare, decided)
+            }
             Request::Release(step) => Self::Release(step),
             Request::Extend(step) => Self::Extend(step),
             Request::Cancel(step) if let Some(back) = options.take_back() => Self::TakeBack(step, back),

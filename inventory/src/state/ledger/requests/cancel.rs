@@ -18,7 +18,7 @@ use crate::state::{Inventory, hooks};
 use crate::{EventKind, OrderLine, OrderOptions, Outcome, Refusal, Seated, Status, Transition};
 
 impl Inventory {
-    pub(super) fn cancel(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
+    pub(in crate::state) fn cancel(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
         match self.decide_cancel(cx, step, options) {
             Ok((at, order)) => self.carry_out_cancel(cx, at, order, options),
             Err(outcome) => outcome,

@@ -55,6 +55,7 @@ impl Inventory {
             Action::Extend(step) => self.extend(cx, step, options),
             Action::Cancel(step) => self.cancel(cx, step, options),
             Action::CancelAndWriteOff(step) => self.cancel_and_write_off(cx, step, options),
+            Action::ForCallOff(step, decided) => self.step_of_call_off(cx, step, decided, options),
             Action::TakeBack(step, back) => self.take_back(cx, step, options, back).unwrap_or_else(Outcome::Refused),
             Action::ReturnPart(part, phase) => self.return_part(cx, part, phase, options),
             Action::ReturnUnits(sku, units) => self.return_units(cx, proposer, sku, units),

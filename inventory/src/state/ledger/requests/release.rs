@@ -7,7 +7,7 @@ use crate::state::tables::records::Phase;
 use crate::{OrderOptions, Outcome, Status, Transition};
 
 impl Inventory {
-    pub(super) fn release(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
+    pub(in crate::state) fn release(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
         let found = match self.find_for_step(cx, step, options.seats()) {
             Ok(found) => found,
             Err(refusal) => return Outcome::Refused(refusal),

@@ -24,6 +24,9 @@ impl Model {
             | OperatorCommand::Block(_) => {
                 unreachable!("seats have a model of their own")
             }
+            OperatorCommand::DecideCallOff { .. } | OperatorCommand::NoteCallOffStuck { .. } => {
+                unreachable!("call-offs have a model of their own")
+            }
             OperatorCommand::SetMonitors(_) | OperatorCommand::RemoveMonitors(_) => unreachable!("no rule reads the monitors"),
             OperatorCommand::SetStock(_)
             | OperatorCommand::Open { .. }

@@ -110,8 +110,7 @@ fn progress(inventory: &Inventory, sku: SkuId) -> RefundPage {
     page.call_off = call_offs
         .min_by_key(|(_, began)| began.index)
         .map(|(sku, began)| Halt::new(HaltKind::CalledOff, sku.name.as_str().to_owned(), Time(began.stamp.0), began.index.0));
-    let goods = inventory.skus_under(sku).into_iter().chain([sku]).filter_map(|sku| inventory.sku(sku)).filter(|sku| !sku.is_sale());
-    page.units_left = goods.map(|goods| goods.held + goods.confirmed).sum();
+    page.units_left = inventory.call_off_units(sku).left;
     page
 }
 

@@ -20,7 +20,7 @@ use crate::reply::{Reply, problem};
 pub(in crate::orders) async fn payments_for_cancel<P: Port>(
     caller: &Caller<P>,
     found: &Found,
-    body: &StepBody,
+    is_part: bool,
 ) -> Result<Option<OrderOption>, Reply> {
     if found.status != Status::Confirmed {
         return Ok(None);
@@ -48,7 +48,7 @@ pub(in crate::orders) async fn payments_for_cancel<P: Port>(
         }
     }
     // A later notice of the first payment settles a whole cancel, and a return that has no payment yet. It settles nothing else.
-    let is_payable_part = body.part.is_some() && !payments.paid.is_empty();
+    let is_payable_part = is_part && !payments.paid.is_empty();
     if first.options().payment().is_none() && (is_payable_part || caller.port.inventory().order(first.order.at).is_none()) {
         payments.doubt = payments.doubt.or(Some(Doubt::FirstUnpaid));
     }

@@ -89,6 +89,10 @@ impl Port for Arc<Fake> {
         NODE
     }
 
+    fn leads(&self) -> bool {
+        true
+    }
+
     fn cluster_id(&self) -> u128 {
         9
     }
