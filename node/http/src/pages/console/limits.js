@@ -29,8 +29,6 @@ export const NAMED_SEATS = 20;
 export const WARNED_SKUS = 5;
 /** Replaced orders whose payments are read for their successor: a whole chain. */
 export const EARLIER_ORDERS = 100;
-/** How often a call-off tries the orders that change while it runs. */
-export const CALL_OFF_ROUNDS = 3;
 /** Pages that one search for orders reads before it asks whether to go on: a page may be empty. */
 export const PAGES_AT_ONCE = 5;
 export const LARGEST_PAGE = 1000;

@@ -4,6 +4,8 @@ import type { Api, Counts, Sent } from "../types.js";
 
 export type Audit = Sent<Api.Audit>;
 export type Board = Omit<Sent<Api.LineBoard>, "changes"> & { changes?: Counts };
+export type CallOff = Sent<Api.CallOffInfo>;
+export type CallOffItem = Sent<Api.CallOffItem>;
 export type Caller = Sent<Api.CallerInfo>;
 export type Entry = Sent<Api.ItemEntry>;
 export type ExportPage = Sent<Api.ExportPage>;

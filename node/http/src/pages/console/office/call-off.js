@@ -1,164 +1,129 @@
-// The page that calls a sale off, shows how far that is, and lists the refunds. The cluster knows all of that, and the browser nothing.
+// The page that calls a sale off, shows how far that is, and lists the refunds. The cluster does the work, so the page may be closed.
 
-import { call, insist, isFailure, skuPath } from "../api.js";
-import { READ_WITHIN_MS, ROWS_ON_A_PAGE } from "../limits.js";
+import { call, isFailure, skuPath } from "../api.js";
+import { READ_WITHIN_MS } from "../limits.js";
 import { orderLink } from "../orders/links.js";
 import { catalog } from "../sales/catalog.js";
-import { nameOf } from "../sales/state.js";
 import { offer } from "../ui/acts.js";
 import { fill, h, patch } from "../ui/dom.js";
-import { Wrong, explained, textField } from "../ui/forms.js";
+import { Wrong, explained } from "../ui/forms.js";
 import { card, notice } from "../ui/parts.js";
-import { counted, number, quoted } from "../ui/words.js";
-import { doubtful, fateFields, itemTable, readItems, retire } from "./items.js";
+import { counted, number } from "../ui/words.js";
+import { keep, nounOf, refund, stopOnly } from "./decisions.js";
+import { itemTable } from "./items.js";
+import { laterPayments } from "./later-payments.js";
 import { readRefunds, refundParts } from "./refunds.js";
-import { returnAll } from "./returns.js";
 
-/** @import { Act, Row, Tab } from "../types.js" */
-/** @import { Child } from "../ui/dom.js" */
-/** @import { Item } from "./items.js" */
-/** @import { Progress } from "./returns.js" */
+/** @import { CallOff, Row, Tab } from "../types.js" */
+/** @import { Catalog } from "../sales/catalog.js" */
 
 const STEPS = [
-  "Orders, joins and payments will be refused.",
+  "Orders, joins and payments for it will be refused.",
   "Unpaid orders will be given back whole.",
-  "Paid orders will be cancelled. Buyers keep what they have of other sales. You choose for items that are retired or over.",
+  "Paid orders will be cancelled. Buyers keep their other items. You choose for items that are retired or over.",
   "You get the list of refunds. Holdfast moves no money and tells no buyer: your shop does both.",
 ];
-const BROKE_OFF = "It broke off, and the sale stays closed. Continuing cancels nothing twice.";
+const UNDECIDED = "It is called off, but nobody has said what happens to its paid orders. Until you do, their buyers get no refund.";
+const STUCK = "The call-off is stuck: the cluster cannot cancel the remaining orders. Try again, cancel them on their own pages, or keep them.";
+const UPGRADING =
+  "The cluster cancels the orders of a call-off only when its upgrade is finished. Come back then, or let an operator run “holdfast sku call-off”.";
 
-/** The list of refunds is out of date when this changes. @param {Row} row */
-const stageOf = ({ stopped, halt, held, confirmed }) => JSON.stringify([stopped, halt?.index, held + confirmed]);
+/** What the page has read is out of date when this changes. @param {Row} row */
+const stageOf = ({ stopped, halt, call_off, held, confirmed }) => JSON.stringify([stopped, halt?.index, call_off, held, confirmed]);
 
-/** A phone has no key for some signs of a title. @param {string} name */
-const spelling = (name) => name.normalize("NFKD").toLowerCase().replace(/[^\p{L}\p{N}]/gu, "") || name;
+/**
+ * The present call-off if it needs no decision, and otherwise what a refund would do. `undefined` below level 16.
+ * @param {Row} row @returns {Promise<CallOff | undefined>}
+ */
+async function readCallOff({ sku, call_off }) {
+  const path = skuPath(sku, "/call-off");
+  if (call_off === "running" || call_off === "done") return call(path);
+  try {
+    /** @type {{call_off: CallOff}} */
+    const planned = await call(path, { method: "POST", body: { orders: "refund", dry_run: true } });
+    return planned.call_off;
+  } catch (error) {
+    if (isFailure(error) && error.problem.rule === "level") return undefined;
+    throw error;
+  }
+}
+
+/** How far it is, and what the merchant can do next. @param {Row} row @param {CallOff | undefined} info @param {Catalog} items */
+function stateCard(row, info, items) {
+  const title = `Call the ${nounOf(row)} off`;
+  if (!info) return card(title, notice("warn", h("p", {}, UPGRADING)), !row.call_off && h("div", {}, offer("Call it off", "", () => stopOnly(row))));
+  const { state, items: listed = [], stuck_orders: stuck = [], units_left: left, units_total: total } = info;
+  if (state === "running") {
+    const bar = h("progress", { value: total - left, max: total || 1, "aria-label": "Progress" });
+    return card("The orders are being cancelled", bar, h("p", {}, `${number(left)} of ${counted(total, "unit")} left. You can close this page.`));
+  }
+  const open = listed.filter(({ paid, fate }) => paid > 0 && (state === "done" ? fate !== "refund" : !fate));
+  const start = (/** @type {string} */ text) => offer(text, "", () => refund(row, info, open, items));
+  if (state === "done") return open.length > 0 && card("Items that stay sold", itemTable(open, items), h("div", {}, start("Refund some of them")));
+  if (state === "not_called_off") {
+    const steps = h("ol", "steps", ...STEPS.map((step) => h("li", {}, step)));
+    return card(title, steps, itemTable(listed, items), h("div", {}, start("Call it off")));
+  }
+  const orders = stuck.length > 0 && h("ul", {}, ...stuck.map((id) => h("li", {}, orderLink(id))));
+  const alarm = h("div", { role: "alert" }, notice("bad", h("p", {}, state === "stuck" ? STUCK : UNDECIDED), orders));
+  const ways = [start(state === "stuck" ? "Try again" : "Refund the buyers"), offer("Keep the remaining orders", "", () => keep(row))];
+  return card("The call-off is not finished", alarm, itemTable(listed, items), h("div", "buttons start", ways));
+}
 
 /** @param {Row} first @returns {Promise<Tab>} */
 export async function callOffTab(first) {
   const { sku } = first;
   const items = catalog();
   await items.read(sku);
-  let goods = await readItems(sku);
-  const [top, state, list] = [h("div", "unless-empty"), h("div", "stack unless-empty"), h("div", { id: "refunds", class: "stack" })];
-  let [row, isCancelling, listedStage] = [first, false, ""];
+  const [top, list, later] = [h("div", "unless-empty"), h("div", { id: "refunds", class: "stack" }), laterPayments(sku, items)];
+  let [row, shownStage, listedStage] = [first, "", ""];
   /** An open sale may have refunds of an earlier call-off. Its list reads all its orders, so it is made only on request. */
   let isAsked = false;
-  /** The log index of the call-off, once a list has shown that it is finished. @type {number | undefined} */
-  let finishedAt;
-  /** Counts the pieces of work. Each ends the one before it. */
+  /** Counts the readings of the list. Each ends the one before it. */
   let turn = 0;
-
-  /** @param {Child[]} children */
-  const warn = (...children) => h("div", { role: "alert", "data-key": "end" }, notice("warn", ...children));
-
-  /**
-   * Shows the progress of some work in `place`, and then its result.
-   * @param {HTMLElement} place @param {string} failed begins the sentence about a failure
-   * @param {(progress: Progress) => Promise<Child>} work
-   */
-  async function run(place, failed, work) {
-    const own = ++turn;
-    /** @type {Progress} */
-    const progress = (text, value, max) => {
-      if (own !== turn) throw new Wrong("The page was left.");
-      patch(place, h("div", "card stack", h("progress", { value, max, "aria-label": "Progress" }), h("p", {}, text)));
-    };
-    const why = (/** @type {unknown} */ error) => (isFailure(error) && error.isUnknown ? "No clear answer came." : explained(error));
-    const result = await work(progress).catch((error) => warn(h("p", {}, `${failed} ${why(error)}`)));
-    if (own === turn) fill(place, result);
-  }
 
   const forget = () => {
     listedStage = "";
   };
 
-  /** @param {unknown} error @returns {never} */
-  function tryLater(error) {
-    if (isFailure(error)) setTimeout(forget, READ_WITHIN_MS);
-    throw error;
-  }
-
-  function listRefunds() {
+  async function listRefunds() {
+    const own = ++turn;
     listedStage = stageOf(row);
-    return run(list, "The refunds cannot be listed now. This page keeps trying.", async (progress) => {
-      goods = await readItems(sku).catch(tryLater);
-      const refunds = row.stopped || row.halt || isAsked ? await readRefunds(sku, progress).catch(tryLater) : undefined;
-      finishedAt = refunds?.unitsLeft === 0 ? refunds.callOff?.index : undefined;
-      if (finishedAt) fill(state);
+    if (row.call_off === "running") return fill(list);
+    if (!row.stopped && !row.halt && !isAsked) {
       const onclick = () => {
         isAsked = true;
-        forget();
-        refresh(row);
+        listRefunds();
       };
-      return refunds ? refundParts(sku, refunds, items) : h("div", {}, h("button", { type: "button", onclick }, "List earlier refunds"));
-    }).then(draw);
-  }
-
-  /** @param {string[]} refunded the retired items whose buyers are refunded too */
-  async function cancelAll(refunded) {
-    [isCancelling, listedStage] = [true, ""];
-    fill(list);
-    draw();
-    await run(state, BROKE_OFF, async (progress) => {
-      const refusals = [...(await returnAll(sku, refunded, progress))];
-      const named = refusals.slice(0, ROWS_ON_A_PAGE).map(([id, why]) => h("li", {}, orderLink(id), ` ${why}`));
-      const text = `${counted(refusals.length, "order")} could not be cancelled here. Try it on the order’s own page.`;
-      return named.length > 0 && warn(h("p", {}, text), h("ul", {}, named));
-    });
-    isCancelling = false;
-  }
-
-  /** @returns {Act} */
-  function act() {
-    const hint = `To confirm, type ${quoted(nameOf(row))}${row.title ? ` or ${quoted(sku)}` : ""}.`;
-    const [name, fates, asked] = [textField("Name of the sale", { hint }), fateFields(goods), doubtful(goods)];
-    const unless = fates.elements.length > 0 ? ", except those that you keep below" : "";
-    return {
-      question: `Call off ${quoted(nameOf(row))}?`,
-      effect:
-        `The sale will end, and its units will be taken back: ${number(row.confirmed)} sold and ${number(row.held)} held${unless}. ` +
-        "This cannot be undone. Your shop must refund the buyers.",
-      fields: [...fates.elements, name.element],
-      confirm: "Cancel all its orders",
-      isGrave: true,
-      run: async () => {
-        const spared = fates.spared();
-        if (![sku, nameOf(row)].map(spelling).includes(spelling(name.text()))) throw name.wrong("This is not its name. Nothing was done.");
-        goods = await readItems(sku);
-        const isNew = (/** @type {Item} */ item) => !asked.some((known) => known.sku === item.sku);
-        if (doubtful(goods).some(isNew)) throw new Wrong("Its items have changed. Nothing was done: go back, and start again.");
-        await retire(spared);
-        await insist(() => call(skuPath(sku, "/call-off"), { method: "POST" }));
-        cancelAll(asked.filter((item) => item.isRetired && !spared.includes(item)).map((item) => item.sku));
-        return "";
-      },
+      return fill(list, h("div", {}, h("button", { type: "button", onclick }, "List earlier refunds")));
+    }
+    const progress = (/** @type {string} */ text) => {
+      if (own !== turn) throw new Wrong("The page was left.");
+      patch(list, h("div", "card stack", h("progress", { "aria-label": "Progress" }), h("p", {}, text)));
     };
+    try {
+      const refunds = await readRefunds(sku, progress);
+      if (own === turn) fill(list, refundParts(row, refunds, items));
+    } catch (error) {
+      if (own !== turn) return;
+      setTimeout(forget, READ_WITHIN_MS);
+      const text = `The refunds cannot be listed now. This page keeps trying. ${explained(error)}`;
+      fill(list, h("div", { role: "alert" }, notice("warn", h("p", {}, text))));
+    }
   }
 
-  function draw() {
-    const isCalledOff = row.halt?.kind === "called_off";
-    const hasWork = !isCalledOff || (!finishedAt && row.confirmed + row.held > 0);
-    const start = offer(isCalledOff ? "Continue the call-off" : "Call it off", "", act);
-    const steps = h("ol", "steps", ...STEPS.map((step) => h("li", {}, step)));
-    const again = h("p", "soft", "If it is interrupted, continue here, in any browser and at any node.");
-    const kept = goods.filter(({ isRetired }) => isRetired);
-    const revise = h("div", {}, offer("Refund some of them", "", act));
-    patch(
-      top,
-      hasWork || isCancelling
-        ? card("Call the sale off", steps, !isCancelling && [itemTable(goods), h("div", "top", again, start)])
-        : kept.length > 0 && card("Retired items stay sold", itemTable(kept, "get no refund"), revise),
-    );
-  }
-
-  /** A long list takes a while, so it is not read again while somebody else is still cancelling. @param {Row} present */
-  function refresh(present) {
-    const isAtRest = stageOf(present) === stageOf(row);
+  /** A long list takes a while, so it is not read again while orders still change. @param {Row} present */
+  async function refresh(present) {
+    const [stage, isSettled] = [stageOf(present), stageOf(present) === stageOf(row) || present.call_off !== row.call_off];
     row = present;
-    const isFinal = finishedAt !== undefined && finishedAt === row.halt?.index;
-    if (!isCancelling && (listedStage === "" || (isAtRest && !isFinal && listedStage !== stageOf(row)))) listRefunds();
-    draw();
+    if (stage !== shownStage || row.call_off === "running" || row.call_off === "undecided") {
+      const [info] = await Promise.all([readCallOff(row), items.update()]);
+      patch(top, stateCard(row, info, items));
+      shownStage = stage;
+    }
+    if (listedStage === "" || (isSettled && listedStage !== stage)) listRefunds();
+    later.refresh(row, forget);
   }
 
-  return { element: h("div", "stack", top, state, list), refresh, end: () => turn++ };
+  return { element: h("div", "stack", top, list, later.element), refresh, end: () => turn++ };
 }

@@ -10,10 +10,10 @@ import { explained } from "../ui/forms.js";
 import { card, notice, table } from "../ui/parts.js";
 import { counted, number } from "../ui/words.js";
 import { moment } from "../ui/zones.js";
+import { nounOf } from "./decisions.js";
 
 /** @import { Catalog } from "../sales/catalog.js" */
-/** @import { Refund, RefundList } from "../types.js" */
-/** @import { Progress } from "./returns.js" */
+/** @import { Refund, RefundList, Row } from "../types.js" */
 /** The number of some refunds, and the first of them. @typedef {{count: number, first: Refund[]}} Group */
 /**
  * `keptFrom` is the time before which an operator has dropped all orders.
@@ -23,10 +23,9 @@ import { moment } from "../ui/zones.js";
 const NOT_KEPT = "are no longer kept, so they are not listed or cancelled here. If this sale had any, find and refund them in your shop.";
 const MADE_ALREADY =
   "If your shop refunds from webhooks or the feed, it makes those with a payment by itself. Check before you make one by hand.";
-const FINISHED = "The sale is called off. No order has units of it any more, except of retired items.";
 const OTHERS = "These are not known to belong to a call-off. Check whether your shop has refunded them already.";
 
-/** @param {string} sku @param {Progress} progress */
+/** @param {string} sku @param {(text: string) => void} progress throws to end the work */
 export async function readRefunds(sku, progress) {
   const [ours, others] = /** @type {Group[]} */ ([0, 1].map(() => ({ count: 0, first: [] })));
   /** @type {Refunds} */
@@ -47,19 +46,20 @@ export async function readRefunds(sku, progress) {
   return all;
 }
 
-/** @param {string} sku @param {Refunds} refunds @param {Catalog} items */
-export function refundParts(sku, { callOff, unitsLeft, ours, others, hasGaps, keptFrom }, items) {
+/** @param {Row} row @param {Refunds} refunds @param {Catalog} items */
+export function refundParts(row, { callOff, unitsLeft, ours, others, hasGaps, keptFrom }, items) {
+  const [{ sku }, finished] = [row, `The ${nounOf(row)} is called off, and no order is left to cancel.`];
   const saved = h("p", { class: "soft", role: "status" });
   const onclick = () => saveExport("refunds", { sku }, saved).catch((error) => say(saved, `No file was saved. ${explained(error)}`));
   const warnings = [
-    callOff && unitsLeft > 0 && `The call-off is not finished: orders still have ${counted(unitsLeft, "unit")}, which this list lacks.`,
+    callOff && unitsLeft > 0 && `Orders still have ${counted(unitsLeft, "unit")}, which this list lacks.`,
     keptFrom && `Orders from before ${moment(keptFrom)} ${NOT_KEPT}`,
     hasGaps && "A part of the history is lost, so refunds may be missing.",
   ].filter(Boolean);
   const otherwise = counted(others.count, callOff || ours.count > 0 ? "other cancellation" : "cancellation");
   const none = keptFrom || hasGaps ? "None of the listed orders needs a refund." : "No paid order has been cancelled.";
   return [
-    callOff && unitsLeft === 0 && notice("good", h("p", { role: "status" }, FINISHED)),
+    callOff && unitsLeft === 0 && notice("good", h("p", { role: "status" }, finished)),
     ...warnings.map((text) => notice("warn", h("p", {}, text))),
     ours.count + others.count > 0
       ? h("div", "top", h("button", { type: "button", onclick }, "Download the refunds"), saved)

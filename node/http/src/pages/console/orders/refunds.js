@@ -72,6 +72,14 @@ function refundRow(refund, items) {
   return h("tr", { "data-key": refund.id }, name, ...cells.map((cell) => h("td", "wide", cell)));
 }
 
+/** @param {string} label @param {RefundRecord[]} refunds @param {Catalog} items */
+export const recordTable = (label, refunds, items) =>
+  table(
+    label,
+    ["Order and refund id", "Reason", "To refund", "Paid with", "Due since"],
+    refunds.map((refund) => refundRow(refund, items)),
+  );
+
 /** @param {Query} query */
 async function list(query) {
   const [body, refunds, items] = [h("div", "stack"), /** @type {RefundRecord[]} */ ([]), catalog()];
@@ -92,11 +100,7 @@ async function list(query) {
     patch(
       body,
       hasGaps && notice("warn", h("p", {}, "A part of the history is lost, so refunds may be missing.")),
-      table(
-        "Refunds",
-        ["Order and refund id", "Reason", "To refund", "Paid with", "Due since"],
-        refunds.map((refund) => refundRow(refund, items)),
-      ),
+      recordTable("Refunds", refunds, items),
       h("p", { class: "soft", role: "status" }, found, !cursor && older),
     );
     more.element.hidden = !cursor;

@@ -18,7 +18,7 @@ const sending = new Set();
 const isTooOld = ({ at }) => now() - at > REPEAT_WITHIN_MS;
 
 /** @param {unknown} error */
-export const needsAnyAge = (error) => isFailure(error, "unknown-order") && error.problem.pointer === "/any_age";
+const needsAnyAge = (error) => isFailure(error, "unknown-order") && error.problem.pointer === "/any_age";
 
 /**
  * @template {Noted} Request @template Answer

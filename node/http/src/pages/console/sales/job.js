@@ -166,7 +166,7 @@ export async function existing(names) {
  * After a failure no more work begins, and what has begun ends first.
  * @template T @param {T[]} all @param {number} atOnce @param {(one: T) => Promise<void>} work
  */
-export async function inTurns(all, atOnce, work) {
+async function inTurns(all, atOnce, work) {
   const failures = /** @type {unknown[]} */ ([]);
   let next = 0;
   const worker = async () => {

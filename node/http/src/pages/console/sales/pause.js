@@ -13,6 +13,13 @@ import { isDraft, isOver, nameOf } from "./state.js";
 
 /** @import { Act, MovedTime, Row, Sku } from "../types.js" */
 
+/** For each state of an unfinished call-off. @type {Record<string, [sentence: string, action: string] | undefined>} */
+const UNFINISHED = {
+  undecided: [" Nobody has said what happens to its paid orders, so their buyers get no refund yet.", "Decide"],
+  running: [" Its orders are being cancelled.", "Show the progress"],
+  stuck: [" Some of its orders cannot be cancelled.", "See why"],
+};
+
 /** A sale that is closed or over may still have holds whose time runs. @param {Row} row */
 export const canPause = (row) => may("pauseSku") && !row.halt && !isDraft(row) && (row.held > 0 || !(row.stopped || isOver(row)));
 
@@ -83,13 +90,14 @@ export async function resume(row) {
 }
 
 /** @param {Row} row @param {string} part of the address that names the tab */
-export function haltNotice({ sku, halt }, part) {
+export function haltNotice({ sku, halt, call_off }, part) {
   if (!halt || (halt.kind === "called_off" && halt.sku === sku && part === "call-off")) return undefined;
   const [isOwn, since] = [halt.sku === sku, fullMoment(halt.since)];
   const above = !isOwn && button(saleAddress(halt.sku), "Go to its sale");
   if (halt.kind === "called_off") {
-    const refunds = may("cancelOrder") && button(saleAddress(sku, "call-off"), "Show the refunds");
-    const text = `${isOwn ? "It" : "Its sale"} was called off ${since}. Nobody can order, join a queue or pay a hold.`;
+    const [unfinished, action] = UNFINISHED[call_off ?? ""] ?? ["", "Show the refunds"];
+    const refunds = may("callOffSku") && button(saleAddress(sku, "call-off"), action);
+    const text = `${isOwn ? "It" : "Its sale"} was called off ${since}. Nobody can order, join a queue or pay a hold.${unfinished}`;
     return notice("bad", h("p", {}, text), above || refunds);
   }
   const text = `${isOwn ? "It" : "Its sale"} has been paused since ${since}${halt.stays_closed ? ", and is also closed" : ""}.`;

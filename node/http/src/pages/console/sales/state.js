@@ -43,6 +43,9 @@ export const ownHalt = ({ sku, halt }) => (halt?.sku === sku ? halt.kind : undef
 /** @param {Pick<Halt, "kind">} halt */
 export const haltWord = ({ kind }) => (kind === "paused" ? "paused" : "called off");
 
+/** Whether its call-off still has orders to cancel, or to decide on. @param {Row} row */
+export const isUnfinished = ({ call_off }) => call_off !== undefined && call_off !== "done";
+
 /** As “closed items”. @param {Row["closedAs"]} word */
 export const stoppedItems = (word = "closed") => `${word.replace(" ", "-")} items`;
 
@@ -53,7 +56,7 @@ export const stateChip = (row) => chip(...state(row));
 function state(row) {
   if (isDraft(row)) return isIncomplete(row) ? ["incomplete", "warn"] : ["draft", "quiet"];
   if (row.halt) {
-    const word = haltWord(row.halt) + (row.halt.stays_closed ? " and closed" : "");
+    const word = haltWord(row.halt) + (row.halt.stays_closed ? " and closed" : isUnfinished(row) ? ", not finished" : "");
     return [ownHalt(row) ? word : `its sale is ${word}`, row.halt.kind === "paused" ? "warn" : "bad"];
   }
   if (row.stopped) return ["closed", "bad"];

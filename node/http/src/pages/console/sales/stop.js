@@ -10,7 +10,7 @@ import { counted, number, quoted } from "../ui/words.js";
 import { CHANGED_MEANWHILE, readSku } from "./changes.js";
 import { canPause, pause, resume } from "./pause.js";
 import { canPostpone, postpone } from "./postpone.js";
-import { haltWord, isDraft, isOver, leftText, nameOf, ownHalt } from "./state.js";
+import { haltWord, isDraft, isOver, isUnfinished, leftText, nameOf, ownHalt } from "./state.js";
 
 /** @import { Act, Row, Sku } from "../types.js" */
 
@@ -23,11 +23,11 @@ const isCalledOff = (row) => row.halt?.kind === "called_off";
 /** @param {Row} row */
 const canClose = (row) => may("closeSku", "openSku") && !isClosed(row) && !isCalledOff(row) && !isOver(row) && !isDraft(row);
 
-/** Reopening would end its own pause too, and changes nothing under a sale that is called off. @param {Row} row */
+/** Reopening would sell nothing during its own pause, or under a sale that is called off. @param {Row} row */
 const canReopen = (row) => may("closeSku", "openSku") && isClosed(row) && (ownHalt(row) ? ownHalt(row) !== "paused" : !isCalledOff(row));
 
 /** @param {Row} row */
-export const mayCallOff = (row) => may("callOffSku", "cancelOrder") && !isDraft(row);
+export const mayCallOff = (row) => may("callOffSku") && !isDraft(row);
 
 /**
  * @typedef {object} Way
@@ -184,12 +184,10 @@ const reopen = (row) => ({
     const { halt, counts_forgotten } = await readSku(row.sku);
     const isHalted = halt?.sku === row.sku;
     if (isHalted && halt.index !== row.halt?.index) throw new Wrong(CHANGED_MEANWHILE);
-    /** @returns {Promise<Sku>} */
-    const open = (onlyClose = false) =>
-      call(skuPath(row.sku, "/open"), { method: "POST", body: onlyClose ? { only_close: true } : undefined });
     // Only a call-off that the question has named may end.
-    if (isHalted && halt.closed_since_halt) await open(true);
-    const after = await open(!isHalted);
+    const body = isHalted && halt.kind === "called_off" ? { end_call_off: true } : { only_close: true };
+    /** @type {Sku} */
+    const after = await call(skuPath(row.sku, "/open"), { method: "POST", body });
     if (after.halt?.sku === row.sku) return `The close has ended, but ${quoted(nameOf(row))} was ${haltWord(after.halt)} meanwhile.`;
     const limits = counts_forgotten ? " It was closed for so long that earlier orders no longer count towards limits per buyer." : "";
     return `The sale of ${quoted(nameOf(row))} is reopened.${limits}`;
@@ -197,11 +195,13 @@ const reopen = (row) => ({
 });
 
 /** What the end of its call-off does. Otherwise empty. @param {Row} row */
-function callOffWarning({ sku, halt, waiting }) {
+function callOffWarning(row) {
+  const { sku, halt, waiting } = row;
   if (halt?.kind !== "called_off" || halt.sku !== sku) return "";
   return (
     " This ends the call-off. All returned units go on public sale, also former house seats." +
     (waiting ? ` The queue has ${counted(waiting, "waiting buyer")}, who will get offers.` : "") +
-    " Late payments count again where you allow them. Cancelled orders stay cancelled. Their refunds stay due."
+    " Late payments count again where you allow them. Cancelled orders stay cancelled. Their refunds stay due." +
+    (isUnfinished(row) ? " Orders that are not cancelled yet stay valid." : "")
   );
 }
