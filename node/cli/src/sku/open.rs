@@ -8,22 +8,15 @@ use crate::output::{self, word};
 /// Opens a SKU.
 pub(super) async fn open(client: &Client, name: &str, asked: OpenSku) -> Result<SkuInfo, ClientError> {
     let holdfast = Holdfast::from(client.clone());
-    let counts_forgotten = client.sku_info(name).await.is_ok_and(|before| before.counts_forgotten);
-    let after = match holdfast.skus().open_with(name, asked).await {
+    match holdfast.skus().open_with(name, asked).await {
         // A node of 0.8.0 does not know the field. There a plain opening ends a call-off, once a later close has ended.
         Err(ClientError::Refused(problem)) if asked.end_call_off && problem.kind() == Some(ProblemType::Malformed) => {
             let sku = client.resume_sku(name).await?;
             let is_called_off = own_halt(&sku).is_some_and(|halt| halt.kind == HaltKind::CalledOff);
-            if is_called_off { holdfast.skus().open_with(name, OpenSku::default()).await? } else { sku }
+            if is_called_off { holdfast.skus().open_with(name, OpenSku::default()).await } else { Ok(sku) }
         }
-        opened => opened?,
-    };
-    if counts_forgotten {
-        output::warning(&format!(
-            "warning: {name} was closed for so long that its earlier orders no longer count towards limits per buyer"
-        ));
+        opened => opened,
     }
-    Ok(after)
 }
 
 /// The command that ends the next stop of a SKU that is itself closed, paused or called off.

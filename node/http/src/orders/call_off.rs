@@ -19,7 +19,7 @@ use holdfast_storage::Query;
 use tokio::time::sleep;
 
 use super::find::{self, Found};
-use super::{any_age, refunds, transition};
+use super::{any_age, house, refunds, transition};
 use crate::app::MissingHistory;
 use crate::gate::{Caller, Gate};
 use crate::limits::{CALL_OFF_IDLE_PASSES, CALL_OFF_LOOK_EVERY, CALL_OFF_PAGE, CALL_OFF_REST_EACH, CALL_OFF_SCAN_REST, MAX_STEP_TRIES};
@@ -223,6 +223,7 @@ async fn step_for<P: Port>(caller: &Caller<P>, decided: LogIndex, found: &Found,
         Status::Confirmed if !refunded.is_empty() => {
             options.set(forgotten);
             options.extend(Box::pin(refunds::payments_for_cancel(caller, found, is_part)).await?);
+            options.extend(Box::pin(house::to_block(caller, found)).await?);
         }
         _ => return Ok(Next::Nothing),
     }

@@ -158,6 +158,7 @@ impl Inventory {
             _ if !is_due => Outcome::Refused(Refusal::OrderChanged),
             Request::Release(_) => self.release(cx, step, options),
             Request::CancelPart(part) => self.return_part(cx, part, Phase::Confirmed, options),
+            _ if !options.house_seats().is_empty() => self.cancel_and_write_off(cx, step, options),
             _ => self.cancel(cx, step, options),
         };
         if matches!(outcome, Outcome::Transitioned(step) if step.changed) {
