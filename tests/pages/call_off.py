@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""With a merchant's key and a node down, a call-off breaks off three times, in browsers and a terminal. All then have one list of refunds,
-which equals a count from the feed. The merchant chooses for items that are retired or over.
+"""With a merchant's key and a node down, the cluster finishes a call-off whose page is closed. Browsers and a terminal then have one list of
+refunds, which equals a count from the feed. The merchant chooses for items that are retired or over, and decides on a call-off that waits.
 HOLDFAST_ORDERS sets the number of orders. Needs chromium and axe-core."""
 
 import csv
@@ -16,8 +16,8 @@ from functools import partial
 from http.client import HTTPConnection
 from typing import Any
 
-from harness import PATIENCE_SECONDS, call, until
-from office import act, confirm_call_off, console, downloaded, field, says
+from harness import PATIENCE_SECONDS, call, http, until
+from office import act, confirm_call_off, console, downloaded, field, follow, says, tick
 from playwright.sync_api import Page, expect
 from stage import PATIENCE_MS, Stage, serving, staged
 from trade import key_of
@@ -136,7 +136,7 @@ def counted_from_the_feed(stage: Stage, first_index: int) -> Counter[Row]:
     return rows
 
 
-def a_call_off_that_breaks_off_three_times_has_one_list(stage: Stage) -> None:
+def a_call_off_outlasts_its_page_and_has_one_list(stage: Stage) -> None:
     audit, began = stage.call("GET", "/v1/skus/gala/audit"), time.monotonic()
     units, paid = audit["confirmed"], ORDERS - len(range(7, ORDERS, 20))
 
@@ -146,38 +146,16 @@ def a_call_off_that_breaks_off_three_times_has_one_list(stage: Stage) -> None:
     act(first, "Call it off")
     stage.look(first, "call-off-question")
     confirm_call_off(first, "gala")
-    await_sold(stage, units * 19 // 20, serving(first))
+    until("the call-off", lambda: stage.call("GET", "/v1/skus/gala/call-off")["state"] in ("running", "done"), serving(first))
     first.close()
+    await_sold(stage, 0, time.sleep)
 
-    terminal = command(stage, "--apply", "--out", "refunds.csv")
-    # The command is fast, and must not finish during a pause.
-    await_sold(stage, units // 4, lambda seconds: time.sleep(seconds / 20))
-    terminal.kill()
-    assert terminal.communicate()[0] == "" and not (stage.dir / "refunds.csv").exists()
-
-    second = tab(stage, 2)
-    says(second, "The call-off is not finished")
-    before = sold(stage)
-    act(second, "Continue the call-off")
-    confirm_call_off(second, "gala")
-    await_sold(stage, before - units // 20, serving(second))
-    second.route("**/cancel", lambda route: route.abort())
-    says(second, "It broke off")
-    says(second, "The call-off is not finished")
-    stage.look(second, "call-off-broken")
-
-    third = tab(stage, 1)
-    act(third, "Continue the call-off")
-    confirm_call_off(third, "gala")
-    says(third, "Keep this page open")
-    stage.look(third, "call-off-running")
-    await_sold(stage, 0, serving(third))
+    second, third = tab(stage, 2), tab(stage, 1)
     # Of each hundred of the first thousand, one order was cancelled before, and one was changed to a mug.
     due = paid + 1 - 2 * len(range(0, min(ORDERS, 1000), 100))
     for page in (third, second):
         says(page, "The sale is called off")
         says(page, f"{due:,} refunds of the call-off")
-        expect(page.locator("main")).not_to_contain_text("It broke off")
     expect(third.locator("img[src=x]")).to_have_count(0)
     stage.look(third, "call-off-done")
 
@@ -238,7 +216,7 @@ def the_merchant_chooses_for_items_that_are_retired_or_over(stage: Stage) -> Non
     field(page, "fest-friday").select_option("spare")
     confirm_call_off(page, "fest")
     says(page, "2 refunds of the call-off")
-    says(page, "Retired items stay sold")
+    says(page, "Items that stay sold")
     stage.look(page, "call-off-kept")
     assert refunded(stage, "fest") == ["early", "sunday"]
 
@@ -274,14 +252,60 @@ def a_terminal_asks_for_each_of_them(stage: Stage) -> None:
         os.close(terminal)
 
 
+def a_call_off_that_waits_or_is_stuck_says_so_and_has_a_way_out(stage: Stage) -> None:
+    stage.run("sku", "create", "play", "--stock", 9)
+    mixed = as_shop(stage, "/v1/orders", {"buyer": "gone", "lines": [line("play"), line("mug")], "confirm": True})["id"]
+    as_shop(stage, "/v1/orders", {"buyer": "ann", "lines": [line("play")], "confirm": True})
+    stage.run("buyer", "erase", "gone", "--apply")
+    stage.call("POST", "/v1/skus/play/call-off")
+    page = console(stage, "sales/play", key_of(stage, "merchant"))
+    expect(page.locator(".heading .chip")).to_have_text("called off, not finished")
+    follow(page, "Decide")
+    says(page, "nobody has said what happens to its paid orders")
+    stage.look(page, "call-off-undecided")
+    act(page, "Keep the remaining orders", "Keep the orders")
+    expect(page.locator(".heading .chip")).to_have_text("called off")
+    assert refunded(stage, "play") == []
+
+    act(page, "Refund some of them")
+    field(page, "play").select_option("refund")
+    confirm_call_off(page, "play")
+    says(page, "The call-off is stuck")
+    says(page, mixed)
+    stage.look(page, "call-off-stuck")
+    act(page, "Try again")
+    tick(page, "Cancel the remaining orders whole")
+    confirm_call_off(page, "play")
+    says(page, "2 refunds of the call-off")
+
+
+def one_item_is_called_off_and_a_later_payment_is_listed(stage: Stage) -> None:
+    stage.run("sale", "create", "tour")
+    for name in ("leeds", "york"):
+        stage.run("sku", "create", name, "--sale", "tour", "--stock", 9, "--hold-ttl-ms", "1h")
+    hold = as_shop(stage, "/v1/orders", {"buyer": "slow", "lines": [line("york")]})["id"]
+    page = console(stage, "sales/york/call-off", key_of(stage, "merchant"))
+    act(page, "Call it off")
+    says(page, "The item will be withdrawn, and the rest of its sale goes on.")
+    confirm_call_off(page, "york", "item")
+    says(page, "The item is called off")
+    assert stage.call("GET", "/v1/skus/leeds")["state"] == "open"
+    assert http("POST", f"{stage.url(1)}/v1/orders/{hold}/confirm", {"payment": "pi_slow"}, key_of(stage, "shop")).status == 409
+    says(page, "1 payment after the call-off")
+    says(page, "pi_slow")
+    stage.look(page, "call-off-later-payment")
+
+
 if __name__ == "__main__":
     with staged(__doc__) as running:
         expect.set_options(timeout=LIST_PATIENCE_MS)
         running.ask_for_keys()
         set_up(running)
-        running.play(a_call_off_that_breaks_off_three_times_has_one_list, reopening_does_what_it_warns_of)
+        running.play(a_call_off_outlasts_its_page_and_has_one_list, reopening_does_what_it_warns_of)
         running.play(
             the_merchant_chooses_for_items_that_are_retired_or_over,
             a_retired_item_shares_no_closing_time,
             a_terminal_asks_for_each_of_them,
+            a_call_off_that_waits_or_is_stuck_says_so_and_has_a_way_out,
+            one_item_is_called_off_and_a_later_payment_is_listed,
         )

@@ -7,9 +7,9 @@ import re
 from typing import Any
 
 from harness import call, until
-from office import act, confirm_call_off, downloaded, enter, exported, field, follow, heads, lose_the_answer, says, tick
+from office import act, changes_only, confirm_call_off, downloaded, enter, exported, field, follow, heads, lose_the_answer, says, tick
 from playwright.sync_api import Page, Route, expect
-from stage import Stage, press, staged
+from stage import Stage, staged
 from trade import key_of, merchant, sell
 
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -289,21 +289,14 @@ def the_report_is_read_and_exported(stage: Stage) -> None:
     expect(page.locator("img[src=x]")).to_have_count(0)
 
 
-def the_show_is_called_off_and_that_goes_on_after_an_interruption(stage: Stage) -> None:
+def the_show_is_called_off_although_the_answer_is_lost(stage: Stage) -> None:
     page = merchant(stage, "sales/hamlet")
     act(page, "Stop sale: hamlet")
     follow(page, "Call off…")
     act(page, "Call it off")
     says(page, "7 sold and 2 held")
     stage.look(page, "after-call-off")
-    page.route("**/cancel", lambda route: route.fulfill(status=403, json={"type": "forbidden", "detail": "The key is gone."}))
-    page.route(f"**/{ORDERS['cy']}/cancel", lose_the_answer, times=1)
-    confirm_call_off(page, "hamlet")
-    says(page, "It broke off, and the sale stays closed")
-    assert stage.call("GET", "/v1/skus/hamlet")["stopped"]
-    page.unroute("**/cancel")
-    page.reload()
-    press(page.get_by_role("button", name="Continue the call-off"))
+    page.route("**/call-off", changes_only(lose_the_answer), times=1)
     confirm_call_off(page, "hamlet")
     says(page, "The sale is called off")
     says(page, "4 refunds of the call-off")
@@ -342,5 +335,5 @@ if __name__ == "__main__":
             a_house_seat_is_sold_once,
             two_tabs_change_one_order_and_neither_undoes_the_other,
             the_report_is_read_and_exported,
-            the_show_is_called_off_and_that_goes_on_after_an_interruption,
+            the_show_is_called_off_although_the_answer_is_lost,
         )

@@ -66,8 +66,8 @@ def stop(page: Page, sku: str, way: str, button: str = "Stop sale") -> None:
     act(page, f"{button}: {sku}", f"{way}…", f"{way} the sale")
 
 
-def confirm_call_off(page: Page, name: str) -> None:
-    enter(page, {"Name of the sale": name})
+def confirm_call_off(page: Page, name: str, noun: str = "sale") -> None:
+    enter(page, {f"Name of the {noun}": name})
     act(page, "Cancel all its orders")
 
 

@@ -109,6 +109,6 @@ async fn house_seats_are_sold_and_a_removed_plan_comes_back_from_its_file() -> R
         says(&shop, &format!("order show {order}"), "A-2").await?;
     }
     shop.run(&format!("{remove} --forget-names")).await?;
-    says(&shop, "order cancel --sale gala --apply", "1 order cancelled").await?;
+    says(&shop, "order cancel --sale gala --past refund --apply", "1 order cancelled").await?;
     cluster.end().await
 }

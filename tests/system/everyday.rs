@@ -69,7 +69,7 @@ async fn all_orders_of_a_sku_are_cancelled_once_even_by_two_people() -> Result<(
     assert_eq!((&sku["state"], &sku["halt"]["kind"]), (&json!("closed"), &json!("called_off")));
     assert_eq!(run(&cluster, apply).await?["orders"], json!([]));
 
-    run(&cluster, "sku open gig").await?;
+    run(&cluster, "sku open gig --end-call-off").await?;
     run(&cluster, "buy gig tee:2 --buyer di --confirm").await?;
     assert_eq!(run(&cluster, &format!("{apply} --whole-orders")).await?["orders"][0]["action"], "cancelled");
     assert_eq!((ordered("gig").await?, ordered("tee").await?), (0, 3));
@@ -77,7 +77,7 @@ async fn all_orders_of_a_sku_are_cancelled_once_even_by_two_people() -> Result<(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_repeated_call_off_lists_all_refunds_spares_retired_goods_and_its_end_warns() -> Result<()> {
+async fn a_repeated_call_off_lists_all_refunds_and_keeps_the_choice_for_retired_goods() -> Result<()> {
     let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     let shop = Operator(&cluster, "");
     shop.run_all(&["sale create tour", "sku create past --sale tour --stock 9", "sku create gig --sale tour --stock 9"]).await?;
@@ -93,7 +93,7 @@ async fn a_repeated_call_off_lists_all_refunds_spares_retired_goods_and_its_end_
     let save = |name: &str| format!("sku call-off tour --out {}", cluster.dir().join(name).display());
     let said = shop.enter(&save("part.csv")).await?;
     ensure!(said.code == Some(1) && said.stderr.contains("the file is incomplete: orders still have 3 units"), "{said:?}");
-    shop.run("sku call-off tour --apply").await?;
+    shop.run("sku call-off tour --spare past --apply").await?;
     assert_eq!(shop.enter(&save("whole.csv")).await?.code, Some(0));
     let done = shop.run("sku call-off tour --apply").await?;
     let listed: Vec<_> = (0..4).map(|row| json!([done["refunds"][row]["buyer"], done["refunds"][row]["in_call_off"]])).collect();
@@ -101,9 +101,9 @@ async fn a_repeated_call_off_lists_all_refunds_spares_retired_goods_and_its_end_
     ensure!(done["units_left"] == 0 && shop.run("sale show tour").await?["confirmed"] == 1, "{done}");
 
     let said = shop.enter("sku open gig").await?;
-    ensure!(said.stderr.contains("the sale tour is called off") && !said.stderr.contains("ends the call-off"), "{said:?}");
-    let said = shop.enter("sku open tour").await?;
-    ensure!(said.code == Some(0) && said.stderr.contains("ends the call-off of tour. Its returned units go on public sale"), "{said:?}");
+    ensure!(said.stderr.contains("the sale tour is called off. To end that: holdfast sku open tour --end-call-off"), "{said:?}");
+    shop.is_refused("sku open gig --end-call-off", "called off").await?;
+    assert_eq!(shop.run("sku open tour --end-call-off").await?["state"], "open");
     cluster.end().await
 }
 
@@ -112,7 +112,7 @@ async fn a_call_off_names_the_items_that_are_retired_or_over_and_follows_the_cho
     let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     let shop = Operator(&cluster, "");
     for (sale, options, buyers) in [
-        ("a", "", json!(["sun", "fri"])),
+        ("a", " --spare a-early --refund a-fri", json!(["sun", "fri"])),
         ("b", " --past refund", json!(["sun", "fri", "early"])),
         ("c", " --past spare", json!(["sun"])),
         ("d", " --refund d-early --spare d-fri", json!(["sun", "early"])),
@@ -124,15 +124,20 @@ async fn a_call_off_names_the_items_that_are_retired_or_over_and_follows_the_cho
         }
         shop.run_all(&[&format!("sku close {sale}-early"), &format!("sku retire {sale}-early --apply")]).await?;
         shop.run(&format!("sku set {sale}-fri --closes-at 2020-01-01T00:00Z")).await?;
-        shop.is_refused(&format!("sale call-off {sale} --spare fri --apply"), "has no item fri").await?;
+        shop.is_refused(&format!("sale call-off {sale} --spare fri --apply"), "fri is none of the goods").await?;
         let preview = shop.run(&format!("sale call-off {sale}{options}")).await?;
         let items: Value = (0..3).map(|at| json!([preview["items"][at]["state"], preview["items"][at]["paid"]])).collect();
         assert_eq!(items, json!([["retired", 2], ["over", 2], ["open", 2]]));
         assert_eq!(preview["to_cancel"].as_u64(), buyers.as_array().map(|buyers| buyers.len() as u64));
 
+        for command in ["sale call-off", "order cancel --sale"] {
+            shop.is_refused(&format!("{command} {sale} --apply"), &format!("paid orders: {sale}-early, {sale}-fri. To choose")).await?;
+        }
+        let refused = shop.run(&format!("sale show {sale}")).await?;
+        ensure!(refused["halt"]["kind"] == "called_off" && refused["confirmed"] == 6, "{refused}");
         for run in ["first", "repeated"] {
             let said = shop.enter(&format!("sale call-off {sale}{options} --apply")).await?;
-            ensure!(said.code == Some(0) && said.stderr.contains("get no refund") == options.is_empty(), "{run}: {said:?}");
+            ensure!(said.code == Some(0) && said.stderr.is_empty(), "{run}: {said:?}");
         }
         // A later run without the options keeps what was spared.
         let done = shop.run(&format!("sale call-off {sale} --apply")).await?;
@@ -142,8 +147,10 @@ async fn a_call_off_names_the_items_that_are_retired_or_over_and_follows_the_cho
 
     shop.run_all(&["sale create e", "sku create e-fri --sale e --stock 9", "sku create e-sun --sale e --stock 9"]).await?;
     shop.run_all(&["buy e-fri --buyer ann --confirm", "buy e-fri --buyer bob", "sku set e-fri --closes-at 2020-01-01T00:00Z"]).await?;
-    shop.is_refused("sale call-off e --past spare --apply", "e-fri stays sold only if it can be retired").await?;
-    ensure!(shop.run("sku show e").await?["halt"].is_null() && shop.enter("order cancel --sale e").await?.stderr.contains("over: e-fri"));
+    let report = shop.run("order cancel --sale e --past spare --apply").await?["orders"].take();
+    ensure!(report[0]["buyer"] == "bob" && report[0]["action"] == "released" && report[1].is_null(), "{report}");
+    let spared = shop.run("sku show e-fri").await?;
+    ensure!(spared["confirmed"] == 1 && spared["held"] == 0, "{spared}");
 
     // Both nights are over, and then the first is retired.
     shop.run_all(&["sale create f", "sku create f-1 --sale f --stock 9", "sku create f-2 --sale f --stock 9"]).await?;
@@ -151,7 +158,8 @@ async fn a_call_off_names_the_items_that_are_retired_or_over_and_follows_the_cho
     shop.run_all(&["sku set f-1 --closes-at 2020-01-01T00:00Z", "sku set f-2 --closes-at 2020-01-01T00:00Z"]).await?;
     assert_eq!(shop.run("sale call-off f --past spare").await?["to_cancel"], 0);
     shop.run_all(&["sku close f-1", "sku retire f-1 --apply"]).await?;
-    assert_eq!(shop.run("sale call-off f").await?["items"][1]["undecided"], true);
+    let item = shop.run("sale call-off f").await?["items"][1].take();
+    ensure!(item["sku"] == "f-2" && item["fate"].is_null(), "{item}");
     assert_eq!(shop.run("sale call-off f --past spare").await?["to_cancel"], 0);
     cluster.end().await
 }
@@ -166,12 +174,13 @@ async fn remedies_work_with_a_node_down_and_outlast_a_close() -> Result<()> {
         let said = shop.enter(line).await?;
         ensure!(said.code == Some(0), "{said:?}");
     }
-    for (sku, halt) in [("gig", "ends the call-off"), ("drop", "ends the pause")] {
+    for (sku, way) in [("gig", "sku open gig --end-call-off"), ("drop", "sku resume drop")] {
         shop.run(&format!("sku close {sku}")).await?;
-        for words in ["ends only the close", halt] {
+        for _ in 0..2 {
             let said = shop.enter(&format!("sku open {sku}")).await?;
-            ensure!(said.stderr.contains(words), "{said:?}");
+            ensure!(said.code == Some(0) && said.stderr.contains(&format!("holdfast {way}")), "{said:?}");
         }
+        ensure!(shop.run(way).await?["halt"].is_null());
     }
     shop.enter("sku remove gig").await?;
     shop.is_refused("sku show gig", "unknown-sku").await?;

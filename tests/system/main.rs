@@ -30,6 +30,7 @@ mod bad_input;
 mod bench;
 mod bridge;
 mod buyer_limit;
+mod call_off;
 mod capacities;
 mod changes_cli;
 mod chaos_planted;

@@ -118,14 +118,14 @@ async fn only_a_deliberate_opening_ends_a_call_off() -> Result<()> {
     let shop = Operator(&cluster, "");
     let halt = async || shop.run("sku show gig").await.map(|sku| sku["halt"]["kind"].clone());
     shop.run_all(&["sku close gig", "sku close brief", "sku call-off gig --apply"]).await?;
-    let said = shop.enter("sku open gig --only-close").await?;
-    ensure!(said.code == Some(0) && said.stderr.contains("is called off") && halt().await? == "called_off", "{said:?}");
-    let said = typed(&cluster, "sku open brief gig", "n").await?;
-    ensure!(said.code == Some(1) && said.stdout.contains("would end the call-off of gig") && halt().await? == "called_off", "{said:?}");
-    assert_eq!(shop.run("sku show brief").await?["state"], "closed");
-    assert_eq!(shop.run("sku open brief --only-close").await?["state"], "open");
+    for line in ["sku open gig --only-close", "sku open brief gig"] {
+        let said = shop.enter(line).await?;
+        ensure!(said.code == Some(0) && said.stderr.contains("is called off") && halt().await? == "called_off", "{said:?}");
+    }
+    assert_eq!(shop.run("sku show brief").await?["state"], "open");
     let said = typed(&cluster, "sku open gig", "y").await?;
-    ensure!(said.code == Some(0) && halt().await?.is_null(), "{said:?}");
+    ensure!(said.stdout.contains("--end-call-off") && halt().await? == "called_off", "{said:?}");
+    ensure!(shop.run("sku open gig --end-call-off").await?["state"] == "open" && halt().await?.is_null());
     cluster.end().await
 }
 

@@ -140,16 +140,23 @@ async fn an_erased_buyer_is_shown_as_that(shop: &Operator<'_>, id: &str) -> Resu
 
 #[tokio::test(flavor = "multi_thread")]
 async fn calling_off_spares_a_retired_namesake_outside_the_sale() -> Result<()> {
-    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
-    let shop = Operator(&cluster, "");
-    shop.run_all(&["sale create fair", "sku create pass --sale fair --stock 5"]).await?;
-    for (create, buy) in [("sku create day --stock 5", "buy day pass"), ("sku create day --stock 5 --sale fair", "buy day")] {
-        shop.run_all(&[create, &format!("{buy} --buyer ann --confirm"), "sku close day", "sku retire day --apply"]).await?;
+    for (options, is_by_cluster) in [(crate::options(), true), (crate::options().hold_upgrade(), false)] {
+        let cluster = Cluster::shared(options.nodes(1)).await?;
+        let shop = Operator(&cluster, "");
+        shop.run_all(&["sale create fair", "sku create pass --sale fair --stock 5"]).await?;
+        for (create, buy) in [("sku create day --stock 5", "buy day pass"), ("sku create day --stock 5 --sale fair", "buy day")] {
+            shop.run_all(&[create, &format!("{buy} --buyer ann --confirm"), "sku close day", "sku retire day --apply"]).await?;
+        }
+        let cancel = "order cancel --sale fair --past refund --apply";
+        if !is_by_cluster {
+            // The command knows retired goods only by their names.
+            shop.is_refused(cancel, "1 order could not be cancelled").await?;
+        }
+        let basket = shop.run(cancel).await?["orders"][usize::from(is_by_cluster)].take();
+        ensure!(basket["action"] == "cancelled" && basket["keeps"] == json!([{ "sku": "day", "quantity": 1 }]), "{basket}");
+        cluster.end().await?;
     }
-    shop.is_refused("order cancel --sale fair --apply", "1 order could not be cancelled").await?;
-    let basket = shop.run("order cancel --sale fair --apply").await?["orders"][0].take();
-    ensure!(basket["action"] == "cancelled" && basket["keeps"] == json!([{ "sku": "day", "quantity": 1 }]), "{basket}");
-    cluster.end().await
+    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -186,12 +193,12 @@ async fn an_old_event_is_called_off_and_retired_with_its_line() -> Result<()> {
     prints(&shop, "sale show fair", "include retired SKUs").await?;
     let export = shop.enter("order export --sale fair").await?.stdout;
     ensure!(export.lines().filter_map(|row| row.split(',').nth(12)).eq([r#""retired""#, r#""""#, r#""yes""#]), "{export}");
-    prints(&shop, "order cancel --sale fair", "day:1 (retired)").await?;
-    prints(&shop, "order cancel --sale fair", "includes 1 order of retired SKUs").await?;
+    prints(&shop, "order cancel --sale fair --past refund", "day:1 (retired)").await?;
+    prints(&shop, "order cancel --sale fair", "retired or over, and have paid orders: day.").await?;
     prints(&shop, "order cancel --sku day", "1 order to cancel").await?;
-    let orders = shop.run("order cancel --sale fair").await?["orders"].take();
+    let orders = shop.run("order cancel --sale fair --refund day").await?["orders"].take();
     ensure!(orders[0]["retired"].is_null() && orders[1]["retired"] == json!(["day"]), "{orders}");
-    prints(&shop, "order cancel --sale fair --apply", "2 orders cancelled").await?;
+    prints(&shop, "order cancel --sale fair --refund day --apply", "2 orders cancelled").await?;
     ensure!(shop.run("sku show day").await?["available"] == 5);
 
     let sheet = shop.enter("line export drop").await?.stdout;
