@@ -94,7 +94,7 @@ struct Report {
     /// What to know about cluster time.
     #[serde(skip)]
     time_note: Option<String>,
-    /// The sales and SKUs that `--closed` has closed, except paused ones: opening those would end their pause.
+    /// The sales and SKUs that `--closed` has closed, except paused ones: below level 16, opening those may end their pause.
     closed: Vec<String>,
     /// The files with what the folder has after the point.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -11,7 +11,7 @@ use crate::limits::RESTORE_NAMED_SKUS;
 pub(super) struct Seats {
     /// Every SKU with a plan. All are stopped in the new cluster.
     stopped_sales: Vec<String>,
-    /// Those of them that were closed or paused in the backup. Opening one would end its pause.
+    /// Those of them that were closed or paused in the backup. Below level 16, opening one may end its pause.
     stopped_before: Vec<String>,
 }
 
