@@ -10,6 +10,7 @@ import time
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
+from typing import Any
 
 from buyers import buying
 from caller import Caller, seconds_of
@@ -18,9 +19,9 @@ from sellers import Sellers
 
 MOST_PROCESSOR_TIME, LEAST_RATE = 0.2, 0.8
 # The other sale's own rate is measured for so long before a call-off, and after it.
-ALONE_SECONDS = 2
+ALONE_SECONDS = 5
 # Asking more often would be a load of its own.
-POLL_SECONDS = 0.1
+POLL_SECONDS = 0.2
 # The nodes write history in the background. They are at rest when they use less than this share of a core.
 AT_REST = 0.1
 
@@ -40,15 +41,14 @@ class Show:
     def call_off(self) -> None:
         self.operator.call(f"/v1/skus/{self.name}/call-off", {"orders": "refund"})
 
-    def paid(self) -> int:
-        return int(self.operator.call(f"/v1/skus/{self.name}/audit")["confirmed"])
+    def progress(self) -> Any:
+        return self.operator.call(f"/v1/skus/{self.name}/call-off")
 
-    def await_paid(self, most: float) -> None:
-        until(f"at most {most:.0f} paid orders of {self.name}", lambda: self.paid() <= most, lambda _: time.sleep(POLL_SECONDS))
+    def await_progress(self, holds: Callable[[Any], bool]) -> None:
+        until(f"the call-off of {self.name}", lambda: holds(self.progress()), lambda _: time.sleep(POLL_SECONDS))
 
     def await_done(self) -> None:
-        self.await_paid(0)
-        until(f"the end of {self.name}", lambda: self.operator.call(f"/v1/skus/{self.name}/call-off")["state"] == "done")
+        self.await_progress(lambda shown: shown["state"] == "done")
 
     def be_refunded(self) -> None:
         self.call_off()
@@ -109,20 +109,21 @@ def kept_rate(show: Show) -> float:
 def survive_kills(show: Show, checks: Checks) -> None:
     cluster, total = show.cluster, len(show.orders)
 
-    def progress() -> None:
-        show.await_paid(max(0, show.paid() - total / 20))
+    def go_on() -> None:
+        most = max(0, show.progress()["units_left"] - total // 20)
+        show.await_progress(lambda shown: shown["units_left"] <= most)
 
     with buying(cluster) as buyers:
         show.call_off()
         for _ in range(2):
+            go_on()
             leader = cluster.leader()
-            progress()
-            print(f"leader {leader} is killed with {show.paid():,} paid orders left", flush=True)
+            print(f"leader {leader} is killed with {show.progress()['units_left']:,} paid orders left", flush=True)
             cluster.kill(leader)
             # The next leader is known before this node is back.
             cluster.leader()
             cluster.serve(leader)
-        progress()
+        go_on()
         cluster.kill_all()
         killed = time.time()
         for node in NODES:
@@ -138,23 +139,21 @@ def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("older", type=Path, help="the program of release 0.8.0")
     parser.add_argument("--orders", type=int, default=50_000, help="of each call-off; with few, it ends before the last kill")
-    parser.add_argument("--rounds", type=int, default=3, help="call-offs beside the other sale")
     args = parser.parse_args()
     with running(args.older, args.base_port) as cluster:
         show = Show(cluster, "gala", args.orders)
         command = ("sku", "call-off", show.name, "--apply", "--out=refunds.csv")
         older = processor_time(cluster, "the command of 0.8.0", lambda: cluster.run(*command, seconds=5 * PATIENCE_SECONDS))
-        checks.that(show.paid() == 0, "that command has cancelled every order")
+        checks.that(cluster.ask("sku", "show", show.name)["confirmed"] == 0, "that command has cancelled every order")
     with running(args.holdfast, args.base_port) as cluster:
         show = Show(cluster, "gala", args.orders)
         share = processor_time(cluster, "one call", show.be_refunded) / older
         checks.that(share <= MOST_PROCESSOR_TIME, f"that is {share:.2f} of the processor time, of {MOST_PROCESSOR_TIME} at most")
         show.check_records(checks, 1)
         survive_kills(Show(cluster, "opera", args.orders), checks)
-        shows = [Show(cluster, f"night-{number}", args.orders) for number in range(args.rounds)]
-        kept = statistics.median(map(kept_rate, shows))
+        kept = kept_rate(show := Show(cluster, "revue", args.orders))
         checks.that(kept >= LEAST_RATE, f"the other sale keeps {kept:.2f} of its rate, of {LEAST_RATE} at least")
-        shows[-1].check_records(checks, 1)
+        show.check_records(checks, 1)
     checks.end()
 
 

@@ -287,6 +287,15 @@ fn planted_bugs_of_checkouts_are_found() {
     assert_eq!(missed, [], "not found within {SEEDS} seeds");
 }
 
+/// Searched for among the seeds that have mishaps. No goods move here, and few steps are under way when a call-off ends.
+const IN_CALL_OFFS: [Core; 2] = [Core::RefundSpared, Core::DecisionOutlastsCallOff];
+
+#[test]
+fn planted_bugs_of_call_offs_are_found() {
+    let missed: Vec<Core> = IN_CALL_OFFS.into_iter().filter(|bug| !is_found(bug)).collect();
+    assert_eq!(missed, [], "not found within {SEEDS} seeds");
+}
+
 /// Searched for among the seeds that all have a scenario.
 const IN_SCENARIOS: [Raft; 5] =
     [Raft::AdmitAnyCaller, Raft::ObeyAnyCaller, Raft::RecordBeforeAsking, Raft::WaitWithoutBound, Raft::KeepStuckLeader];
@@ -324,10 +333,8 @@ fn search_for_what_is_planted() {
     let Ok(name) = std::env::var(PLANTED) else { return };
     let name = name.as_str();
     plant(named(name, Planted::ALL));
-    planted::plant(named(
-        name,
-        IN_THE_CORE.into_iter().chain(IN_THE_LINE).chain(IN_SALES).chain(IN_THE_PAST).chain(IN_SEATS).chain(IN_CHANGES).chain(IN_CHECKOUTS),
-    ));
+    let core = [&IN_THE_CORE[..], &IN_THE_LINE, &IN_SALES, &IN_THE_PAST, &IN_SEATS, &IN_CHANGES, &IN_CHECKOUTS, &IN_CALL_OFFS];
+    planted::plant(named(name, core.concat()));
     in_raft::plant(named(name, IN_RAFT.into_iter().chain(IN_LINKS).chain(IN_SCENARIOS)));
     in_storage::plant(named(name, IN_STORAGE));
     let first = if named(name, Planted::ALL).is_some() || named(name, IN_THE_CORE).is_some() {
@@ -342,6 +349,8 @@ fn search_for_what_is_planted() {
         CHANGES_FROM
     } else if named(name, IN_CHECKOUTS).is_some() {
         OUTAGES_FROM
+    } else if named(name, IN_CALL_OFFS).is_some() {
+        MISHAPS_FROM
     } else if named(name, IN_LINKS).is_some() {
         HALF_BROKEN_FROM
     } else if named(name, IN_SCENARIOS).is_some() {

@@ -174,7 +174,10 @@ impl Festival {
     }
 
     async fn conclude(&self, actor: &Actor) -> Result<()> {
-        if self.end != End::AtOnce {
+        if self.end == End::AtOnce {
+            // About as long as the leader takes to begin.
+            actor.pause(0..8).await;
+        } else {
             self.open_in_vain(actor, HaltKind::CalledOff).await?;
             let resumed = actor.insist(&self.post(paths::RESUME)).await?;
             ensure!(resumed.is("sale-rule"), "I49: a resume during a call-off gets {resumed:?}");
