@@ -54,10 +54,10 @@ pub(crate) fn undecided_items(name: &str, items: &[&str]) -> Reply {
     broken("undecided-items", name, detail)
 }
 
-pub(crate) fn call_off_needs_level(name: &str) -> Reply {
-    let detail = "The sale has stopped, but the cluster decides on orders only from level 16 on. Finish the upgrade and repeat this call, \
-                  or run `holdfast sku call-off`.";
-    broken("level", name, detail.to_owned())
+pub(crate) fn call_off_needs_level(name: &str, has_stopped: bool) -> Reply {
+    let effect = if has_stopped { "The sale has stopped, but the" } else { "The" };
+    let way = "Finish the upgrade and repeat this call, or run `holdfast sku call-off`";
+    broken("level", name, format!("{effect} cluster decides on orders only from level 16 on. {way}."))
 }
 
 pub(crate) fn called_off_above(name: &str, sale: &str) -> Reply {

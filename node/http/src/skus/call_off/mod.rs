@@ -57,13 +57,17 @@ async fn run<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId, asked: &CallOf
         caller.port.linearize().await.map_err(problem::of_unavailable)?;
         let choice = choose()?;
         if asked.dry_run {
+            // The command line learns from this that it must cancel the orders itself.
+            if asked.orders.is_some() && caller.port.inventory().level() < Level::CALL_OFFS_FINISH {
+                return Err(sale_problems::call_off_needs_level(name, false));
+            }
             return Ok(choice.preview(progress::with_items(caller, sku)));
         }
     }
     command::run(caller, name, caller.audited(OperatorCommand::Halt { sku, change: HaltChange::CallOff })).await?;
     if asked.orders.is_some() {
         if caller.port.inventory().level() < Level::CALL_OFFS_FINISH {
-            return Err(sale_problems::call_off_needs_level(name));
+            return Err(sale_problems::call_off_needs_level(name, true));
         }
         // Choose again, because only now no further goods can be paid.
         let decision = choose()?.decision().map_err(|items| sale_problems::undecided_items(name, &items))?;
