@@ -86,13 +86,13 @@ async fn honouring_choices_and_openings_send_their_bodies() {
     let holdfast = holdfast(&node);
     holdfast.orders().honour("o-1", &HonourOrder::paid_by("p")).await.unwrap_err();
     holdfast.places().change_choices("pl", &ChangeChoices::new(["a", "b"])).await.unwrap_err();
-    holdfast.skus().open_with("gig", OpenSku::only_close()).await.unwrap_err();
+    holdfast.skus().open_with("gig", OpenSku::end_call_off()).await.unwrap_err();
     holdfast.skus().open("gig").await.unwrap_err();
     let expected = json!([
         ["/v1/orders/o-1/honour", { "payment": "p" }],
         ["/v1/places/pl/choices", { "choices": ["a", "b"] }],
+        ["/v1/skus/gig/open", { "end_call_off": true }],
         ["/v1/skus/gig/open", { "only_close": true }],
-        ["/v1/skus/gig/open", null],
     ]);
     assert_eq!(requests(&node), expected);
 }

@@ -120,6 +120,7 @@ fn request() -> impl Strategy<Value = Request<'static>> {
         prop::sample::select(vec![
             OrderOption::TakenBack,
             OrderOption::InCallOff,
+            OrderOption::ForCallOff(LogIndex(9)),
             OrderOption::Tag("".into()),
             OrderOption::Tag("nö".into())
         ]),
@@ -254,6 +255,14 @@ fn upkeep() -> impl Strategy<Value = OperatorCommand> {
             .prop_map(|(sku, tickets, undo)| OperatorCommand::Bar { sku: SkuId(sku as u32), tickets, undo }),
         (number(), prop::option::of(".{0,2}"))
             .prop_map(|(sku, text)| OperatorCommand::SetNotice { sku: SkuId(sku as u32), text: text.map(Box::from) }),
+        (number(), maybe(), any::<bool>()).prop_map(|(sku, spared, whole_orders)| OperatorCommand::DecideCallOff {
+            sku: SkuId(sku as u32),
+            decision: spared.map_or(Decision::Keep, |goods| Decision::Refund { spared: vec![SkuId(goods as u32)], whole_orders }),
+        }),
+        (number(), prop::collection::vec(order_ref(), 0..20)).prop_map(|(decided, orders)| OperatorCommand::NoteCallOffStuck {
+            decided: LogIndex(decided),
+            stuck: Stuck { obstacle: Obstacle::Lost, orders },
+        }),
         ".{0,1}".prop_map(|name| OperatorCommand::RemoveMonitors(name.into())),
         number().prop_map(|index| OperatorCommand::NoteBackup { index: LogIndex(index) }),
         (number(), number(), maybe(), any::<bool>(), ".{0,3}", number()).prop_map(|(sku, stock, if_stock, close_if_short, reason, key)| {

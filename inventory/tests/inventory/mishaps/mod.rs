@@ -1,5 +1,6 @@
 //! Tests pauses, call-offs, postponements, removals from a line and orders that staff enter, case by case. The model is in `changes`.
 
+mod call_offs;
 mod entered;
 mod frozen_draws;
 mod halts;

@@ -86,3 +86,29 @@ fn so_are_tags_notices_and_barred_winners() {
     let written: Vec<String> = all.into_iter().map(|(name, bytes)| format!("{name}: {}", hex(&bytes))).collect();
     assert!(written.iter().eq(include_str!("../../fixtures/tags.txt").lines()), "written is:\n{}", written.join("\n"));
 }
+
+#[test]
+fn so_are_the_decisions_of_call_offs() {
+    let (mut venue, [shoe, small, large]) = Venue::shoes(1);
+    venue.apply(Command::RaiseLevel { to: Level::L16_DEFAULTS });
+    let order = venue.buy(paid("ann", &[(small, 1), (large, 1)])).unwrap();
+    venue.halt(shoe, HaltChange::CallOff).unwrap();
+    let decide = |whole_orders| OperatorCommand::DecideCallOff { sku: shoe, decision: Decision::Refund { spared: vec![large], whole_orders } };
+    let give_up =
+        |decided, obstacle, order| OperatorCommand::NoteCallOffStuck { decided, stuck: Stuck { obstacle, orders: vec![order] } };
+    let decided = venue.operate(Command::Operate(Box::new(decide(false)))).unwrap().index;
+    assert_eq!(venue.action(), "call-off decide shoe: orders=refund, spare=43");
+    venue.apply(Command::Operate(Box::new(give_up(decided, Obstacle::Erased, order))));
+    let (keep, index) = (OperatorCommand::DecideCallOff { sku: shoe, decision: Decision::Keep }, LogIndex(9));
+    let commands = (keep, decide(true), give_up(index, Obstacle::Lost, OrderRef { index, position: 0 }), OrderOption::ForCallOff(index));
+    let rulings = [Ruling::Keep, Ruling::Spare, Ruling::Refund, Ruling::RefundWhole];
+    let mut all = vec![
+        ("commands", codec::encode(&commands)),
+        ("rulings and obstacles", codec::encode(&(rulings, [Obstacle::Erased, Obstacle::Lost, Obstacle::Refused]))),
+        ("refusal", codec::encode(&SaleRefusal::NotCalledOff)),
+    ];
+    let parts = run::parts("", &through_bytes(venue.state())).into_iter();
+    all.extend(parts.filter(|(name, _)| name.ends_with("kind 29")).map(|(_, bytes)| ("remedy", bytes)));
+    let written: Vec<String> = all.into_iter().map(|(name, bytes)| format!("{name}: {}", hex(&bytes))).collect();
+    assert!(written.iter().eq(include_str!("../../fixtures/call_offs.txt").lines()), "written is:\n{}", written.join("\n"));
+}

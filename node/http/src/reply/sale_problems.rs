@@ -46,10 +46,11 @@ pub(crate) fn halted(closed: Reply, name: &str, halt: Halt) -> Reply {
 }
 
 pub(crate) fn undecided_items(name: &str, items: &[&str]) -> Reply {
+    let names = items.join(", ");
     let detail = format!(
         "The sale has stopped, but no order is cancelled. Say with past, refund or spare whether the buyers of these items, which are \
-         retired or over, get a refund: {}.",
-        items.join(", ")
+         retired or over, get a refund: {names:.120}{}",
+        if names.chars().count() > 120 { '…' } else { '.' }
     );
     broken("undecided-items", name, detail)
 }

@@ -36,6 +36,9 @@ async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, op
     let name = name.text()?;
     if_match::require(app, name, headers, None).await?;
     let sku = command::named(app, name).await?;
+    if open.is_some() {
+        counts::check_opening(app, sku)?;
+    }
     let level = app.port.inventory().level();
     let command = match open {
         Some(asked) if asked.only_close && asked.end_call_off => {
@@ -46,9 +49,6 @@ async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, op
         Some(_) => opening(app, sku, headers).await?,
         None => Command::SetSale { sku, open: false },
     };
-    if open.is_some() {
-        counts::check_opening(app, sku)?;
-    }
     let done = command::run(app, name, command).await?;
     reply::current(app, done.sku, StatusCode::OK)
 }

@@ -55,7 +55,7 @@ async fn a_payment_for_a_sale_that_is_called_off_must_be_refunded() {
     assert_eq!(shop.buy("other", &one("bob")).await.body["rule"], "called-off");
     assert_eq!(post(&shop, "resume", &Value::Null).await.body["rule"], "called-off");
     assert_eq!(post(&shop, "call-off", &Value::Null).await.body["halt"], first["halt"]);
-    assert_eq!(fields(&post(&shop, "open", &Value::Null).await.body, "state halt"), value!(["open", null]));
+    assert_eq!(fields(&post(&shop, "open", &value!({ "end_call_off": true })).await.body, "state halt"), value!(["open", null]));
 }
 
 #[tokio::test]

@@ -9,6 +9,7 @@ mod bad_input;
 mod batch;
 mod box_office;
 mod buying;
+mod call_offs;
 mod capacities;
 mod chains;
 mod commands;

@@ -95,7 +95,7 @@ async fn each_cancel_of_paid_units_is_listed_with_its_payments_and_the_log_index
 
     post(&shop, "/v1/erasures", value!({ "buyer": "bob" })).await;
     assert_eq!(fields(&page(&shop, "tee").await["refunds"][1], "buyer payments unread"), value!(["", [], [bob]]));
-    post(&shop, "/v1/skus/tee/open", Value::Null).await;
+    post(&shop, "/v1/skus/tee/open", value!({ "end_call_off": true })).await;
     assert_eq!(rows(&page(&shop, "tee").await["refunds"], "in_call_off"), value!([[true], [true], [true], [false]]));
 }
 
@@ -111,7 +111,7 @@ async fn a_shop_finds_a_call_off_that_has_ended_and_the_cancels_that_belong_to_i
     assert_eq!(cancel(&shop, &ann, "late", ONE_UNIT).await.status, 200);
     assert_eq!(cancel(&shop, &ann, "", WHOLE).await.status, 200);
     replace(&shop, &bob, "bob", "cap").await;
-    post(&shop, "/v1/skus/tee/open", Value::Null).await;
+    post(&shop, "/v1/skus/tee/open", value!({ "end_call_off": true })).await;
     assert!(during.is_some() && index("tee").await > during && index("cap").await.is_none());
     let facts = shop.get("/v1/orders?sku=tee&facts=true").await.body["facts"].take();
     assert_eq!(rows(&facts, "id in_call_off"), value!([[bob, null], [ann, true]]));

@@ -8,6 +8,7 @@ use serde_json::{Value, json as value};
 use siphasher::sip::SipHasher13;
 
 use super::any_age::{WHOLE, age, bought, cancel};
+use super::call_offs::{END, send};
 use super::chains::pay;
 use super::fake::START;
 use super::guarded::step;
@@ -75,7 +76,7 @@ impl Run {
         *self.paid.entry(order.into()).or_default() |= reply.body["refund_required"] == true;
     }
 
-    /// Does the work of all call-offs. Like the command, it spares retired goods.
+    /// Does the work of all call-offs. It spares retired goods.
     async fn cancel_called_off(&mut self) {
         for [id, _, goods] in self.orders().await.into_iter().filter(|[_, status, _]| status == "confirmed") {
             let halt = self.sku(&goods).await["halt"].take();
@@ -117,7 +118,11 @@ impl Run {
                 }
             }
             14..18 => self.shop.node.pass(1_000),
-            18..27 => _ = act(&self.shop, sku, ["close", "pause", "resume", "call-off", "open"][(kind - 18).min(4)]).await,
+            18..22 => _ = act(&self.shop, sku, ["close", "pause", "resume", "call-off"][kind - 18]).await,
+            22..27 => {
+                act(&self.shop, sku, "resume").await;
+                send(&self.shop, sku, "open", END).await;
+            }
             27 => {
                 let to = value!({ "opens_at": Time(self.shop.node.time().now.0 + 500) }).to_string();
                 self.shop.admin(json("POST", &format!("/v1/skus/{sku}/postpone"), &[], &to)).await;
@@ -215,21 +220,21 @@ async fn a_postponement_shows_what_moves_and_its_preview_moves_nothing() {
 }
 
 #[tokio::test]
-async fn the_retry_of_an_opening_leaves_the_halt_and_every_mode_audits_its_end() {
-    let shop = tour().await;
-    act(&shop, "tour", "call-off").await;
-    act(&shop, "tour", "close").await;
+async fn at_the_previous_level_the_retry_of_an_opening_leaves_the_halt_and_every_mode_audits_its_end() {
+    let shop = Shop::of_old_data(holdfast_inventory::Level::PREVIOUS);
+    act(&shop, "tee", "call-off").await;
+    act(&shop, "tee", "close").await;
     for (key, state) in [("job", "closed"), ("job", "closed"), ("merchant", "open")] {
-        assert_eq!(shop.admin(json("POST", "/v1/skus/tour/open", &[("idempotency-key", key)], "")).await.body["state"], state);
+        assert_eq!(shop.admin(json("POST", "/v1/skus/tee/open", &[("idempotency-key", key)], "")).await.body["state"], state);
     }
-    assert_eq!(shop.admin(get("/v1/access/log")).await.body["acts"][0]["act"], "sku open tour");
+    assert_eq!(shop.admin(get("/v1/access/log")).await.body["acts"][0]["act"], "sku open tee");
 }
 
 #[tokio::test]
 async fn a_second_call_off_marks_the_refunds_of_the_first() {
     let shop = tour().await;
     for buyer in ["ann", "bob"] {
-        act(&shop, "wed", "open").await;
+        send(&shop, "wed", "open", END).await;
         let order = bought(&shop, buyer, "wed", 1).await;
         act(&shop, "wed", "call-off").await;
         cancel(&shop, &order, "", WHOLE).await;
