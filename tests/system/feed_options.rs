@@ -81,7 +81,6 @@ async fn only_a_reader_that_asks_gets_or_lacks_the_halts_that_took_effect() -> R
     send(&cluster, Call::post("/v1/skus/tee/pause", &json!({})), 409).await?;
     act(&cluster, "open").await?;
     send(&cluster, Call::post("/v1/skus/tee/open", &json!({ "end_call_off": true })), 200).await?;
-    send(&cluster, Call::post("/v1/skus/tee/open", &json!({ "end_call_off": true })), 200).await?;
     assert_eq!(rest(&mut sales, "type").await?, json!(["sale-paused", "sale-resumed", "sale-called-off", "sale-reopened"]));
     send(&cluster, Call::post("/v1/skus/tee/postpone", &json!({ "opens_at": later })), 200).await?;
     assert_eq!(rest(&mut sales, "opens_at").await?, json!([later]));

@@ -50,7 +50,7 @@ async fn page<P: Port>(caller: &Caller<P>, query: ActQuery) -> Result<ActPage, R
 }
 
 fn is_about_sales(entry: &StoredAuditEntry) -> bool {
-    matches!(entry.audit_entry.action.what.split(' ').next(), Some("sku" | "plan" | "line" | "order"))
+    matches!(entry.audit_entry.action.what.split(' ').next(), Some("sku" | "call-off" | "plan" | "line" | "order"))
 }
 
 fn to_api(StoredAuditEntry { index, stamp, audit_entry }: StoredAuditEntry) -> Act {
