@@ -50,7 +50,7 @@ as_shop() {
 # serve COMMAND...: runs a shop for socks beside a cluster that sends it webhooks.
 serve() {
     export SHOP_DATA SHOP_URL=http://127.0.0.1:$port WEBHOOK_SECRET
-    start_cluster --webhook "$SHOP_URL/hooks" --webhook-refunds
+    start_cluster --webhook "$SHOP_URL/hooks"
     WEBHOOK_SECRET=$(described webhook_secret)
     "$HOLDFAST_PROGRAM" sku create socks --stock 20 --max-hold-ttl-ms 1h >/dev/null
     echo "shop     $SHOP_URL/"

@@ -67,7 +67,8 @@ def buying(it: Installation) -> Iterator[None]:
     def buy() -> list[str]:
         orders: list[str] = []
         while not stop.wait(0.5):
-            orders.append(shop.orders.create(buyer=f"buyer-{len(orders)}", lines=[{"sku": "tee", "quantity": 1}], confirm=True).id)
+            buyer = f"buyer-{len(orders)}"
+            orders.append(shop.orders.create(buyer=buyer, lines=[{"sku": "tee", "quantity": 1}], confirm=True, idempotency_key="cart").id)
         return orders
 
     with ThreadPoolExecutor() as pool:

@@ -12,7 +12,7 @@ import shutil
 from typing import Any
 from urllib.parse import urlencode
 
-from going_live import FOUNDERS, MACHINES_PAGE, NEWCOMER, SURROUND, Operator, a_node_joins, start_selling
+from going_live import FOUNDERS, MACHINES_PAGE, NEWCOMER, SURROUND, Operator, a_node_joins, sender_by_hand, start_selling
 from harness import TOP, Checks, Site, arguments, blocks, call, isolate, until
 from machines import Machine, Network, address
 from receiver import receive
@@ -120,7 +120,7 @@ def main() -> None:
         start_selling(checks, operator)
         shop, nodes = Shop(operator), {node: node for node in FOUNDERS}
         surround(checks, operator, around, nodes, "at first")
-        around.types(blocks(MACHINES_PAGE, "Start a sender by hand")[0].replace("https://shop.example/hooks", url))
+        around.types(sender_by_hand(url))
         until("a webhook", lambda: shop.sells() and buyers)
 
         a_node_joins(checks, operator)

@@ -217,10 +217,16 @@ def a_failed_start_fails_its_command(checks: Checks, operator: Operator, machine
     until("node 2", lambda: operator.is_ready(2))
 
 
+def sender_by_hand(url: str) -> str:
+    """The page's commands, for a cluster that may have paid orders."""
+    (commands,) = blocks(MACHINES_PAGE, "Start a sender by hand")
+    with_option = "echo OPTIONS=--from=0 >> /etc/holdfast/webhook-shop.env\nsystemctl"
+    return commands.replace("https://shop.example/hooks", url).replace("systemctl", with_option)
+
+
 def surround(checks: Checks, operator: Operator, network: Network) -> None:
     pair, pager = {number: Machine(network, number) for number in balancers.MACHINES}, balancers.Pager(network.site)
     write, prepare, install = blocks(MACHINES_PAGE, SURROUND)
-    (send,) = blocks(MACHINES_PAGE, "Start a sender by hand")
     checks.that(f"https://{balancers.NAME}:{balancers.PORT}" in operator.types(write), "deploy all names the address for shops")
     balancers.TLS.load_verify_locations(operator.dir / "cluster/ca.pem")
     for number, machine in pair.items():
@@ -228,7 +234,7 @@ def surround(checks: Checks, operator: Operator, network: Network) -> None:
         machine.types(install)
         until("Prometheus", partial(machine.types, "ss --no-header --listening --tcp --numeric 'sport = :9090'"))
         checks.that(not machine.types("ss --no-header --listening --tcp 'sport = :9090 and not src 127.0.0.1'"), "Prometheus is on loopback")
-    pair[min(pair)].types(send.replace("https://shop.example", "http://127.0.0.1"))
+    pair[min(pair)].types(sender_by_hand("http://127.0.0.1/hooks"))
     until("doctor to print what the page shows", lambda: is_printed(operator.awaits(*blocks(PAGE, "Ask the doctor"))))
     key = (operator.dir / "cluster/shop-web.key").read_text().strip()
     operator.types("holdfast sku create crowd --stock 100000")

@@ -38,7 +38,7 @@ class Scene:
         return self.start(name, "backup", "backup", "--follow", name, "--name", name, "--every=2s", "--base-every", base_every)
 
     def send(self, url: str) -> subprocess.Popen[bytes]:
-        options = [f"--url={url}", "--secret-file=webhook.secret", "--cursor=cursor", "--retry-after=1s"]
+        options = [f"--url={url}", "--secret-file=webhook.secret", "--cursor=cursor", "--from=0", "--retry-after=1s"]
         return self.start("webhook", "viewer", "webhook", *options, WITHIN)
 
     def copy(self) -> None:

@@ -3,6 +3,7 @@
 
 import base64
 import random
+import re
 import secrets
 import shutil
 import signal
@@ -18,7 +19,7 @@ from standardwebhooks import Webhook, WebhookVerificationError
 SECRET = "whsec_" + base64.b64encode(secrets.token_bytes(32)).decode()
 PATH = "/hooks/" + secrets.token_hex(8)
 HANG_UP = 0
-LIFE = ["order-held", "order-confirmed", "order-cancelled"]
+LIFE = ["order-held", "order-confirmed", "order-cancelled", "refund-due"]
 
 
 class Receiver(ThreadingHTTPServer):
@@ -46,7 +47,8 @@ class Receiver(ThreadingHTTPServer):
         assert not self.faults, self.faults
         lives: dict[str, list[str]] = {}
         for event in list(self.accepted.values()):
-            lives.setdefault(event["data"]["order"]["id"], []).append(event["type"])
+            data = event["data"]
+            lives.setdefault(data["refund"]["order"] if "refund" in data else data["order"]["id"], []).append(event["type"])
         return lives
 
 
@@ -75,11 +77,21 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
 
 
-def sender(site: Site, name: str, receiver: Receiver, *options: str) -> subprocess.Popen[bytes]:
+def start(site: Site, name: str, receiver: Receiver, *options: str) -> subprocess.Popen[bytes]:
     files = ["--secret-file", "secret", "--cursor", f"{name}.cursor"]
-    process = site.start(name, site.program, "webhook", "--url", receiver.url, *files, *options, *site.endpoints())
+    return site.start(name, site.program, "webhook", "--url", receiver.url, *files, *options, *site.endpoints())
+
+
+def sender(site: Site, name: str, receiver: Receiver, *options: str) -> subprocess.Popen[bytes]:
+    process = start(site, name, receiver, *options)
     until("the sender", lambda: "following the feed" in site.log(name))
     return process
+
+
+def from_now(site: Site) -> str:
+    """The option that a sender advises when it refuses to skip orders."""
+    assert start(site, "lost", Receiver(site, [204])).wait(PATIENCE_SECONDS) == 2
+    return "--from=" + str(re.findall(r"--from (\d+) to send only new events", site.log("lost"))[-1])
 
 
 def sell(site: Site, count: int) -> list[str]:
@@ -138,7 +150,7 @@ def https_needs_a_trusted_certificate(site: Site, orders: list[str]) -> None:
 
 def a_hangup_ends_the_pause_and_gone_ends_the_sender(site: Site) -> None:
     receiver = Receiver(site, [500])
-    process = sender(site, "gone", receiver, "--retry-after", "1h")
+    process = sender(site, "gone", receiver, "--retry-after", "1h", from_now(site))
     sell(site, 1)
     until("a failure", lambda: "not delivered" in site.log("gone"))
     receiver.statuses = [410]
@@ -156,7 +168,7 @@ def halts_are_sent_on_request(site: Site) -> None:
     }
     receivers = {option: Receiver(site, [204]) for option in wanted}
     for number, (option, receiver) in enumerate(receivers.items()):
-        sender(site, f"halts-{number}", receiver, option)
+        sender(site, f"halts-{number}", receiver, option, from_now(site))
     site.run("sku", "pause", "demo")
     site.run("sku", "resume", "demo")
     call(f"{site.url(2, 'admin')}/v1/skus/demo/adjustments", {"delta": 1, "reason": "found"})
@@ -171,7 +183,7 @@ def a_cursor_that_is_ahead_ends_the_sender_for_good(site: Site) -> None:
 
 
 def another_cluster_at_the_same_addresses_ends_the_sender(site: Site, dev: subprocess.Popen[bytes]) -> None:
-    process = sender(site, "replaced", Receiver(site, [204]))
+    process = sender(site, "replaced", Receiver(site, [204]), from_now(site))
     dev.terminate()
     dev.wait(PATIENCE_SECONDS)
     shutil.rmtree(site.dir / "cluster")

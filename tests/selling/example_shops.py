@@ -146,7 +146,7 @@ def sell(cluster: Cluster, name: str, mode: str, shop_key: str, args: argparse.N
         start(what, shop_env, cluster.dir / name, *COMMANDS[name, mode], "--port", cluster.base_port)
         until("the shop's page", lambda: " left" in http("GET", url).text)
         position = http("GET", f"{cluster.url(1)}/v1/refunds", credential=shop_key, tls=cluster.tls).body["next_index"]
-        sender = [f"--url={url}/hooks", "--secret-file=webhook.secret", f"--cursor={what}.cursor", "--refunds", f"--from={position}"]
+        sender = [f"--url={url}/hooks", "--secret-file=webhook.secret", f"--cursor={what}.cursor", f"--from={position}"]
         start("webhook", env, cluster.dir, cluster.program, "webhook", *sender)
         pool = ThreadPoolExecutor(AT_ONCE)
         stack.callback(pool.shutdown, cancel_futures=True)

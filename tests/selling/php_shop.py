@@ -111,7 +111,6 @@ def main() -> None:
         forged = [deliver(port, b"other"), deliver(port, secret, age_seconds=600), deliver(port, secret, sent=b'{"type":"x"}')]
         checks.that(forged == [401] * 3, "a webhook with another secret, an old time or another body is refused")
         sender = ["webhook", "--url", f"http://{HOST}:{port}/", "--secret-file", "webhook.secret", "--cursor", "cursor", "--from", 0]
-        sender.append("--refunds")
         cluster.start("webhook", "env", "-i", *(f"{name}={value}" for name, value in cluster.environment().items()), args.holdfast, *sender)
 
         pool = ThreadPoolExecutor(AT_ONCE)

@@ -106,7 +106,7 @@ backup:
     requests: { cpu: 100m, memory: 256Mi }
 
 # One sender for each entry. It signs with the key `secret` of the Secret NAME-webhook-ENTRY, which the Job makes if it is missing.
-# If the cluster already has orders, a new sender needs --from: "0" sends all their events.
+# If an order has been paid, a new sender must know where to begin: the options [--from, "0"] send all earlier events.
 #   shop: { url: "https://shop.example/hooks", options: [], storageClass: "" }
 webhooks: {}
 

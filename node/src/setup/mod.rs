@@ -78,7 +78,7 @@ pub(crate) struct SetupArgs {
     /// Send webhooks to this address, from two of the machines. Later runs keep that up.
     #[arg(long, value_name = "URL", value_parser = webhook::checked_url, conflicts_with_all = ["restore", "replace"])]
     webhook: Option<String>,
-    /// Log index at which a sender without a cursor begins; 0 sends all history. Required if the cluster has orders, and has had no sender.
+    /// Log index at which a sender without a cursor begins; 0 sends all history. The first sender needs it if an order has been paid.
     #[arg(long, value_name = "INDEX", requires = "webhook")]
     webhook_from: Option<u64>,
     /// Restore the folder's lost cluster onto the machines, from a file or a folder of backups on this machine. No old node may run.

@@ -90,6 +90,7 @@ async fn new_cursor(
 fn first(args: &SetupArgs) -> Result<Sender, Failure> {
     let file = args.dir.join(SECRET_FILE);
     let secret = if file.exists() { read(&file)? } else { format!("whsec_{}\n", STANDARD.encode(rand::random::<[u8; 32]>())).into() };
+    // Spelled out, because the program of the previous release may be put back, which sends no refunds without it.
     Ok(Sender { name: SHOP.into(), environment: "OPTIONS=--refunds\n".into(), secret, cursor: None })
 }
 

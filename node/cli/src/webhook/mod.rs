@@ -90,7 +90,7 @@ pub(crate) struct WebhookArgs {
     /// File that remembers where to continue. It is created if it is missing. `FILE.members` remembers the nodes' addresses.
     #[arg(long, value_name = "FILE")]
     cursor: PathBuf,
-    /// Log index at which a new cursor begins; 0 sends all history. Required if the cursor is missing and the cluster has orders.
+    /// Log index at which a new cursor begins; 0 sends all history. Default: 0, but only until an order has been paid.
     #[arg(long, value_name = "INDEX")]
     from: Option<u64>,
     /// Send only these types of events, such as order-confirmed,refund-due.

@@ -3,7 +3,7 @@
 //! A receiver that misses earlier orders never ships them. One that gets them again, or that begins to get refunds, may repeat what the shop
 //! has done in another way.
 
-use holdfast_api::OrderSearch;
+use holdfast_api::{OrderSearch, OrderStatus};
 use holdfast_client::Client;
 
 use crate::failure::Failure;
@@ -12,24 +12,31 @@ use crate::failure::Failure;
 pub(super) const REFUNDS_ARE_NEW: &str = "the sender of this cursor has sent no refund-due so far, so your shop may refund in another way. \
     If its receiver pays refund-due, stop that other way. Then start once with --refunds. To send no refunds, name the types with --only";
 
-/// The log index at which a new cursor begins by default: after all events so far. Fails if that would skip an order. The message names
-/// `option`, which says where to begin.
+/// The log index at which a new cursor begins by default, which skips nothing. Fails if an order has been paid, because the shop may have
+/// shipped it. The message names `option`, which says where to begin.
 pub async fn first_index(client: &Client, option: &str) -> Result<u64, Failure> {
-    // Read before the list, so that an order in between is sent.
-    let next = client.cluster().await?.applied + 1;
-    let mut query = OrderSearch::default();
-    query.limit = Some(1);
-    loop {
-        let page = client.search_orders(&query).await?;
-        if !page.orders.is_empty() || !page.unknown.is_empty() || !page.gaps.is_empty() || page.history_begin.is_some() {
+    for status in [OrderStatus::Confirmed, OrderStatus::Cancelled] {
+        if may_have_orders(client, status).await? {
+            let next = client.cluster().await?.applied + 1;
             return Err(Failure::Usage(format!(
-                "the sender has no cursor, and the cluster has orders. Add {option} 0 to send all their events, so that your shop ships and \
-                 refunds them. If it has done that, add {option} {next} to send only new events"
+                "the sender has no cursor, and the cluster has paid orders. Add {option} 0 to send all their events, so that your shop \
+                 ships and refunds them. If it has done that, add {option} {next} to send only new events"
             )));
         }
-        query.cursor = page.next;
-        if query.cursor.is_none() {
-            return Ok(next);
+    }
+    Ok(0)
+}
+
+/// Lost or dropped history may have had such orders too.
+async fn may_have_orders(client: &Client, status: OrderStatus) -> Result<bool, Failure> {
+    let mut query = OrderSearch::default();
+    (query.status, query.limit) = (Some(status), Some(1));
+    loop {
+        let page = client.search_orders(&query).await?;
+        let is_found = !page.orders.is_empty() || !page.gaps.is_empty() || page.history_begin.is_some();
+        if is_found || page.next.is_none() {
+            return Ok(is_found);
         }
+        query.cursor = page.next;
     }
 }
