@@ -10,7 +10,7 @@ GENERATED = {
     "pauseSku": "skus.pause",
     "resumeSku": "skus.resume",
     "postponeSku": "skus.postpone",
-    "callOffSku": "skus.callOff",
+    "readCallOff": "skus.callOffProgress",
     "auditSku": "skus.audit",
     "listAudits": "skus.audits",
     "readReport": "skus.reportProgress",
@@ -71,6 +71,7 @@ BY_HAND = {
     "adjustStock": "skus.adjust",
     "closeSku": "skus.close",
     "openSku": "skus.open",
+    "callOffSku": "skus.callOff",
     "retireSku": "skus.retire",
     "eraseBuyer": "eraseBuyer",
     "addPlan": "plans.add",
@@ -135,7 +136,7 @@ def comment(text: str, opening: str, margin: str, closing: str) -> str:
 
 def typescript_methods(operations: list[Operation]) -> Iterator[str]:
     has_keys = any(call.is_keyed for call in operations if call.name in GENERATED)
-    yield from ['import type { Caller } from "./caller.js";', f'import type {{ CallOptions{", KeyedOptions" * has_keys} }} from "./options.js";']
+    yield from ['import type { Caller } from "./caller.js";', f'import type {{ CallOptions{", WithKey" * has_keys} }} from "./options.js";']
     yield from ['import { finished, walk } from "./pages.js";', *['import { keyed } from "./request.js";'] * has_keys]
     yield 'import type * as types from "./types.js";'
     for group, calls in groups(operations).items():
@@ -148,7 +149,7 @@ def typescript_methods(operations: list[Operation]) -> Iterator[str]:
 
 def typescript_method(name: str, call: Operation) -> Iterator[str]:
     fields = [f"{part}: types.{schema}{'' if call.needs_fields else ' = {}'}" for part, schema in call.parts.items()]
-    options = "options: KeyedOptions = {}" if call.is_keyed else "options?: CallOptions"
+    options = "options: WithKey" if call.is_keyed else "options?: CallOptions"
     given = ", ".join([*(f"{each}: string" for each in call.ids), *fields, options])
     passed = ", ".join([*(f"id: {each}".removesuffix(": id") for each in call.ids), *call.parts, *["idempotencyKey"] * call.is_keyed])
     if call.is_list:
@@ -167,7 +168,7 @@ def typescript_method(name: str, call: Operation) -> Iterator[str]:
 
 def python_methods(operations: list[Operation]) -> Iterator[str]:
     yield from ["from collections.abc import AsyncIterator", "from typing import Unpack", "", "from .. import _contract, models, params"]
-    yield from ["from .._request import key_or_random"] * any(call.is_keyed for call in operations if call.name in GENERATED)
+    yield from ["from .._request import own_key"] * any(call.is_keyed for call in operations if call.name in GENERATED)
     yield from ["from .caller import AsyncCaller", "from .pages import check_finished, walk"]
     for group, calls in groups(operations).items():
         yield from ["", "", f"class Async{group}:", "    def __init__(self, caller: AsyncCaller) -> None:", "        self._caller = caller"]
@@ -179,8 +180,8 @@ def python_method(name: str, call: Operation) -> Iterator[str]:
     # As in the methods by hand: `order_id` for /v1/orders/{id}.
     ids = [each if each == "sku" else f"{call.path.split('/')[2].removesuffix('s')}_id" for each in call.ids]
     fields = [f"**{part}: Unpack[params.{schema}]" for part, schema in call.parts.items()]
-    given = ", ".join(["self", *(f"{each}: str" for each in ids), *["*, idempotency_key: str | None = None"] * call.is_keyed, *fields])
-    passed = ", ".join([*ids, *(f"{part}={part}" for part in call.parts), *["key=key_or_random(idempotency_key)"] * call.is_keyed])
+    given = ", ".join(["self", *(f"{each}: str" for each in ids), *["*, idempotency_key: str"] * call.is_keyed, *fields])
+    passed = ", ".join([*ids, *(f"{part}={part}" for part in call.parts), *["key=own_key(idempotency_key)"] * call.is_keyed])
     request, margin = f"_contract.{snake_case(call.name).upper()}.request({passed})", " " * 8
     if call.is_list:
         yield from ["", f"    async def {name}({given}) -> AsyncIterator[models.{call.items[1] if call.items else call.answer}]:"]

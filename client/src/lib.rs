@@ -46,7 +46,7 @@
 //!
 //! Each [`OrderDraft`] has an idempotency key, and a key buys at most once. A new draft has a new key and could buy a second time. If your
 //! process may restart between two attempts, store [`OrderDraft::key`] before the first one and rebuild the draft with
-//! [`OrderDraft::under`].
+//! [`OrderDraft::under`]. A draft that buys at once is refused without such a key.
 //!
 //! # Many buyers at once
 //!

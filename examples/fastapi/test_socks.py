@@ -48,7 +48,7 @@ class Shop:
 
 @pytest.fixture
 def shop(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Shop]:
-    with DevCluster(keys=True, refunds=True) as cluster:
+    with DevCluster(keys=True) as cluster:
         cluster.client.skus.create(sku="socks", stock=3, max_hold_ttl_ms=3_600_000)
         for name, value in (cluster.env | {"SHOP_DATA": str(tmp_path)}).items():
             monkeypatch.setenv(name, value)
@@ -99,7 +99,7 @@ def test_a_second_payment_is_refunded(shop: Shop) -> None:
 
 def test_a_payment_for_other_units_than_the_order_has_is_refunded(shop: Shop) -> None:
     checkout = shop.buy("ann", 2)
-    shop.cluster.shop_client.orders.release_units(payment_at(checkout).order, [{"sku": "socks", "quantity": 1}])
+    shop.cluster.shop_client.orders.release_units(payment_at(checkout).order, [{"sku": "socks", "quantity": 1}], idempotency_key="staff-1")
     payment = shop.pay(checkout)
     shop.deliver("refund-due")
     assert (shop.status_of(payment), refunds()) == ("held", [(payment.id, 2400)])
@@ -107,7 +107,7 @@ def test_a_payment_for_other_units_than_the_order_has_is_refunded(shop: Shop) ->
 
 def test_a_return_and_a_cancel_each_refund_their_own_units(shop: Shop) -> None:
     payment = shop.pay(shop.buy("ann", 3))
-    shop.cluster.client.orders.cancel_units(payment.order, [{"sku": "socks", "quantity": 1}])
+    shop.cluster.client.orders.cancel_units(payment.order, [{"sku": "socks", "quantity": 1}], idempotency_key="staff-2")
     shop.deliver("refund-due")
     assert refunds() == [(payment.id, 1200)]
     shop.cancel("ann", payment)
@@ -118,12 +118,13 @@ def test_a_return_and_a_cancel_each_refund_their_own_units(shop: Shop) -> None:
 
 def test_units_that_staff_take_back_or_exchange_are_stopped_and_those_of_a_hold_are_not(shop: Shop) -> None:
     orders = shop.cluster.client.orders
-    orders.release_units(orders.create(buyer="bob", lines=[{"sku": "socks", "quantity": 2}]).id, [{"sku": "socks", "quantity": 1}])
+    held = orders.create(buyer="bob", lines=[{"sku": "socks", "quantity": 2}])
+    orders.release_units(held.id, [{"sku": "socks", "quantity": 1}], idempotency_key="staff-3")
     shop.deliver("order-reduced")
     order = shop.pay(shop.buy("ann", 2)).order
-    orders.cancel_units(order, [{"sku": "socks", "quantity": 1}])
+    orders.cancel_units(order, [{"sku": "socks", "quantity": 1}], idempotency_key="staff-4")
     shop.deliver("order-reduced")
-    orders.create(buyer="cy", lines=[{"sku": "socks", "quantity": 1}], replaces=order, confirm=True)
+    orders.create(buyer="cy", lines=[{"sku": "socks", "quantity": 1}], replaces=order, confirm=True, idempotency_key="staff-5")
     shop.deliver("order-cancelled")
     assert database.rows("stops") == [{"order": order, "lines": {"socks": 1}}] * 2
 
@@ -158,7 +159,7 @@ def test_the_refund_of_a_payment_that_the_provider_does_not_know_goes_to_staff(s
 
 def test_the_refund_of_an_order_that_staff_have_enlarged_goes_to_staff(shop: Shop) -> None:
     orders, old = shop.cluster.client.orders, shop.pay(shop.buy("ann", 1)).order
-    order = orders.create(buyer="ann", lines=[{"sku": "socks", "quantity": 3}], replaces=old, confirm=True)
+    order = orders.create(buyer="ann", lines=[{"sku": "socks", "quantity": 3}], replaces=old, confirm=True, idempotency_key="staff-6")
     orders.cancel(order.id)
     shop.deliver("refund-due")
     assert ([row["order"] for row in database.rows("for-staff")], refunds()) == ([order.id], [])

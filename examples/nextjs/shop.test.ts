@@ -19,7 +19,7 @@ vi.setConfig({ hookTimeout: MINUTE, testTimeout: MINUTE });
 
 beforeEach(async () => {
   const data = await mkdtemp(join(tmpdir(), "socks-"));
-  cluster = await DevCluster.start({ keys: true, refunds: true });
+  cluster = await DevCluster.start({ keys: true });
   globalThis.holdfastClient = cluster.shopClient;
   Object.assign(process.env, cluster.env, { SHOP_DATA: data });
   await cluster.client.skus.create({ sku: "socks", stock: 3, max_hold_ttl_ms: 60 * MINUTE });
@@ -90,7 +90,8 @@ test("a second payment is refunded", async () => {
 
 test("a payment for other units than the order has is refunded", async () => {
   const checkout = await buy("ann", 2);
-  await cluster.shopClient.orders.releaseUnits((await paymentAt(checkout)).order, [{ sku: "socks", quantity: 1 }]);
+  const held = (await paymentAt(checkout)).order;
+  await cluster.shopClient.orders.releaseUnits(held, [{ sku: "socks", quantity: 1 }], { idempotencyKey: "staff-1" });
   const payment = await pay(checkout);
   await deliver("refund-due");
   expect([await statusOf(payment), await refunds()]).toEqual(["held", [{ payment: payment.id, cents: 2400 }]]);
@@ -98,7 +99,7 @@ test("a payment for other units than the order has is refunded", async () => {
 
 test("a return and a cancel each refund their own units", async () => {
   const payment = await pay(await buy("ann", 3));
-  await cluster.client.orders.cancelUnits(payment.order, [{ sku: "socks", quantity: 1 }]);
+  await cluster.client.orders.cancelUnits(payment.order, [{ sku: "socks", quantity: 1 }], { idempotencyKey: "staff-2" });
   await deliver("refund-due");
   expect(await refunds()).toEqual([{ payment: payment.id, cents: 1200 }]);
   await cancelRoute(form({ order: payment.order }));
@@ -110,12 +111,12 @@ test("a return and a cancel each refund their own units", async () => {
 test("units that staff take back or exchange are stopped, and those of a hold are not", async () => {
   const { orders } = cluster.client;
   const socks = (quantity: number) => [{ sku: "socks", quantity }];
-  await orders.releaseUnits((await orders.create({ buyer: "bob", lines: socks(2) })).id, socks(1));
+  await orders.releaseUnits((await orders.create({ buyer: "bob", lines: socks(2) })).id, socks(1), { idempotencyKey: "staff-3" });
   await deliver("order-reduced");
   const { order } = await pay(await buy("ann", 2));
-  await orders.cancelUnits(order, socks(1));
+  await orders.cancelUnits(order, socks(1), { idempotencyKey: "staff-4" });
   await deliver("order-reduced");
-  await orders.create({ buyer: "cy", lines: socks(1), replaces: order, confirm: true });
+  await orders.create({ buyer: "cy", lines: socks(1), replaces: order, confirm: true }, { idempotencyKey: "staff-5" });
   await deliver("order-cancelled");
   expect(await database.all("stops")).toMatchObject([{ order, lines: socks(1) }, { order, lines: socks(1) }]);
 });
@@ -151,7 +152,7 @@ test("the refund of a payment that the provider does not know goes to staff", as
 test("the refund of an order that staff have enlarged goes to staff", async () => {
   const { order } = await pay(await buy("ann", 1));
   const lines = [{ sku: "socks", quantity: 3 }];
-  const { id } = await cluster.client.orders.create({ buyer: "ann", lines, replaces: order, confirm: true });
+  const { id } = await cluster.client.orders.create({ buyer: "ann", lines, replaces: order, confirm: true }, { idempotencyKey: "staff-6" });
   await cancelRoute(form({ order: id }));
   await deliver("refund-due");
   expect([await database.all("for-staff"), await refunds()]).toMatchObject([[{ order: id }], []]);

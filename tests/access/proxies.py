@@ -261,7 +261,7 @@ def buyers_calls(page: Holdfast) -> None:
     assert next(iter(page.events(buyer="eve", from_=held.index))).type == "order-held"
     page.orders.get(held.id)
     page.orders.extend(held.id)
-    page.orders.release_units(held.id, [{"sku": SKU, "quantity": 1}])
+    page.orders.release_units(held.id, [{"sku": SKU, "quantity": 1}], idempotency_key=held.id)
     page.orders.release(held.id)
     assert [each.id for each in page.orders.list(buyer="eve")] == [held.id]
     page.holdings(SKU)

@@ -32,7 +32,7 @@ NOT_UNDERSTOOD = {"malformed", "forbidden", "not-found", "method-not-allowed", "
 # By a field's name, alone or behind that of its operation.
 VALUES: Fields = {
     "sku": "demo",
-    # `demo` is called off and still has orders, so the SDKs refuse its export.
+    **{f"callOffSku.{name}": ["stall"] for name in ("refund", "spare")},
     "exportRefunds.sku": "cap",
     "listRefundRecords.order": "ORDER",
     **{f"{name}.cursor": "1-0" for name in ("listRefundRecords", "exportRefundRecords")},
@@ -60,6 +60,7 @@ BESIDE: dict[str, Fields] = {
     **{f"setLine.{name}": {"order": "draw", "draw_at": NOW + DAY, "beacon": "x"} for name in ("beacon", "beacon_format", "draw_at")},
     **{f"adjustStock.{name}": {"stock": 50} for name in ("reason", "reference", "if_stock", "close_if_short")},
     **{f"cancelOrder.{name}": {"lines": [{"sku": "demo", "quantity": 1}]} for name in ("any_age", "restock")},
+    **{f"callOffSku.{name}": {"orders": "refund"} for name in ("past", "refund", "spare", "whole_orders")},
     "listOrders.key": {"buyer": "x"},
     "stops": {"plan": "PLAN"},
     "house": {"confirm": True},
@@ -72,13 +73,15 @@ ALWAYS["createSku"]["sale"] = "x"
 # TypeScript's arguments after the id, where they are not one object. `it` is that object.
 ARGUMENTS = {
     "createOrders": "it.orders",
-    "releaseOrder": "it.lines ?? []",
-    "cancelOrder": "it.lines ?? [], { anyAge: it.any_age, restock: it.restock ?? undefined }",
+    "createOrder": "it, { idempotencyKey: crypto.randomUUID() }",
+    "adjustStock": "it, { idempotencyKey: crypto.randomUUID() }",
+    "releaseOrder": "it.lines ?? [], { idempotencyKey: crypto.randomUUID() }",
+    "cancelOrder": "it.lines ?? [], { anyAge: it.any_age, restock: it.restock ?? undefined, idempotencyKey: crypto.randomUUID() }",
     "drawLine": "it.beacon",
     "lowerPlace": "it.quantity",
     "changeChoices": "it.choices",
     "extendOrder": "{ until: it.until ?? undefined }",
-    "openSku": "{ onlyClose: it.only_close }",
+    "openSku": "{ onlyClose: it.only_close, endCallOff: it.end_call_off }",
     "removePlace": "it.buyer",
     "patchSku": "1, it",
 }
@@ -92,6 +95,8 @@ const client = new sdk.Holdfast({ api: cluster.env.HOLDFAST_API, admin: cluster.
 const PLAN = (await client.plans.add({ rows: [{ name: "1", seats: ["A"] }] })).id;
 const ORDER = (await client.orders.create({ buyer: "x", lines: [{ sku: "demo", quantity: 9 }] })).id;
 await client.skus.create({ sku: "cap", stock: 0 });
+await client.skus.create({ sku: "fair", kind: "sale" });
+await client.skus.create({ sku: "stall", sale: "fair", stock: 1 });
 await client.lines.set("cap", { order: "arrival" });
 const PLACE = (await client.lines.join("cap", { buyer: "x" })).id;
 async function first(items: AsyncIterable<unknown>) { for await (const item of items) return item; }
@@ -102,7 +107,7 @@ async function send<T>(it: T, call: (it: T) => Promise<unknown>) {
 CALLS
 await cluster.stop();
 """
-PYTHON = """import datetime, json, typing, holdfast, holdfast.testing, httpx
+PYTHON = """import datetime, json, typing, uuid, holdfast, holdfast.testing, httpx
 cluster = holdfast.testing.DevCluster()
 sent: list[httpx.Request] = []
 noting = httpx.Client(event_hooks={"request": [sent.append]}, trust_env=False)
@@ -110,6 +115,8 @@ client = holdfast.Holdfast(cluster.env["HOLDFAST_API"], admin=cluster.env["HOLDF
 PLAN = client.plans.add(rows=[{"name": "1", "seats": ["A"]}]).id
 ORDER = client.orders.create(buyer="x", lines=[{"sku": "demo", "quantity": 9}]).id
 client.skus.create(sku="cap", stock=0)
+client.skus.create(sku="fair", kind="sale")
+client.skus.create(sku="stall", sale="fair", stock=1)
 client.lines.set("cap", order="arrival")
 PLACE = client.lines.join("cap", buyer="x").id
 def first(items: typing.Iterable[object]) -> object: return next(iter(items), None)
@@ -174,10 +181,12 @@ def statements(call: Any, path: FieldPath) -> tuple[str, str]:
     """The call in TypeScript and in Python."""
     schema, method = call.body or call.query, methods.METHODS[call.name]
     fields = example(call.name, "", CONTRACT.schemas[schema], path) | ALWAYS.get(call.name, {}) if path else {}
-    ids = [IDS.get(call.path.split("/")[2], '"cap"' if "/line" in call.path else '"demo"') for _ in call.ids]
+    sku = '"cap"' if "/line" in call.path else '"fair"' if "/call-off" in call.path else '"demo"'
+    ids = [IDS.get(call.path.split("/")[2], sku) for _ in call.ids]
     iterates = "first" * (method == "events" or (call.is_list and call.name in methods.GENERATED))
     given = ", ".join(ids + [ARGUMENTS.get(call.name, "it")] * bool(path))
     named = ", ".join(ids + ["1"] * (call.name == "patchSku") + [f"{in_python(name)}={literal(fields[name], True)}" for name in fields])
+    named += ", idempotency_key=uuid.uuid4().hex" * ("idempotencyKey" in given)
     return (
         f"await send<{f'sdk.{schema}' if path else 'object'}>({literal(fields, False)}, (it) => {iterates}(client.{method}({given})));",
         f"send(lambda: {iterates}(client.{methods.snake_case(method)}({named})))",

@@ -65,7 +65,7 @@ test("a shop has the rights of production, also where the cluster began without 
     const keyless = new Holdfast({ admin: late.env.HOLDFAST_ADMIN });
     expect((await keyless.skus.get("demo")).sku).toBe("demo");
     for (const { client, shopClient } of [cluster, late]) {
-      await shopClient.orders.create({ buyer: "ann", lines: [{ sku: "demo", quantity: 1 }], confirm: true });
+      await shopClient.orders.create({ buyer: "ann", lines: [{ sku: "demo", quantity: 1 }], confirm: true }, { idempotencyKey: "cart" });
       await expect(shopClient.skus.get("demo")).rejects.toMatchObject({ code: "forbidden" });
       expect((await client.skus.get("demo")).sku).toBe("demo");
     }

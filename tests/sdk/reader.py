@@ -51,10 +51,10 @@ write_off: dict[str, Any] = same | {"replaces": ids[2], "restock": False}
 stale: dict[str, Any] = {"stock": 9, "if_stock": 8, "reason": "count"}
 calls: list[Callable[[], object]] = [
     lambda: orders.cancel(ids[1]),
-    lambda: orders.create(**again),
+    lambda: orders.create(**again, idempotency_key="py-1"),
     lambda: orders.confirm(ids[1], payment="pay-1"),
-    lambda: orders.create(**write_off),
-    lambda: holdfast.skus.adjust("demo", **stale),
+    lambda: orders.create(**write_off, idempotency_key="py-2"),
+    lambda: holdfast.skus.adjust("demo", **stale, idempotency_key="py-3"),
 ]
 seen = {
     "crowd": crowd,

@@ -41,10 +41,10 @@ const [again, writeOff] = [{ ...same, replaces: paid }, { ...same, replaces: upg
 const stale = { stock: 9, if_stock: 8, reason: "count" };
 const refusals = [
   await holdfast.orders.cancel(paid).catch(refusal),
-  await holdfast.orders.create(again).catch(refusal),
+  await holdfast.orders.create(again, { idempotencyKey: "ts-1" }).catch(refusal),
   await holdfast.orders.confirm(paid, { payment: "pay-1" }).catch(refusal),
-  await holdfast.orders.create(writeOff).catch(refusal),
-  await holdfast.skus.adjust("demo", stale).catch(refusal),
+  await holdfast.orders.create(writeOff, { idempotencyKey: "ts-2" }).catch(refusal),
+  await holdfast.skus.adjust("demo", stale, { idempotencyKey: "ts-3" }).catch(refusal),
 ];
 const release = (await holdfast.orders.release(cart)).status;
 console.log(JSON.stringify({ crowd, feed, orders, links, list, histories, release, refusals }));

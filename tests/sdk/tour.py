@@ -3,6 +3,7 @@
 import json
 import os
 import threading
+import time
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from itertools import islice
@@ -38,7 +39,7 @@ def stock() -> None:
     assert (operator.skus.retire(SKU, dry_run=True).applied, operator.skus.retire(SKU).applied) == (False, True)
     made = operator.skus.create(sku=SKU, stock=9, opens_at=datetime(2020, 1, 1, tzinfo=UTC))
     assert operator.skus.update(SKU, made.version, title="Tee", opens_at=None).title == "Tee"
-    assert operator.skus.adjust(SKU, delta=1, reason="found").stock == 10
+    assert operator.skus.adjust(SKU, delta=1, reason="found", idempotency_key="py-1").stock == 10
     assert (operator.skus.close(SKU).state, operator.skus.open(SKU).state) == ("closed", "open")
     assert operator.skus.get(SKU).stock == 10
     assert [sku.sku for sku in operator.skus.list(limit=1)] == [sku.sku for sku in operator.skus.page().skus]
@@ -49,12 +50,12 @@ def life_of_orders() -> None:
     assert orders.get(order_id).metadata == {"gift": [True]}
     assert orders.page(buyer="py-1", key='"a\\').orders[0].id == order_id
     assert orders.extend(order_id).status == "held"
-    assert orders.release_units(order_id, units(1)).lines[0].quantity == 3
+    assert orders.release_units(order_id, units(1), idempotency_key="py-2").lines[0].quantity == 3
     assert orders.confirm(order_id, payment="p-1").payment == "p-1"
     with raises(RefusedError) as caught:
         orders.confirm(order_id, payment="p-2")
     assert caught.exception.refund_required
-    assert orders.cancel_units(order_id, units(1), any_age=True).lines[0].quantity == 2
+    assert orders.cancel_units(order_id, units(1), any_age=True, idempotency_key="py-3").lines[0].quantity == 2
     assert shop.skus.availability(SKU, consistency="linearizable").available == 8
     assert orders.cancel(order_id).status == orders.cancel(order_id, any_age=True).status == "cancelled"
     assert refusal(lambda: operator.erase_buyer(buyer="py-1")) == "buyer-active"
@@ -126,7 +127,7 @@ def presale() -> str:
     has = shop.holdings(LARGE, token=token)
     assert (has.buyer, has.presale, has.orders) == ("py-fan", "fans", [])
     orders.confirm(order_id)
-    orders.create(buyer="py-friend", lines=pair(SMALL), presale="fans", confirm=True)
+    orders.create(buyer="py-friend", lines=pair(SMALL), presale="fans", confirm=True, idempotency_key="py-4")
     assert refusal(lambda: orders.create(buyer="py-third", lines=pair(LARGE), presale="fans")) == "presale-full"
     left = shop.skus.availability(SALE, consistency="linearizable")
     assert ([size.available for size in left.skus], left.presales[0].state) == ([0, 3], "open")
@@ -152,20 +153,20 @@ def seats() -> None:
     train = "py-train"
     added = operator.plans.add(rows=[{"name": "py", "seats": ["A", "B", "C"], "at": [[0, 0], [1, 0], [2, 0]]}])
     operator.skus.create(sku=train, plan=added.id, stops=["Trier", "Bad Ems", "Köln"])
-    seating = operator.skus.adjust(train, block=["py-C"], reason="crew").seating
+    seating = operator.skus.adjust(train, block=["py-C"], reason="crew", idempotency_key="py-5").seating
     assert seating and seating.blocked == 1
     trip = orders.create(buyer="py-rider", lines=[{"sku": train, "quantity": 2, "from_": "Bad Ems"}])
     assert trip.lines == [models.Line(sku=train, quantity=2, seats=["py-A", "py-B"], from_="Bad Ems", to="Köln")]
     assert shop.skus.availability(train, to="Bad Ems", consistency="linearizable").available == 2
     seat_a: list[params.ReturnLine] = [{"sku": train, "quantity": 1, "seats": ["py-A"]}]
-    assert orders.release_units(trip.id, seat_a).lines[0].seats == ["py-B"]
-    assert refusal(lambda: orders.release_units(trip.id, seat_a)) == "unknown-seat"
+    assert orders.release_units(trip.id, seat_a, idempotency_key="py-6").lines[0].seats == ["py-B"]
+    assert refusal(lambda: orders.release_units(trip.id, seat_a, idempotency_key="py-7")) == "unknown-seat"
     plan, seat_map = shop.plans.get(added.id), shop.skus.map(train, from_="Bad Ems", blocked=True, consistency="linearizable")
     assert (free_seats(plan, seat_map), blocked_seats(plan, seat_map), plan.rows[0].at[2]) == (["py-A"], ["py-C"], [2, 0])
     assert refusal(lambda: orders.create(buyer="py-late", lines=[{"sku": train, "quantity": 1, "seats": ["py-B"]}])) == "seat-taken"
     assert operator.plans.add(rows=plan.rows, labels=plan.labels).id == added.id
     given = orders.create(buyer="py-heir", lines=orders.get(trip.id).lines, replaces=trip.id, if_units=1)
-    assert orders.release_units(given.id, given.lines).status == "released"
+    assert orders.release_units(given.id, given.lines, idempotency_key="py-8").status == "released"
 
 
 def seat(name: str) -> list[params.CreateLine]:
@@ -175,14 +176,14 @@ def seat(name: str) -> list[params.CreateLine]:
 def changes() -> None:
     plan = operator.plans.add(rows=[{"name": HALL, "seats": ["A", "B", "C"]}]).id
     operator.skus.create(sku=HALL, plan=plan)
-    operator.skus.adjust(HALL, block=[f"{HALL}-C"], reason="press")
+    operator.skus.adjust(HALL, block=[f"{HALL}-C"], reason="press", idempotency_key="py-9")
     cart = orders.create(buyer="py-first", lines=seat("A"))
     moved = orders.create(buyer="py-second", lines=seat("B"), replaces=cart.id, if_units=1)
     assert refusal(lambda: orders.create(buyer="py-stale", lines=moved.lines, replaces=moved.id, if_units=2)) == "order-stale"
     assert (moved.replaces, orders.release(cart.id).replaced_by) == (cart.id, moved.id)
     assert error_of(lambda: orders.confirm(cart.id, payment="p-3")).refund_required
     assert orders.confirm(moved.id, payment="p-4").replaces == cart.id
-    (batched,) = orders.create_many([{"buyer": "py-many", "lines": seat("A"), "replaces": moved.id, "confirm": True}])
+    (batched,) = orders.create_many([{"buyer": "py-many", "lines": seat("A"), "replaces": moved.id}])
     assert isinstance(batched, RefusedError) and batched.code == "malformed"
     upgrade: params.CreateOrder = {"buyer": "py-critic", "lines": seat("C"), "replaces": moved.id, "confirm": True, "house": True}
     upgrade |= {"if_units": 1, "any_age": True, "restock": False}
@@ -203,11 +204,11 @@ def changes() -> None:
 
 def counted_stock() -> None:
     mug = operator.skus.create(sku="py-mug", stock=5).sku
-    assert operator.skus.adjust(mug, stock=7, if_stock=5, reason="count").stock == 7
-    assert refusal(lambda: operator.skus.adjust(mug, stock=8, if_stock=5, reason="count")) == "stock-stale"
-    mugs = orders.create(buyer="py-mugs", lines=[{"sku": mug, "quantity": 3}], confirm=True)
-    orders.cancel_units(mugs.id, [{"sku": mug, "quantity": 1}], restock=False)
-    short = operator.skus.adjust(mug, stock=1, if_stock=6, close_if_short=True, reason="count")
+    assert operator.skus.adjust(mug, stock=7, if_stock=5, reason="count", idempotency_key="py-10").stock == 7
+    assert refusal(lambda: operator.skus.adjust(mug, stock=8, if_stock=5, reason="count", idempotency_key="py-11")) == "stock-stale"
+    mugs = orders.create(buyer="py-mugs", lines=[{"sku": mug, "quantity": 3}], confirm=True, idempotency_key="py-12")
+    orders.cancel_units(mugs.id, [{"sku": mug, "quantity": 1}], restock=False, idempotency_key="py-13")
+    short = operator.skus.adjust(mug, stock=1, if_stock=6, close_if_short=True, reason="count", idempotency_key="py-14")
     assert (short.stock, short.state) == (2, "closed")
 
 
@@ -216,10 +217,12 @@ def back_office() -> None:
     show = skus.create(sku="py-show", stock=5, opens_at=later.replace(year=2098)).sku
     assert skus.postpone(show, opens_at=later).opens_at == later
     entered: params.Entered = {"pass_": ["hours"], "payment": "p-5"}
-    order = operator.orders.create(buyer="py-guest", lines=[{"sku": show, "quantity": 2}], confirm=True, entered=entered)
+    two: list[params.CreateLine] = [{"sku": show, "quantity": 2}]
+    order = operator.orders.create(buyer="py-guest", lines=two, confirm=True, entered=entered, idempotency_key="py-15")
     assert skus.pause(show).halt and not skus.resume(show).halt
     assert skus.report(show).total.sold == 2
     skus.call_off(show)
+    assert skus.call_off_progress(show).state == "undecided"
     with TestCase().assertRaisesRegex(Exception, "still have 2 units"):
         list(skus.refunds(show))
     with TestCase().assertRaisesRegex(Exception, "still have 2 units"):
@@ -228,7 +231,13 @@ def back_office() -> None:
     assert [refund.payments for refund in skus.refunds(show)] == [["p-5"]]
     assert "p-5" in "".join(page.csv for page in operator.exports.refunds(sku=show))
     skus.close(show)
-    assert skus.open(show, only_close=True).halt
+    assert skus.open(show).halt and not skus.open(show, end_call_off=True).halt
+    entered["payment"] = "p-again"
+    order = operator.orders.create(buyer="py-guest", lines=two, confirm=True, entered=entered, idempotency_key="again")
+    skus.call_off(show, orders="refund")
+    while skus.call_off_progress(show).state == "running":
+        time.sleep(0.1)
+    assert operator.orders.get(order.id).status == "cancelled"
 
 
 def money() -> None:

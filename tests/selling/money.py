@@ -110,7 +110,7 @@ def call_off_while_notices_come(cluster: Cluster, shop: Shop, buyers: list[Buyer
 
 def orders_at_rest(operator: Holdfast, warehouse: Warehouse) -> list[Order]:
     """Waits until the warehouse has every event of the feed."""
-    operator.skus.adjust(SKU, delta=1, reason="the end")
+    operator.skus.adjust(SKU, delta=1, reason="the end", idempotency_key="the-end")
     events = takewhile(lambda event: getattr(event, "reason", "") != "the end", operator.events(from_=0))
     ids = {f"{event.index}-{event.position}" for event in events}
     while missing := len(ids - warehouse.known_ids):

@@ -24,6 +24,7 @@ from holdfast import (
     models,
 )
 from holdfast._feed import EventReader
+from holdfast._nodes import Nodes as Addresses
 from holdfast._subject import foreign_field
 from scripted import FILE, ORDER, Exchange, Nodes
 
@@ -164,7 +165,13 @@ def test_a_wrong_call_sends_nothing(nodes: Nodes) -> None:
         lambda: holdfast.orders.get(".."),
         lambda: holdfast.orders.get("\ud800"),
         lambda: holdfast.orders.release(NOTHING),
-        lambda: holdfast.orders.cancel_units("o-1", NOTHING),
+        lambda: holdfast.orders.cancel_units("o-1", NOTHING, idempotency_key="k"),
+        lambda: holdfast.orders.cancel_units("o-1", ORDER["lines"], idempotency_key=NOTHING),
+        lambda: holdfast.orders.release_units("o-1", ORDER["lines"], idempotency_key=NOTHING),
+        lambda: holdfast.skus.adjust("tee", delta=1, reason="found", idempotency_key=NOTHING),
+        lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], confirm=True),
+        lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], hold_ttl_ms=0),
+        lambda: holdfast.orders.create_many([{"buyer": "ann", "lines": ORDER["lines"], "confirm": True}]),
         lambda: holdfast.orders.confirm("o-1", payment=None),
         lambda: holdfast.orders.create(**ORDER, idempotency_key=""),
         lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], metadata={"price": float("nan")}),
@@ -173,7 +180,7 @@ def test_a_wrong_call_sends_nothing(nodes: Nodes) -> None:
         lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], replaces="o-1", if_units=NOTHING),
         lambda: holdfast.orders.create_many([{"buyer": "ann", "lines": ORDER["lines"], "if_units": NOTHING}]),
         lambda: holdfast.orders.cancel("o-1", restock=NOTHING),
-        lambda: holdfast.skus.adjust("tee", stock=3, if_stock=None, reason="count"),  # type: ignore[arg-type]
+        lambda: holdfast.skus.adjust("tee", stock=3, if_stock=None, reason="count", idempotency_key="k"),  # type: ignore[arg-type]
         lambda: holdfast.orders.create_many({"buyer": "ann", "lines": []} for _ in range(8193)),
         lambda: holdfast.skus.update("tee", 1, closes_at=datetime.fromisoformat("2040-05-01T10:00")),
         lambda: holdfast.skus.update("tee", NOTHING, title="Tee"),
@@ -186,6 +193,20 @@ def test_a_wrong_call_sends_nothing(nodes: Nodes) -> None:
     for call in calls:
         pytest.raises(UsageError, call)
     assert not node.seen
+
+
+def test_an_address_without_a_scheme_is_plain_http_only_on_this_machine() -> None:
+    for near in ("127.0.0.1:7110", "127.8.0.2:7110", "LOCALHOST:7110", "[::1]:7110"):
+        assert Addresses("api", near).urls == [f"http://{near.lower()}"]
+    for far in ("10.0.0.1:7110", "a:80", "0.0.0.0:7110", "[fe80::1]:7110", "127.0.0.1.example:7110", "localhost.example:7110"):
+        assert Addresses("api", far).urls == [f"https://{far}"]
+    assert Addresses("api", "http://10.0.0.1:7110").urls == ["http://10.0.0.1:7110"]
+
+
+def test_a_list_of_orders_does_not_pass_over_lost_history(nodes: Nodes) -> None:
+    node = nodes.start(partial(Exchange.begin, status=200, headers={}, text='{"orders":[],"gaps":[{"from":3,"through":4}]}'))
+    with patient(admin=node.url) as holdfast, pytest.raises(UsageError, match="history is lost"):
+        list(holdfast.orders.list())
 
 
 def test_wrong_settings_are_refused_and_show_no_secret() -> None:
@@ -254,6 +275,16 @@ def test_a_feed_goes_on_behind_a_stored_id_but_not_in_another_cluster(nodes: Nod
         next(iter(feed))
         pytest.raises(ClusterChangedError, next, iter(feed))
     assert (feed.cluster_id, [seen.headers["last-event-id"] for seen in node.seen]) == ("a", ["7-1", "8-0"])
+
+
+def test_a_feed_stops_before_an_imported_order_unless_its_caller_has_chosen(nodes: Nodes) -> None:
+    node = nodes.start(partial(Exchange.begin, status=200, headers={}, text=EVENT.replace('"type"', '"imported":true,"type"')))
+    with patient(admin=node.url) as holdfast:
+        feed = holdfast.events(after="7-1")
+        with pytest.raises(UsageError, match="imported=False"):
+            next(iter(feed))
+        assert feed.last_id == "7-1"
+        assert next(iter(holdfast.events(imported=True, after=feed.last_id))).raw["imported"]
 
 
 def test_a_feed_ends_only_when_it_has_caught_up(nodes: Nodes) -> None:

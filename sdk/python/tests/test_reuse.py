@@ -16,8 +16,8 @@ def test_the_lines_of_an_order_make_another_and_are_returned(nodes: Nodes) -> No
     with Holdfast(node.url, attempt_timeout=5) as client:
         client.orders.create(buyer="ann", lines=lines)
         client.orders.create_many([{"buyer": "ann", "lines": lines}])
-        client.orders.release_units("o-1", lines)
-        client.orders.cancel_units("o-1", lines)
+        client.orders.release_units("o-1", lines, idempotency_key="a")
+        client.orders.cancel_units("o-1", lines, idempotency_key="b")
     single, batch, *returns = (seen.body for seen in node.seen)
     assert single["lines"] == batch["orders"][0]["lines"] == [TEE, TRIP]
     assert returns == [{"lines": [TEE, SEATS]}] * 2
@@ -45,7 +45,7 @@ def sku_of_first_line(order: params.CreateOrder) -> str:
 def test_a_changed_line_is_sent_as_it_is_now_and_without_unknown_fields(nodes: Nodes) -> None:
     node, line = nodes.start("written off"), models.Line.from_json(TEE | {"of a later release": 1})
     with Holdfast(node.url, attempt_timeout=5) as client:
-        client.orders.cancel_units("o-1", [replace(line, quantity=1)])
+        client.orders.cancel_units("o-1", [replace(line, quantity=1)], idempotency_key="k")
     assert node.seen[0].body == {"lines": [{"sku": "tee", "quantity": 1}]}
 
 

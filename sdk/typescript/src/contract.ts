@@ -39,6 +39,7 @@ export interface Shapes {
   adjustStock: { query: undefined; body: types.AdjustStock; answer: types.Sku };
   closeSku: { query: undefined; body: undefined; answer: types.Sku };
   openSku: { query: undefined; body: types.OpenSku; answer: types.Sku };
+  callOffSku: { query: undefined; body: undefined; answer: types.Sku };
   retireSku: { query: undefined; body: types.RetireSku; answer: types.Retirement };
   eraseBuyer: { query: undefined; body: types.EraseBuyer; answer: types.Erasure };
   addPlan: { query: undefined; body: types.NewPlan; answer: types.PlanSummary };
@@ -50,7 +51,6 @@ export interface Shapes {
   pauseSku: { query: undefined; body: undefined; answer: types.Sku };
   resumeSku: { query: undefined; body: undefined; answer: types.Sku };
   postponeSku: { query: undefined; body: types.Postpone; answer: types.Sku };
-  callOffSku: { query: undefined; body: undefined; answer: types.Sku };
   auditSku: { query: undefined; body: undefined; answer: types.Audit };
   listAudits: { query: types.ListAuditsQuery; body: undefined; answer: types.AuditPage };
   readReport: { query: undefined; body: undefined; answer: types.ReportProgress };
@@ -217,6 +217,10 @@ export const OPERATIONS = {
     method: "POST", path: "/v1/skus/{sku}/open", admin: true, bounded: false,
     fields: ["sku", "stock", "available", "held", "confirmed", "mode", "state", "hold_ttl_ms", "late_confirm", "version", "index"],
   },
+  callOffSku: {
+    method: "POST", path: "/v1/skus/{sku}/call-off", admin: true, bounded: false,
+    fields: ["sku", "stock", "available", "held", "confirmed", "mode", "state", "hold_ttl_ms", "late_confirm", "version", "index"],
+  },
   retireSku: {
     method: "POST", path: "/v1/skus/{sku}/retire", admin: true, bounded: false,
     fields: ["sku", "applied", "stock", "available", "confirmed", "waiting", "index"],
@@ -259,10 +263,6 @@ export const OPERATIONS = {
   },
   postponeSku: {
     method: "POST", path: "/v1/skus/{sku}/postpone", admin: true, bounded: false,
-    fields: ["sku", "stock", "available", "held", "confirmed", "mode", "state", "hold_ttl_ms", "late_confirm", "version", "index"],
-  },
-  callOffSku: {
-    method: "POST", path: "/v1/skus/{sku}/call-off", admin: true, bounded: false,
     fields: ["sku", "stock", "available", "held", "confirmed", "mode", "state", "hold_ttl_ms", "late_confirm", "version", "index"],
   },
   auditSku: {

@@ -12,6 +12,7 @@ import type { EventRefundDue, FeedEvent, FollowEventsQuery, RefundRecord, SaleEv
 
 const EVENT_ID = /^\d+-\d+$/;
 const CAUGHT_UP = "caught-up";
+const IMPORTED = "The next event is of an imported order. Pass imported: false if you ship, refund or send mail, and otherwise true.";
 
 export interface FeedOptions extends CallOptions {
   /** A stored `lastId`: the feed goes on behind it. */
@@ -25,11 +26,15 @@ export interface FeedOptions extends CallOptions {
 /**
  * With `follow: false` it ends when it has caught up. Otherwise leave the loop, or abort the signal. It throws if no node serves it for
  * `retryForMs`, and a new loop over the same feed goes on where the last one ended. Ignore types of events that you do not know.
+ *
+ * It throws a `UsageError` before an imported order, unless its query has `imported`. A reader that ships must not get such an order, and
+ * one that counts must not miss it.
  */
 export class Feed implements AsyncIterable<FeedEvent> {
   readonly #caller: Caller;
   readonly #request: Request;
   readonly #silenceMs: number;
+  readonly #wantsImported: boolean;
   #lastId: string | undefined;
   #beforeLastId: string | undefined;
   #clusterId: string | undefined;
@@ -42,6 +47,7 @@ export class Feed implements AsyncIterable<FeedEvent> {
     // The api listener has the refunds too, but no other events.
     if (query.refunds && !prefersAdmin) this.#request.admin = false;
     this.#silenceMs = whole("silenceMs", silenceMs ?? FEED_SILENCE_MS, 1);
+    this.#wantsImported = query.imported === true;
     this.#lastId = after;
     this.#clusterId = clusterId;
   }
@@ -116,6 +122,7 @@ export class Feed implements AsyncIterable<FeedEvent> {
         const id = event ? `${event.index}-${event.position}` : message.id;
         if (id === undefined || !EVENT_ID.test(id)) continue;
         const isNew = isAfter(id, this.#lastId);
+        if (isNew && event && "imported" in event && event.imported && !this.#wantsImported) throw new UsageError(IMPORTED);
         if (isNew) [this.#beforeLastId, this.#lastId] = [this.#lastId, id];
         if (message.event === CAUGHT_UP) yield CAUGHT_UP;
         else yield isNew ? event : undefined;

@@ -4,6 +4,9 @@ import { UsageError } from "./errors.js";
 import { AVOIDED_MS } from "./limits.js";
 import { timers } from "./timers.js";
 
+/** An address without a scheme is plain HTTP only for these hosts, so that no key leaves this machine in clear by omission. */
+const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/;
+
 export class Nodes {
   readonly #urls: string[];
   readonly #avoidedUntil = new Map<string, number>();
@@ -50,7 +53,7 @@ function origin(address: string, position: number): string {
   );
   let url: URL;
   try {
-    url = new URL(text.includes("://") ? text : `http://${text}`);
+    url = new URL(text.includes("://") ? text : `${LOOPBACK.test(new URL(`http://${text}`).hostname) ? "http" : "https"}://${text}`);
   } catch {
     throw wrong;
   }

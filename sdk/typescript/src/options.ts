@@ -30,9 +30,11 @@ export interface CallOptions {
 }
 
 export interface KeyedOptions extends CallOptions {
-  /** Makes the request happen at most once: 1–255 visible ASCII characters. Store it before the call. Default: a random one. */
+  /** Makes the request happen at most once: 1–255 visible ASCII characters. Only a hold may lack it, and then gets a random one. */
   idempotencyKey?: string;
 }
+
+export type WithKey = KeyedOptions & { idempotencyKey: string };
 
 /** Refuses other options than these, which JavaScript would pass over. */
 export function only<T extends object>(options: T, ...names: (keyof T & string)[]): T {

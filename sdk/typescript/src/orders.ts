@@ -6,10 +6,10 @@ import { type HoldfastError, UsageError } from "./errors.js";
 import { CONFIRMS, CREATES } from "./joined.js";
 import { Joiner } from "./joiner.js";
 import { MAX_BATCH_ORDERS } from "./limits.js";
-import { type CallOptions, type KeyedOptions, only, visible, whole } from "./options.js";
-import { walk } from "./pages.js";
+import { type CallOptions, type KeyedOptions, only, visible, type WithKey, whole } from "./options.js";
+import { complete, walk } from "./pages.js";
 import * as plain from "./plain.js";
-import { keyed, keyOrRandom, orderIdentity, prepare, unixMs } from "./request.js";
+import { keyed, orderIdentity, orderKey, prepare, unixMs } from "./request.js";
 import { traced } from "./trace.js";
 import { isObject } from "./transport.js";
 import type {
@@ -33,7 +33,7 @@ export interface PlacedOrder extends Order {
 
 /** A node refuses one with `replaces`, `if_units`, `any_age`, `restock` or `house`. Pass that to `create`. */
 export interface BatchOrder extends CreateOrder {
-  /** Default: a random one. */
+  /** Only a hold may lack it, and then gets a random one. */
   idempotency_key?: string;
 }
 
@@ -49,7 +49,7 @@ export interface ExtendOptions extends CallOptions {
   until?: Time | Date;
 }
 
-/** After an `OutcomeUnknownError`, make the same call again: none of them happens twice. */
+/** After an `OutcomeUnknownError`, make the same call again, with the error's `idempotencyKey` if it has one. None happens twice. */
 export class Orders extends plain.Orders {
   readonly #caller: Caller;
   readonly #creates: Joiner;
@@ -75,10 +75,11 @@ export class Orders extends plain.Orders {
    * A buyer's token can replace only her offer from a line, with no more units than she was offered.
    */
   async create(order: CreateOrder, options: KeyedOptions = {}): Promise<PlacedOrder> {
-    const [idempotencyKey, rest] = keyed(options);
+    const { idempotencyKey: given, signal } = only(options, "idempotencyKey", "signal");
+    const idempotencyKey = orderKey(order, "idempotencyKey", given);
     const identity = orderIdentity(visible("buyer", order?.buyer), idempotencyKey);
     checkReplaces(order);
-    const request = prepare("createOrder", { body: order, idempotencyKey }, rest);
+    const request = prepare("createOrder", { body: order, idempotencyKey }, { signal });
     request.identity = identity;
     // A cluster without keys takes the orders of staff only there.
     request.admin = !!order.entered && this.#caller.hasAdmin;
@@ -91,7 +92,7 @@ export class Orders extends plain.Orders {
     if (!Array.isArray(orders) || orders.length > MAX_BATCH_ORDERS)
       throw new UsageError(`Pass a list of up to ${MAX_BATCH_ORDERS} orders.`);
     orders.forEach(checkReplaces);
-    const withKeys = orders.map((order) => ({ ...order, idempotency_key: keyOrRandom(order.idempotency_key) }));
+    const withKeys = orders.map((order) => ({ ...order, idempotency_key: orderKey(order, "idempotency_key", order.idempotency_key) }));
     return orders.length === 0 ? [] : traced("createOrders", (trace) => placeAll(this.#caller, withKeys, options, trace));
   }
 
@@ -109,10 +110,10 @@ export class Orders extends plain.Orders {
     return this.#caller.call("listOrders", { query }, options);
   }
 
-  /** The orders of all pages, for `for await`. Only `page` tells of lost or dropped history, and has the orders of unknown status. */
+  /** The orders of all pages, for `for await`. Throws if history is lost. */
   list(query: ListOrdersQuery = {}, options?: CallOptions): AsyncGenerator<Order, void> {
     const read = (cursor: string | undefined) => this.page({ ...query, cursor }, options);
-    return walk(query.cursor ?? undefined, read, (page) => page.orders);
+    return walk(query.cursor ?? undefined, read, (page) => complete(page.orders, page.gaps, "page"));
   }
 
   /**
@@ -155,13 +156,13 @@ export class Orders extends plain.Orders {
   }
 
   /** Returns some units or named `seats` of a held order, at most once for a key. The order goes on with the rest. */
-  releaseUnits(id: string, lines: ReturnLine[], options: KeyedOptions = {}): Promise<Order> {
+  releaseUnits(id: string, lines: ReturnLine[], options: WithKey): Promise<Order> {
     return this.#returnUnits("releaseOrder", id, lines, options);
   }
 
   /** Returns some units or named `seats` of a confirmed order, at most once for a key. The order goes on with the rest. */
-  async cancelUnits(id: string, lines: ReturnLine[], options: KeyedOptions & CancelOptions = {}): Promise<Order> {
-    const { anyAge, restock, ...rest } = only(options, "anyAge", "restock", "idempotencyKey", "signal");
+  async cancelUnits(id: string, lines: ReturnLine[], options: WithKey & CancelOptions): Promise<Order> {
+    const { anyAge, restock, ...rest } = only(options ?? {}, "anyAge", "restock", "idempotencyKey", "signal");
     return this.#returnUnits("cancelOrder", id, lines, rest, termsOf(anyAge, restock));
   }
 

@@ -18,9 +18,15 @@ export async function* walk<Cursor, Page extends { next?: Cursor | null }, Item>
   }
 }
 
+/** The items of a page, unless lost history may have taken some. `method` reads one page. */
+export function complete<Item>(items: Item[], gaps: unknown[] | undefined, method: string): Item[] {
+  if (gaps?.length) throw new UsageError(`The list is incomplete. A part of history is lost. ${method} reads it as it is.`);
+  return items;
+}
+
 /** The refunds of a page, unless their call-off has units left. */
 export function finished<Item>(refunds: Item[], unitsLeft: number | null | undefined): Item[] {
   if (!unitsLeft) return refunds;
-  const advice = "cancel them, as `holdfast sku call-off --apply` does. refundsPage reads the list as it is.";
+  const advice = "callOffProgress says what must happen to them. refundsPage reads the list as it is.";
   throw new UsageError(`The list of refunds is incomplete. Orders still have ${unitsLeft} units: ${advice}`);
 }

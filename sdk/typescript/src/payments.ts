@@ -106,7 +106,7 @@ export class Payments {
         // At once, so that the next start notices another `since`.
         await save(`${this.#sinceMs}/${doneMs}//${after}${tail}`);
       }
-      const feed = new Feed(this.#caller, { refunds: true, follow }, { after, clusterId, signal }, admin);
+      const feed = new Feed(this.#caller, { refunds: true, imported: false, follow }, { after, clusterId, signal }, admin);
       const store = () => save(`${this.#sinceMs}/${doneMs}/${feed.clusterId ?? ""}/${feed.lastId}${tail}`);
       try {
         for await (const event of feed) {
@@ -189,7 +189,7 @@ export class Payments {
       if (!(error instanceof RefusedError && error.code === "forbidden" && this.#caller.hasAdmin)) throw error;
     }
     // The feed makes a cluster begin to write records, but the list of this listener does not.
-    await new Feed(this.#caller, { refunds: true, follow: false }, { signal }, true).forEach(() => {});
+    await new Feed(this.#caller, { refunds: true, imported: false, follow: false }, { signal }, true).forEach(() => {});
     return [true, await recordsBegin(this.#caller, true, signal)];
   }
 

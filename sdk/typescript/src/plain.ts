@@ -27,11 +27,6 @@ export class Skus {
     return this.#caller.call("postponeSku", { id: sku, body }, options);
   }
 
-  /** Calls a sale off: nobody can order, join or pay any more. It cancels no order. It needs the admin listener. */
-  async callOff(sku: string, options?: CallOptions): Promise<types.Sku> {
-    return this.#caller.call("callOffSku", { id: sku }, options);
-  }
-
   /** Shows where every unit of a SKU is (linearizable). It needs the admin listener. */
   async audit(sku: string, options?: CallOptions): Promise<types.Audit> {
     return this.#caller.call("auditSku", { id: sku }, options);

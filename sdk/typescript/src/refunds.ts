@@ -1,9 +1,8 @@
 // The list of the records of refunds.
 
 import type { Caller } from "./caller.js";
-import { UsageError } from "./errors.js";
 import type { CallOptions } from "./options.js";
-import { walk } from "./pages.js";
+import { complete, walk } from "./pages.js";
 import { prepare } from "./request.js";
 import type { ListRefundRecordsQuery, RefundRecord, RefundRecords } from "./types.js";
 
@@ -26,10 +25,7 @@ export class Refunds {
   /** The records of all pages, for `for await`. Throws if history is lost. */
   list(query: ListRefundRecordsQuery = {}, options?: CallOptions): AsyncGenerator<RefundRecord, void> {
     const page = (cursor: string | undefined) => this.page({ ...query, cursor }, options);
-    return walk(query.cursor ?? undefined, page, ({ gaps, refunds }) => {
-      if (gaps?.length) throw new UsageError("The list of refunds is incomplete. A part of history is lost. page reads it as it is.");
-      return refunds;
-    });
+    return walk(query.cursor ?? undefined, page, ({ gaps, refunds }) => complete(refunds, gaps, "page"));
   }
 }
 

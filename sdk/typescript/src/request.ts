@@ -6,6 +6,7 @@ import { LONGEST_POLL_MS } from "./limits.js";
 import { type CallOptions, type KeyedOptions, only, visible } from "./options.js";
 import { timers } from "./timers.js";
 import { isObject } from "./transport.js";
+import type { CreateOrder } from "./types.js";
 
 export interface Parts<Name extends keyof Shapes> {
   /** Fills the path. */
@@ -64,14 +65,23 @@ export function waitMsOf({ waitUntil = 0 }: Pick<Request, "waitUntil">): number 
   return Math.ceil(Math.max(0, Math.min(waitUntil - timers.now(), LONGEST_POLL_MS)));
 }
 
-/** Splits the options into the idempotency key and the rest. */
-export function keyed(options: KeyedOptions): [string, CallOptions] {
+/** Splits the options into the idempotency key, which is required, and the rest. */
+export function keyed(options: KeyedOptions = {}): [string, CallOptions] {
   const { idempotencyKey, signal } = only(options, "idempotencyKey", "signal");
-  return [keyOrRandom(idempotencyKey), { signal }];
+  return [ownKey("idempotencyKey", idempotencyKey), { signal }];
 }
 
-export function keyOrRandom(key: string | undefined): string {
+/** A second hold expires, so a hold may have a random key. A second purchase stays. */
+export function orderKey(order: CreateOrder, option: string, key: string | undefined): string {
+  return key === undefined && !order?.confirm && order?.hold_ttl_ms !== 0 ? randomKey() : ownKey(option, key);
+}
+
+function ownKey(option: string, key: string | undefined): string {
   if (key !== undefined) return visible("An idempotency key", key);
+  throw new UsageError(`Pass ${option}, such as your id of this purchase or return. Otherwise a repeated call would act twice.`);
+}
+
+export function randomKey(): string {
   // It is the cheapest, but pages without TLS lack it.
   if (typeof crypto.randomUUID === "function") return crypto.randomUUID().replaceAll("-", "");
   return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");

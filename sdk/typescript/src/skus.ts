@@ -2,14 +2,15 @@
 
 import type { Caller } from "./caller.js";
 import { UsageError } from "./errors.js";
-import { type CallOptions, type KeyedOptions, only, whole } from "./options.js";
-import { finished, walk } from "./pages.js";
+import { type CallOptions, only, type WithKey, whole } from "./options.js";
+import { complete, finished, walk } from "./pages.js";
 import * as plain from "./plain.js";
-import { keyOrRandom, keyed } from "./request.js";
+import { keyed, randomKey } from "./request.js";
 import { isObject } from "./transport.js";
 import type {
   AdjustStock,
   Availability,
+  CallOff,
   CreateSku,
   ListRefundsQuery,
   ListSkusQuery,
@@ -27,8 +28,10 @@ import type {
 } from "./types.js";
 
 export interface OpenOptions extends CallOptions {
-  /** Ends nothing but a close, as after a stock count. */
+  /** Ends nothing but a close. That is the default. */
   onlyClose?: boolean;
+  /** Also ends a call-off, so that the show sells again. Cancelled orders stay cancelled. */
+  endCallOff?: boolean;
 }
 
 /**
@@ -83,7 +86,7 @@ export class Skus extends plain.Skus {
    * Adds or removes stock with `delta`, sets it with `stock`, or takes seats off sale and back with `block` and `unblock`, at most once
    * for a key. If the stock is not `if_stock`, the refusal is `stock-stale`.
    */
-  async adjust(sku: string, body: AdjustStock, options: KeyedOptions = {}): Promise<Sku> {
+  async adjust(sku: string, body: AdjustStock, options: WithKey): Promise<Sku> {
     // A condition that is undefined by mistake would overwrite another job's change.
     if (isObject(body) && "if_stock" in body) whole("if_stock", body.if_stock ?? Number.NaN, 0, Number.MAX_SAFE_INTEGER);
     const [idempotencyKey, rest] = keyed(options);
@@ -95,12 +98,21 @@ export class Skus extends plain.Skus {
     return this.#caller.call("closeSku", { id: sku }, options);
   }
 
-  /** Resumes the sale at once. Without `onlyClose` this also ends a pause or a call-off, unless the sale was closed during that. */
+  /** Ends a close at once. A pause stays until `resume`, and a call-off until `endCallOff`: the answer then has `halt`. */
   async open(sku: string, options: OpenOptions = {}): Promise<Sku> {
-    const { onlyClose = false, signal } = only(options, "onlyClose", "signal");
-    if (typeof onlyClose !== "boolean") throw new UsageError("onlyClose must be true or false.");
-    const body = onlyClose ? { only_close: true } : undefined;
-    return this.#caller.call("openSku", { id: sku, body, idempotencyKey: keyOrRandom(undefined) }, { signal });
+    const { onlyClose = false, endCallOff = false, signal } = only(options, "onlyClose", "endCallOff", "signal");
+    if (typeof onlyClose !== "boolean" || typeof endCallOff !== "boolean") throw new UsageError("The options must be true or false.");
+    // Without `only_close`, a cluster that has not finished its upgrade would end a pause or a call-off.
+    const body = { only_close: onlyClose || !endCallOff || undefined, end_call_off: endCallOff || undefined };
+    return this.#caller.call("openSku", { id: sku, body, idempotencyKey: randomKey() }, { signal });
+  }
+
+  /**
+   * Calls a sale off at once: nobody can order, join or pay any more. With `orders: "refund"` the cluster then cancels its orders, which
+   * `callOffProgress` follows. Without `orders` it cancels none, and raises an alarm until a later call decides.
+   */
+  async callOff(sku: string, { signal, ...body }: CallOff & CallOptions = {}): Promise<Sku> {
+    return this.#caller.call("callOffSku", { id: sku, body: Object.keys(body).length > 0 ? body : undefined }, { signal });
   }
 
   /** One page of the cancels of paid units, also of a list that is incomplete. */
@@ -111,11 +123,9 @@ export class Skus extends plain.Skus {
   /** All cancels of paid units. Only those with `in_call_off` belong to a call-off. Throws if that is unfinished, or if history is lost. */
   refunds(sku: string, query: ListRefundsQuery = {}, options?: CallOptions): AsyncGenerator<Refund, void> {
     const read = (cursor: string | undefined) => this.refundsPage(sku, { ...query, cursor }, options);
-    return walk(query.cursor ?? undefined, read, ({ call_off, units_left, gaps, refunds }) => {
-      if (gaps?.length)
-        throw new UsageError("The list of refunds is incomplete. A part of history is lost. refundsPage reads it as it is.");
-      return finished(refunds, call_off && units_left);
-    });
+    return walk(query.cursor ?? undefined, read, ({ call_off, units_left, gaps, refunds }) =>
+      finished(complete(refunds, gaps, "refundsPage"), call_off && units_left),
+    );
   }
 
   /** The report of a sale, or of single goods. Each request computes a part, so a long history takes several. */

@@ -16,8 +16,8 @@ export interface DevOptions {
   keys?: boolean;
   /** Posts the webhooks to this address, instead of keeping them for `nextWebhook`. */
   webhookUrl?: string;
-  /** Whether the webhooks include `refund-due`. */
-  refunds?: boolean;
+  /** The webhooks include `refund-due`, also without this option. */
+  refunds?: true;
 }
 
 /** A signed request, as a shop's receiver would get it. */
@@ -88,10 +88,10 @@ export class DevCluster {
 
   /** Returns when the cluster sells. */
   static async start(options: DevOptions = {}): Promise<DevCluster> {
-    const { program, nodes = 1, keys, webhookUrl, refunds } = only(options, "program", "nodes", "keys", "webhookUrl", "refunds");
+    const { program, nodes = 1, keys, webhookUrl } = only(options, "program", "nodes", "keys", "webhookUrl", "refunds");
     const inbox = webhookUrl ? undefined : new Inbox();
     const flags = ["--base-port=0", "--bind-host=127.0.0.1", "--json", "--test-clock", "--stop-on-stdin-close", `--nodes=${nodes}`];
-    flags.push(`--webhook=${webhookUrl || (await inbox?.listen())}`, ...(keys ? ["--keys"] : []), ...(refunds ? ["--webhook-refunds"] : []));
+    flags.push(`--webhook=${webhookUrl || (await inbox?.listen())}`, "--webhook-refunds", ...(keys ? ["--keys"] : []));
     const holdfast = program || process?.env.HOLDFAST_PROGRAM || "holdfast";
     const child = ofNode("child_process").spawn(holdfast, ["dev", ...flags]);
     const ended = new Promise((resolve) => child.on("close", resolve)).then(() => inbox?.close());

@@ -15,6 +15,7 @@ import {
   UnavailableError,
   UsageError,
 } from "../src/index.js";
+import { Nodes } from "../src/nodes.js";
 import { MessageReader } from "../src/sse.js";
 import { foreignField } from "../src/subject.js";
 import { act, down, FILE, node, ORDER, type Seen, serve } from "./script.js";
@@ -140,7 +141,13 @@ describe("a call", { concurrency: true }, () => {
       () => holdfast.orders.get("\ud800"),
       () => holdfast.orders.release(undefined as never),
       () => holdfast.orders.cancel("o-1", { lines: ORDER.lines } as never),
-      () => holdfast.orders.cancelUnits("o-1", undefined as never),
+      () => holdfast.orders.cancelUnits("o-1", undefined as never, KEY),
+      () => holdfast.orders.cancelUnits("o-1", ORDER.lines, undefined as never),
+      () => holdfast.orders.releaseUnits("o-1", ORDER.lines, undefined as never),
+      () => holdfast.skus.adjust("tee", { delta: 1, reason: "found" }, undefined as never),
+      () => holdfast.orders.create({ ...ORDER, confirm: true }),
+      () => holdfast.orders.create({ ...ORDER, hold_ttl_ms: 0 }),
+      () => holdfast.orders.createMany([ORDER, { ...ORDER, confirm: true }]),
       () => holdfast.orders.confirm("o-1", { payment: undefined }),
       () => holdfast.orders.create(ORDER, { idempotencyKey: "" }),
       () => holdfast.orders.create(ORDER, { idempotency_key: "k" } as never),
@@ -150,8 +157,8 @@ describe("a call", { concurrency: true }, () => {
       () => holdfast.orders.create({ ...ORDER, replaces: "o-1", if_units: undefined }),
       () => holdfast.orders.createMany([{ ...ORDER, if_units: null }]),
       () => holdfast.orders.cancel("o-1", { restock: "no" as never }),
-      () => holdfast.orders.releaseUnits("o-1", ORDER.lines, { restock: false } as never),
-      () => holdfast.skus.adjust("tee", { stock: 3, if_stock: undefined, reason: "count" }),
+      () => holdfast.orders.releaseUnits("o-1", ORDER.lines, { ...KEY, restock: false } as never),
+      () => holdfast.skus.adjust("tee", { stock: 3, if_stock: undefined, reason: "count" }, KEY),
       () => holdfast.orders.createMany(Array(8193).fill(ORDER)),
       () => holdfast.skus.update("tee", 1, { closes_at: new Date("soon") }),
       () => holdfast.skus.update("tee", null as never, { title: "Tee" }),
@@ -176,6 +183,20 @@ it("a client refuses wrong settings, and shows no secret", () => {
   }
   assert.throws(() => new Holdfast({ api, joinCalls: "no" as never }), UsageError);
   assert.doesNotMatch(inspect(new Holdfast({ api: `${api}, https://[::1]:7110/`, key: "secret\n" }), { depth: null }), /secret/);
+});
+
+it("an address without a scheme is plain HTTP only on this machine", () => {
+  const url = (address: string) => new Nodes("api", address).current();
+  for (const near of ["127.0.0.1:7110", "127.8.0.2:7110", "LOCALHOST:7110", "[::1]:7110"])
+    assert.equal(url(near), `http://${near.toLowerCase()}`);
+  for (const far of ["10.0.0.1:7110", "a:80", "0.0.0.0:7110", "[fe80::1]:7110", "127.0.0.1.example:7110", "localhost.example:7110"])
+    assert.equal(url(far), `https://${far}`);
+  assert.equal(url("http://10.0.0.1:7110"), "http://10.0.0.1:7110");
+});
+
+it("a list of orders does not pass over lost history", async (test) => {
+  const { url } = await node(test, [(response) => response.end('{"orders":[],"gaps":[{"from":3,"through":4}]}')]);
+  await assert.rejects(first(new Holdfast({ admin: url, ...PATIENT }).orders.list()), /history is lost/);
 });
 
 it("a client refuses a wrong authority if a node needs it", (test) => {
@@ -230,6 +251,15 @@ describe("a feed", { concurrency: true }, () => {
     await first(feed);
     await assert.rejects(first(feed), ClusterChangedError);
     assert.deepEqual([feed.clusterId, seen.map(({ headers }) => headers["last-event-id"])], ["a", ["7-1", "8-0"]]);
+  });
+
+  it("stops before an imported order unless its caller has chosen", async (test) => {
+    const { url } = await node(test, [(response) => response.end(`${EVENT?.replace('"type"', '"imported":true,"type"')}\n\n`)]);
+    const holdfast = new Holdfast({ admin: url, ...PATIENT });
+    const feed = holdfast.events({}, { after: "7-1" });
+    await assert.rejects(first(feed), /^UsageError.*imported: false/);
+    assert.equal(feed.lastId, "7-1");
+    assert.equal((await first(holdfast.events({ imported: true }, { after: feed.lastId })))?.index, 8);
   });
 
   it("repeats the event whose handler failed", async (test) => {

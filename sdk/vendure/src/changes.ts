@@ -15,7 +15,7 @@ import {
   type RequestContext,
   TransactionalConnection,
 } from "@vendure/core";
-import { Holdfast } from "holdfast-sdk";
+import { Holdfast, RefusedError } from "holdfast-sdk";
 import { In } from "typeorm";
 import { linesOf } from "./goods.js";
 import { due, HoldfastLink, PLACED } from "./link.js";
@@ -26,6 +26,7 @@ import { LOG, Stock, UNAVAILABLE } from "./stock.js";
 import { unshipped, withParcels } from "./unshipped.js";
 
 const UNCONFIRMED = "Holdfast has not confirmed this order.";
+const UNCHECKED = "Holdfast does not answer, so it is unknown whether this order is called off. Ship it when Holdfast is back.";
 const NOTHING_TO_REPLACE = "This order has no units of Holdfast, so it cannot get more units from it. Create another order.";
 const DROPPED = "Holdfast has dropped this order with its old history, so it cannot get more units. Create another order.";
 
@@ -106,10 +107,12 @@ export class Changes implements OnModuleInit {
     throw new IllegalOperationError(`${sku} is called off or cancelled in Holdfast. The rest can ship once its units are cancelled here.`);
   }
 
-  /** A SKU of a confirmed order that must not ship. An outage of Holdfast stops no shipping. */
+  /** A SKU of a confirmed order that must not ship. Throws if Holdfast cannot tell, because a parcel cannot be called back. */
   async #withdrawn(ctx: RequestContext, { orderId, holdId, goods }: HoldfastLink): Promise<string | undefined> {
     const skus = unshipped(await withParcels(this.connection, ctx, orderId), goods, linesOf(goods)).map((line) => line.sku);
-    if (holdId === null || skus.length === 0 || (await this.stock.whyUnread(skus)) === UNAVAILABLE) return;
+    if (holdId === null || skus.length === 0) return;
+    for (const why of await Promise.all(skus.map((sku) => this.stock.whyUnread([sku]))))
+      if (why === UNAVAILABLE) throw new IllegalOperationError(UNCHECKED);
     try {
       const sold = await newest(this.holdfast.orders, holdId, soon());
       // The name of a retired SKU may belong to other goods by now.
@@ -117,6 +120,8 @@ export class Changes implements OnModuleInit {
       return halt?.sku ?? lost(sold, goods).find(({ sku }) => skus.includes(sku))?.sku;
     } catch (error) {
       if (!isDropped(error)) Logger.warn(`Holdfast's order ${holdId} cannot be read before it ships: ${error}`, LOG);
+      // A refusal lasts, as for an order that a restore has lost. Waiting would stop its parcel for good.
+      if (!(error instanceof RefusedError)) throw new IllegalOperationError(UNCHECKED);
       return (await this.stock.callOff(skus))?.sku;
     }
   }

@@ -136,7 +136,7 @@ test("nothing is confirmed while a later hook runs, or after it has thrown", asy
   assert.deepEqual([await sent(order), hold().status, hold().payment], ["confirmed", "confirmed", order.code]);
 });
 
-test("an order ships only after the confirm, which is repeated", async (t) => {
+test("an order ships only after the confirm, which is repeated, and after the check for a call-off", async (t) => {
   const { guest, order } = await atCheckout({ [TEE]: 1 });
   const down = t.mock.method(holdfast.orders, "confirm", () => Promise.reject(new UnavailableError("down")));
   await guest.pay("hosted");
@@ -148,6 +148,9 @@ test("an order ships only after the confirm, which is repeated", async (t) => {
   while (down.mock.callCount() === 0) await sleep(50);
   down.mock.restore();
   assert.equal(await sent(order), "confirmed");
+  const unread = t.mock.method(holdfast.orders, "get", () => Promise.reject(new UnavailableError("down")));
+  assert.match((await ship()).reason ?? "", /unknown whether this order is called off/);
+  unread.mock.restore();
   assert.equal((await ship()).state, "Pending");
 });
 

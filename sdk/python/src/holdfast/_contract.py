@@ -144,6 +144,10 @@ OPEN_SKU = Operation(
     "openSku", "POST", "/v1/skus/{sku}/open", models.Sku,
     is_admin=True, is_bounded=False,
 )
+CALL_OFF_SKU = Operation(
+    "callOffSku", "POST", "/v1/skus/{sku}/call-off", models.Sku,
+    is_admin=True, is_bounded=False,
+)
 RETIRE_SKU = Operation(
     "retireSku", "POST", "/v1/skus/{sku}/retire", models.Retirement,
     is_admin=True, is_bounded=False,
@@ -186,10 +190,6 @@ RESUME_SKU = Operation(
 )
 POSTPONE_SKU = Operation(
     "postponeSku", "POST", "/v1/skus/{sku}/postpone", models.Sku,
-    is_admin=True, is_bounded=False,
-)
-CALL_OFF_SKU = Operation(
-    "callOffSku", "POST", "/v1/skus/{sku}/call-off", models.Sku,
     is_admin=True, is_bounded=False,
 )
 AUDIT_SKU = Operation(

@@ -1,6 +1,7 @@
 """The nodes of one kind of listener, and which of them is asked."""
 
 import os
+import re
 import ssl
 from collections.abc import Sequence
 from contextlib import suppress
@@ -11,6 +12,9 @@ from ._errors import UsageError
 from ._fork import LOCK
 from ._limits import AVOIDED_SECONDS
 from ._monotonic import monotonic
+
+# An address without a scheme is plain HTTP only for these hosts, so that no key leaves this machine in clear by omission.
+LOOPBACK = re.compile(r"localhost|127(\.[0-9]+){3}|::1")
 
 
 class Nodes:
@@ -66,7 +70,10 @@ class Trust:
 
 def _origin(address: str, number: int) -> str:
     with suppress(httpx.InvalidURL, AttributeError, TypeError):
-        url = httpx.URL(address.strip() if "://" in address else f"http://{address.strip()}")
+        text = address.strip()
+        if "://" not in text:
+            text = ("http://" if LOOPBACK.fullmatch(httpx.URL(f"http://{text}").host) else "https://") + text
+        url = httpx.URL(text)
         is_plain = url.raw_path == b"/" and not url.userinfo and not url.fragment and "%" not in url.host
         if url.scheme in ("http", "https") and url.host and is_plain and (url.port or 0) < 1 << 16:
             return f"{url.scheme}://{url.netloc.decode()}"

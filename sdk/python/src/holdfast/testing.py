@@ -16,7 +16,7 @@ from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler
 from socketserver import ThreadingTCPServer
 from tempfile import TemporaryFile
-from typing import Any, Self
+from typing import Any, Literal, Self
 from urllib.parse import urlsplit
 
 from ._async.client import AsyncHoldfast
@@ -42,7 +42,7 @@ class DevCluster:
         program: The path of `holdfast`. Default: the variable HOLDFAST_PROGRAM, or else the one on the path.
         keys: Whether the cluster requires keys, as in production. It then starts some seconds later.
         webhook_url: Posts the webhooks to this address, instead of keeping them for `next_webhook`.
-        refunds: Whether the webhooks include `refund-due`.
+        refunds: The webhooks include `refund-due`, also without this option.
     """
 
     client: Holdfast
@@ -61,12 +61,12 @@ class DevCluster:
         nodes: int = 1,
         keys: bool = False,
         webhook_url: str | None = None,
-        refunds: bool = False,
+        refunds: Literal[True] = True,
     ) -> None:
         with ExitStack() as stack:
             self._inbox = None if webhook_url else _Inbox(stack)
             flags = ["--base-port=0", "--bind-host=127.0.0.1", "--json", "--test-clock", "--stop-on-stdin-close", f"--nodes={nodes}"]
-            flags += [f"--webhook={self._inbox.url if self._inbox else webhook_url}", *["--keys"] * keys, *["--webhook-refunds"] * refunds]
+            flags += [f"--webhook={self._inbox.url if self._inbox else webhook_url}", "--webhook-refunds", *["--keys"] * keys]
             program = os.fspath(program or os.environ.get("HOLDFAST_PROGRAM") or "holdfast")
             described = json.loads(_start([program, "dev", *flags], stack))
             api, admin = ",".join(described["api"]), ",".join(described["admin"])

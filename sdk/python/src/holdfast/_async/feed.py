@@ -16,6 +16,8 @@ from ..models import FeedEvent
 from .caller import AsyncCaller
 from .transport import AsyncStream
 
+IMPORTED = "The next event is of an imported order. Pass imported=False if you ship, refund or send mail, and otherwise True."
+
 
 class AsyncFeed:
     """With `follow=False` it ends when it has caught up. Otherwise leave the loop.
@@ -23,6 +25,9 @@ class AsyncFeed:
     It raises if no node serves it for `retry_for`, and a new loop over the same feed goes on where the last one ended. An event of a type
     that this release does not know is an EventUnknown. The members of `models.SaleEvent`, and `models.EventRefundDue`, are
     subclasses of that.
+
+    It raises UsageError before an imported order, unless its query has `imported`. A reader that ships must not get such an order, and one
+    that counts must not miss it.
     """
 
     def __init__(self, caller: AsyncCaller, request: Request[Model], after: str | None, cluster_id: str | None) -> None:
@@ -70,6 +75,8 @@ class AsyncFeed:
                     for event_id, event in reader.push(piece):
                         was_served = True
                         if self._last is None or event_id > self._last:
+                            if event and event.raw.get("imported") and self._request.subject.get("imported") is not True:
+                                raise UsageError(IMPORTED)
                             self._before_last, self._last = self._last, event_id
                             if event:
                                 had_events = True

@@ -4,10 +4,9 @@ from collections.abc import AsyncIterator, Mapping
 from typing import Unpack
 
 from .. import _contract, models, params
-from .._errors import UsageError
 from .._request import Request
 from .caller import AsyncCaller
-from .pages import walk
+from .pages import check_complete, walk
 
 # A page from this time on is empty, and so is cheap.
 FAR_AHEAD = "2200-01-01T00:00:00Z"
@@ -26,8 +25,7 @@ class AsyncRefunds:
     async def list(self, **query: Unpack[params.ListRefundRecordsQuery]) -> AsyncIterator[models.RefundRecord]:
         """The records of all pages. Raises if history is lost."""
         async for page in walk(self._caller, self._request, query, "cursor"):
-            if page.gaps:
-                raise UsageError("The list of refunds is incomplete. A part of history is lost. page reads it as it is.")
+            check_complete(page.gaps, "page")
             for record in page.refunds:
                 yield record
 

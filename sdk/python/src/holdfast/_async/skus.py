@@ -6,9 +6,9 @@ from typing import Unpack
 from .. import _arguments, _contract, models, params
 from .._checks import whole
 from .._errors import UsageError
-from .._request import key_or_random
+from .._request import own_key, random_key
 from . import plain
-from .pages import check_finished, walk
+from .pages import check_complete, check_finished, walk
 
 
 class AsyncSkus(plain.AsyncSkus):
@@ -49,7 +49,7 @@ class AsyncSkus(plain.AsyncSkus):
         request.headers["if-match"] = f'"{whole("version", version, 0, 2**64 - 1)}"'
         return await self._caller.call(request)
 
-    async def adjust(self, sku: str, *, idempotency_key: str | None = None, **body: Unpack[params.AdjustStock]) -> models.Sku:
+    async def adjust(self, sku: str, *, idempotency_key: str, **body: Unpack[params.AdjustStock]) -> models.Sku:
         """Adds or removes stock with `delta`, sets it with `stock`, or takes seats off sale and back with `block` and `unblock`.
 
         It happens at most once for a key. If the stock is not `if_stock`, the refusal is `stock-stale`.
@@ -57,18 +57,30 @@ class AsyncSkus(plain.AsyncSkus):
         # A condition that is None by mistake would overwrite another job's change.
         if "if_stock" in body:
             whole("if_stock", body["if_stock"], 0, 2**64 - 1)
-        return await self._caller.call(_contract.ADJUST_STOCK.request(sku, body=body, key=key_or_random(idempotency_key)))
+        return await self._caller.call(_contract.ADJUST_STOCK.request(sku, body=body, key=own_key(idempotency_key)))
 
     async def close(self, sku: str) -> models.Sku:
         """Stops the sale at once."""
         return await self._caller.call(_contract.CLOSE_SKU.request(sku))
 
-    async def open(self, sku: str, *, only_close: bool = False) -> models.Sku:
-        """Resumes the sale at once. Without `only_close` this also ends a pause or a call-off, unless the sale was closed during that."""
-        if not isinstance(only_close, bool):
-            raise UsageError("only_close must be True or False.")
-        body = {"only_close": True} if only_close else None
-        return await self._caller.call(_contract.OPEN_SKU.request(sku, body=body, key=key_or_random(None)))
+    async def open(self, sku: str, *, only_close: bool = False, end_call_off: bool = False) -> models.Sku:
+        """Ends a close at once, with or without `only_close`.
+
+        A pause stays until `resume`, and a call-off until `end_call_off`: the answer then has `halt`.
+        """
+        if not isinstance(only_close, bool) or not isinstance(end_call_off, bool):
+            raise UsageError("The options must be True or False.")
+        # Without `only_close`, a cluster that has not finished its upgrade would end a pause or a call-off.
+        body = ({"only_close": True} if only_close or not end_call_off else {}) | ({"end_call_off": True} if end_call_off else {})
+        return await self._caller.call(_contract.OPEN_SKU.request(sku, body=body, key=random_key()))
+
+    async def call_off(self, sku: str, **body: Unpack[params.CallOff]) -> models.Sku:
+        """Calls a sale off at once: nobody can order, join or pay any more.
+
+        With `orders="refund"` the cluster then cancels its orders, which `call_off_progress` follows. Without `orders` it cancels none, and
+        raises an alarm until a later call decides.
+        """
+        return await self._caller.call(_contract.CALL_OFF_SKU.request(sku, body=body or None))
 
     async def refunds_page(self, sku: str, **query: Unpack[params.ListRefundsQuery]) -> models.RefundList:
         """One page of the cancels of paid units, also of a list that is incomplete."""
@@ -78,8 +90,7 @@ class AsyncSkus(plain.AsyncSkus):
         """All cancels of paid units. Only those with `in_call_off` belong to a call-off. Raises if that is unfinished, or if history is lost."""
         async for page in walk(self._caller, lambda query: _contract.LIST_REFUNDS.request(sku, query=query), query, "cursor"):
             check_finished(page.units_left if page.call_off else None)
-            if page.gaps:
-                raise UsageError("The list of refunds is incomplete. A part of history is lost. refunds_page reads it as it is.")
+            check_complete(page.gaps, "refunds_page")
             for refund in page.refunds:
                 yield refund
 

@@ -18,6 +18,8 @@ from ..models import FeedEvent
 from .caller import Caller
 from .transport import Stream
 
+IMPORTED = "The next event is of an imported order. Pass imported=False if you ship, refund or send mail, and otherwise True."
+
 
 class Feed:
     """With `follow=False` it ends when it has caught up. Otherwise leave the loop.
@@ -25,6 +27,9 @@ class Feed:
     It raises if no node serves it for `retry_for`, and a new loop over the same feed goes on where the last one ended. An event of a type
     that this release does not know is an EventUnknown. The members of `models.SaleEvent`, and `models.EventRefundDue`, are
     subclasses of that.
+
+    It raises UsageError before an imported order, unless its query has `imported`. A reader that ships must not get such an order, and one
+    that counts must not miss it.
     """
 
     def __init__(self, caller: Caller, request: Request[Model], after: str | None, cluster_id: str | None) -> None:
@@ -72,6 +77,8 @@ class Feed:
                     for event_id, event in reader.push(piece):
                         was_served = True
                         if self._last is None or event_id > self._last:
+                            if event and event.raw.get("imported") and self._request.subject.get("imported") is not True:
+                                raise UsageError(IMPORTED)
                             self._before_last, self._last = self._last, event_id
                             if event:
                                 had_events = True

@@ -2,7 +2,7 @@
 # ruff: noqa: I001, RUF100, UP028
 """Walks over the pages of a list."""
 
-from collections.abc import Iterator, Callable, Mapping
+from collections.abc import Iterator, Callable, Mapping, Sequence
 from typing import TypeVar
 
 from .._errors import ProtocolError, UsageError
@@ -28,8 +28,14 @@ def walk(
         query = {**query, cursor: following}
 
 
+def check_complete(gaps: Sequence[object] | None, method: str) -> None:
+    """Raises if lost history may have taken items of a page. `method` reads one page."""
+    if gaps:
+        raise UsageError(f"The list is incomplete. A part of history is lost. {method} reads it as it is.")
+
+
 def check_finished(units_left: int | None) -> None:
     """Raises if a call-off has units left, whose refunds its list lacks."""
     if units_left:
-        advice = "cancel them, as `holdfast sku call-off --apply` does. refunds_page reads the list as it is."
+        advice = "call_off_progress says what must happen to them. refunds_page reads the list as it is."
         raise UsageError(f"The list of refunds is incomplete. Orders still have {units_left} units: {advice}")

@@ -108,7 +108,7 @@ class Payments:
         return unix_ms("at", cancel.at) < self._since_ms or cancel.index < (self._begin())[1].first_index
 
     def _feed(self, at: Position, *, is_admin: bool, follow: bool) -> Feed:
-        request = feed_request({"refunds": True, "follow": None if follow else False}, FEED_SILENCE_SECONDS)
+        request = feed_request({"refunds": True, "imported": False, "follow": None if follow else False}, FEED_SILENCE_SECONDS)
         request.is_admin = is_admin
         return Feed(self._caller, request, at.last_id, at.cluster_id)
 

@@ -27,10 +27,6 @@ class Skus:
         listener."""
         return self._caller.call(_contract.POSTPONE_SKU.request(sku, body=body))
 
-    def call_off(self, sku: str) -> models.Sku:
-        """Calls a sale off: nobody can order, join or pay any more. It cancels no order. It needs the admin listener."""
-        return self._caller.call(_contract.CALL_OFF_SKU.request(sku))
-
     def audit(self, sku: str) -> models.Audit:
         """Shows where every unit of a SKU is (linearizable). It needs the admin listener."""
         return self._caller.call(_contract.AUDIT_SKU.request(sku))

@@ -6,10 +6,9 @@ from collections.abc import Iterator, Mapping
 from typing import Unpack
 
 from .. import _contract, models, params
-from .._errors import UsageError
 from .._request import Request
 from .caller import Caller
-from .pages import walk
+from .pages import check_complete, walk
 
 # A page from this time on is empty, and so is cheap.
 FAR_AHEAD = "2200-01-01T00:00:00Z"
@@ -28,8 +27,7 @@ class Refunds:
     def list(self, **query: Unpack[params.ListRefundRecordsQuery]) -> Iterator[models.RefundRecord]:
         """The records of all pages. Raises if history is lost."""
         for page in walk(self._caller, self._request, query, "cursor"):
-            if page.gaps:
-                raise UsageError("The list of refunds is incomplete. A part of history is lost. page reads it as it is.")
+            check_complete(page.gaps, "page")
             for record in page.refunds:
                 yield record
 
