@@ -176,7 +176,7 @@ def reopening_does_what_it_warns_of(stage: Stage) -> None:
     stage.call("POST", "/v1/skus/gala/close")
     page = console(stage, "sales/gala", key_of(stage, "merchant"))
     act(page, "Reopen sale: gala")
-    says(page, "All returned units go on public sale, also former house seats. The queue has 1 waiting buyer, who will get offers.")
+    says(page, "Returned units go on public sale. The queue has 1 waiting buyer, who will get offers.")
     stage.look(page, "call-off-reopen")
     assert stage.call("GET", "/v1/skus/gala")["held"] == 0
     act(page, "Reopen the sale")

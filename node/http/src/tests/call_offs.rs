@@ -303,3 +303,19 @@ async fn a_call_off_of_the_previous_level_is_an_alarm_only_if_it_was_left_unfini
         assert_eq!(progress(&shop, "fest", "state").await, value!([if is_finished { "done" } else { "undecided" }]));
     }
 }
+
+#[tokio::test]
+async fn a_call_off_blocks_house_seats_again() {
+    let shop = Shop::selling(9);
+    let plan = shop.admin(json("POST", "/v1/plans", &[], r#"{"rows":[{"name":"A","seats":["1","2"]}]}"#)).await.body["id"].clone();
+    shop.admin(create(&value!({ "sku": "hall", "plan": plan }))).await;
+    shop.admin(json("POST", "/v1/skus/hall/adjustments", &[("idempotency-key", "k")], r#"{"block":["A-1"],"reason":"press"}"#)).await;
+    for (seat, house) in [("A-1", true), ("A-2", false)] {
+        let lines = value!([{ "sku": "hall", "quantity": 1, "seats": [seat] }]);
+        place(&shop, seat, &value!({ "buyer": "ann", "confirm": true, "house": house, "lines": lines })).await;
+    }
+    send(&shop, "hall", "call-off", REFUND).await;
+    work(&shop).await;
+    let hall = send(&shop, "hall", "open", END).await.body;
+    assert_eq!((fields(&hall, "state available confirmed"), &hall["seating"]["blocked"]), (value!(["open", 1, 0]), &value!(1)));
+}

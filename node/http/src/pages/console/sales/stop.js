@@ -181,7 +181,7 @@ const reopen = (row) => ({
   confirm: "Reopen the sale",
   isGrave: callOffWarning(row) !== "",
   run: async () => {
-    const { halt, counts_forgotten } = await readSku(row.sku);
+    const { halt } = await readSku(row.sku);
     const isHalted = halt?.sku === row.sku;
     if (isHalted && halt.index !== row.halt?.index) throw new Wrong(CHANGED_MEANWHILE);
     // Only a call-off that the question has named may end.
@@ -189,8 +189,7 @@ const reopen = (row) => ({
     /** @type {Sku} */
     const after = await call(skuPath(row.sku, "/open"), { method: "POST", body });
     if (after.halt?.sku === row.sku) return `The close has ended, but ${quoted(nameOf(row))} was ${haltWord(after.halt)} meanwhile.`;
-    const limits = counts_forgotten ? " It was closed for so long that earlier orders no longer count towards limits per buyer." : "";
-    return `The sale of ${quoted(nameOf(row))} is reopened.${limits}`;
+    return `The sale of ${quoted(nameOf(row))} is reopened.`;
   },
 });
 
@@ -199,7 +198,7 @@ function callOffWarning(row) {
   const { sku, halt, waiting } = row;
   if (halt?.kind !== "called_off" || halt.sku !== sku) return "";
   return (
-    " This ends the call-off. All returned units go on public sale, also former house seats." +
+    " This ends the call-off. Returned units go on public sale." +
     (waiting ? ` The queue has ${counted(waiting, "waiting buyer")}, who will get offers.` : "") +
     " Late payments count again where you allow them. Cancelled orders stay cancelled. Their refunds stay due." +
     (isUnfinished(row) ? " Orders that are not cancelled yet stay valid." : "")
