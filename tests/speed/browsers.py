@@ -21,8 +21,8 @@ PAGES = 6000
 LARGEST_WAVE = 12_000
 # Pages a second. With TLS each needs a handshake. If loading fell behind, it would count as polling.
 LOAD_RATE, TLS_LOAD_RATE = 1000, 400
-# HAProxy shares its core with the browsers, and a handshake with P-384 takes both some milliseconds.
-HAPROXY_LOAD_RATE = 150
+# HAProxy shares its core with the browsers, and a handshake takes both some milliseconds.
+HAPROXY_LOAD_RATE = 200
 # Nobody orders for this long before an opening.
 QUIET_SECONDS = 60
 # The longest wait is at most this factor × the control's plus this time, and this share of that with the files of 0.8.0.

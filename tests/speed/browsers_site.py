@@ -71,8 +71,18 @@ class Shop(haproxy.SecureCluster):
         return f"{host(node)}:{FIRST_PORT + LISTENERS.index(listener)}"
 
     def start_haproxy(self, edit: Callable[[str], str] = str, scheme: str = "https") -> None:
-        self.front_pid = self.enter_context(haproxy.in_front_of(self, edit, on(OTHER_CORES))).pid
+        self.front_pid = self.enter_context(haproxy.in_front_of(self, edit, on(OTHER_CORES), certificate=self.site_certificate())).pid
         self.front = f"{scheme}://{HOST}:{FIRST_PORT}"
+
+    def site_certificate(self) -> Path:
+        """With P-256, because the browsers' handshakes with P-384 would fill the core that they share with the front."""
+        key, certificate, both = (self.dir / f"site.{ending}" for ending in ("key", "crt", "pem"))
+        authority = "-CA", self.data / "ca.pem", "-CAkey", self.data / "ca.key"
+        names = "-subj", "/CN=site", "-addext", "basicConstraints=CA:FALSE", "-addext", f"subjectAltName=IP:{HOST}"
+        new_key = "-nodes", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-keyout", key
+        run("openssl", "req", "-x509", "-days", 2, *new_key, *authority, *names, "-out", certificate)
+        both.write_text(certificate.read_text() + key.read_text())
+        return both
 
     def confirm_through_haproxy(self) -> None:
         """The handshakes of the shop's new clients then count as work of the front, which would distort a comparison of fronts."""

@@ -46,15 +46,19 @@ class SecureCluster(Cluster):
 
 @contextmanager
 def in_front_of(
-    cluster: SecureCluster, edit: Callable[[str], str] = str, prefix: Sequence[str] = (), site: str = ""
+    cluster: SecureCluster, edit: Callable[[str], str] = str, prefix: Sequence[str] = (), site: str = "", certificate: Path | None = None
 ) -> Iterator[subprocess.Popen[bytes]]:
-    """Buyers call the cluster's base port, and shops the next one. Both get the certificate for shops."""
+    """Buyers call the cluster's base port, and shops the next one. Without a `certificate`, buyers get that for shops."""
     cluster.run("deploy", "all", "--server-name", HOST)
     file = cluster.data / "deploy/haproxy/haproxy.cfg"
     # Only root could change its user.
-    file.write_text(edit(re.sub(r"    (user|group) haproxy\n", "", file.read_text())))
+    text = re.sub(r"    (user|group) haproxy\n", "", file.read_text())
+    # Other checks may run an HAProxy in the same network.
+    file.write_text(edit(text.replace("abns@holdfast-", f"abns@{cluster.base_port}-")))
     public, shops = (f"{HOST}:{cluster.base_port + offset}" for offset in (0, 1))
     settings = {"HOLDFAST_PUBLIC": public, "HOLDFAST_SHOPS": shops, "HOLDFAST_CERTIFICATE": str(file.with_name("holdfast-shops.pem"))}
+    if certificate:
+        settings["HOLDFAST_CERTIFICATE"] = str(certificate)
     # -dW refuses a configuration with warnings.
     command = [*prefix, shutil.which("haproxy") or "/usr/sbin/haproxy", "-db", "-dW", "-f", str(file)]
     env = os.environ | settings | ({"HOLDFAST_SITE": site} if site else {})

@@ -11,8 +11,8 @@ Holdfast-Reroute a node that does not sell closes its connections, which then mo
 {{- range list 1 2 3 }}{{ $servers = append $servers (printf "    server service-%d %s:7110${2}" . $name) }}{{ end }}
 {{- $text := .Files.Get "files/haproxy.cfg" }}
 {{- $text = regexReplaceAll "(?m)^ *#.*\n|^ +(user|group|server node-1-anyway|option httpchk|http-request set-header Holdfast-Reroute) .*\n" $text "" }}
-{{- $text = regexReplaceAll "(?s)frontend shops .*?\n\n|\\.if defined\\(HOLDFAST_CERTIFICATE\\)\n" $text "" | replace "default_backend reads\n.endif" "default_backend reads" }}
-{{- $text = regexReplaceAll "(?m)^    bind .*$" $text "    bind \"$$LISTEN\" v4v6" }}
+{{- $text = regexReplaceAll "(?s)frontend shops .*?\n\n|\\.if defined\\(HOLDFAST_CERTIFICATE\\)\n" $text "" | replace "inter 20s\n.endif" "inter 20s" }}
+{{- $text = regexReplaceAll "(?m)^    bind .* ssl .*$" $text "    bind \"$$LISTEN\" v4v6" }}
 {{- $text = regexReplaceAll "(?m)^    server node-1 \\S+ weight 1( track \\S+| check .*)?(.*)$" $text (join "\n" $servers) -}}
 holdfast-settings.json: {{ quote $settings }}
 holdfast-buyers.map: |
