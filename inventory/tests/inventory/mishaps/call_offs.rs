@@ -15,12 +15,22 @@ const RUNS: usize = 150;
 /// Its numbers pick from the sale and its two sizes, from the orders, or from the decisions.
 #[derive(Clone, Debug)]
 enum Step {
-    Buy { sizes: Vec<usize>, is_paid: bool },
+    Buy {
+        sizes: Vec<usize>,
+        is_paid: bool,
+    },
     CallOff(usize),
     End(usize),
-    Decide { sku: usize, spared: Option<Vec<usize>>, whole_orders: bool },
+    Decide {
+        sku: usize,
+        spared: Option<Vec<usize>>,
+        whole_orders: bool,
+    },
     /// The leader takes all orders back by this decision, counted from the newest.
-    Work { age: usize, in_part: bool },
+    Work {
+        age: usize,
+        in_part: bool,
+    },
     GiveUp,
     Move(usize),
     Retire(usize),

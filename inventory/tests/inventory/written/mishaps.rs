@@ -93,9 +93,9 @@ fn so_are_the_decisions_of_call_offs() {
     venue.apply(Command::RaiseLevel { to: Level::L16_DEFAULTS });
     let order = venue.buy(paid("ann", &[(small, 1), (large, 1)])).unwrap();
     venue.halt(shoe, HaltChange::CallOff).unwrap();
-    let decide = |whole_orders| OperatorCommand::DecideCallOff { sku: shoe, decision: Decision::Refund { spared: vec![large], whole_orders } };
-    let give_up =
-        |decided, obstacle, order| OperatorCommand::NoteCallOffStuck { decided, stuck: Stuck { obstacle, orders: vec![order] } };
+    let decide =
+        |whole_orders| OperatorCommand::DecideCallOff { sku: shoe, decision: Decision::Refund { spared: vec![large], whole_orders } };
+    let give_up = |decided, obstacle, order| OperatorCommand::NoteCallOffStuck { decided, stuck: Stuck { obstacle, orders: vec![order] } };
     let decided = venue.operate(Command::Operate(Box::new(decide(false)))).unwrap().index;
     assert_eq!(venue.action(), "call-off decide shoe: orders=refund, spare=43");
     venue.apply(Command::Operate(Box::new(give_up(decided, Obstacle::Erased, order))));
