@@ -26,7 +26,8 @@ const STEPS = [
 const UNDECIDED = "It is called off, but nobody has said what happens to its paid orders. Until you do, their buyers get no refund.";
 const STUCK = "The call-off is stuck: the cluster cannot cancel the remaining orders. Try again, cancel them on their own pages, or keep them.";
 const UPGRADING =
-  "The cluster cancels the orders of a call-off only when its upgrade is finished. Come back then, or let an operator run “holdfast sku call-off”.";
+  "The cluster cancels the orders of a call-off only when its upgrade is finished. " +
+  "Come back then, or let an operator run “holdfast sku call-off”.";
 
 /** What the page has read is out of date when this changes. @param {Row} row */
 const stageOf = ({ stopped, halt, call_off, held, confirmed }) => JSON.stringify([stopped, halt?.index, call_off, held, confirmed]);

@@ -19,9 +19,13 @@ const spelling = (name) => name.normalize("NFKD").toLowerCase().replace(/[^\p{L}
 const send = (row, body) => insist(() => call(skuPath(row.sku, "/call-off"), { method: "POST", body })).then(() => "");
 
 /** What stops, unless it has stopped already. @param {Row} row */
-const ending = (row) => (row.call_off ? "" : row.sale ? `The ${nounOf(row)} will be withdrawn, and the rest of its sale goes on. ` : "The sale will end. ");
+const ending = (row) =>
+  row.call_off ? "" : row.sale ? `The ${nounOf(row)} will be withdrawn, and the rest of its sale goes on. ` : "The sale will end. ";
 
-/** @param {Row} row @param {CallOff} planned @param {CallOffItem[]} open the items that the merchant chooses for @param {Catalog} items @returns {Act} */
+/**
+ * `open` has the items that the merchant chooses for.
+ * @param {Row} row @param {CallOff} planned @param {CallOffItem[]} open @param {Catalog} items @returns {Act}
+ */
 export function refund(row, planned, open, items) {
   const hint = `To confirm, type ${quoted(nameOf(row))}${row.title ? ` or ${quoted(row.sku)}` : ""}.`;
   const [name, fates] = [textField(`Name of the ${nounOf(row)}`, { hint }), fateFields(open, items)];
