@@ -87,7 +87,13 @@ impl<'a> Scope<'a> {
             let listed = follow::note_outcomes(self.client, &mut report, since, end.as_ref().ok()).await;
             end.and_then(|end| follow::verdict(&end, &self.items)).and(listed)
         } else {
-            self.job(&self.refunded_retired()).carry_out(&mut report).await
+            let cancelled = self.job(&self.refunded_retired()).carry_out(&mut report).await;
+            // If the level has risen meanwhile, the spared items are an alarm until the cluster knows the choice.
+            if cancelled.is_ok() && self.items.leaves_any() {
+                send(self.client, &self.sku.sku, &self.request).await.map(drop)
+            } else {
+                cancelled
+            }
         };
         Ok((report, outcome))
     }
