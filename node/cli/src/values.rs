@@ -73,7 +73,7 @@ pub(crate) fn read_key(text: &str) -> Result<IdempotencyKey, BadKey> {
 
 /// Parses a point in time, written like `2027-03-14T19:30:00Z` or in the format that `date` or systemd prints.
 pub fn read_time(text: &str) -> Result<Time, TimeError> {
-    crate::printed_time::read(text, jiff::tz::TimeZone::system).unwrap_or_else(|| Time::read(text))
+    crate::printed_time::read(text, TimeZone::system).unwrap_or_else(|| Time::read(text))
 }
 
 /// Parses a duration such as `500ms`, `90s`, `1h30m` or `7d`. A day has 24 hours.
