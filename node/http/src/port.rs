@@ -76,8 +76,8 @@ pub trait Port: Send + Sync + 'static {
     /// This node's id.
     fn node(&self) -> NodeId;
 
-    /// Whether this node believes that it is the leader.
-    fn leads(&self) -> bool;
+    /// The leader, as far as this node knows.
+    fn leader(&self) -> Option<NodeId>;
 
     /// The id of this node's cluster.
     fn cluster_id(&self) -> u128;

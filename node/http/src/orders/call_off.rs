@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use holdfast_api::OrderStatus;
 use holdfast_inventory::{
-    Answer, BuyerRequest, Command, LogIndex, MAX_STUCK_ORDERS, Obstacle, OperatorCommand, OrderLines, OrderOption, OrderOptions, OrderRef,
-    Part, Refusal, Request, Ruling, SkuId, Status, Stuck, Transition,
+    Answer, BuyerRequest, Command, LogIndex, MAX_STUCK_ORDERS, NodeId, Obstacle, OperatorCommand, OrderLines, OrderOption, OrderOptions,
+    OrderRef, Part, Refusal, Request, Ruling, SkuId, Status, Stuck, Transition,
 };
 use holdfast_storage::Query;
 use tokio::time::sleep;
@@ -60,7 +60,7 @@ enum Next {
     Nothing,
 }
 
-/// Carries out call-offs whenever this node leads, until it stops.
+/// Carries out call-offs whenever that is up to this node, until it stops.
 pub async fn run_call_offs<P: Port>(gate: Arc<Gate<P>>) {
     let (caller, mut passes) = (gate.own_caller(), Passes::default());
     let stop = caller.port.stopping();
@@ -73,10 +73,20 @@ pub async fn run_call_offs<P: Port>(gate: Arc<Gate<P>>) {
     stop.run_until_cancelled(work).await;
 }
 
+/// Whether the call-offs are up to this node. They are the leader's work. But a drained leader can submit no step, so the first member
+/// that sells then takes its place.
+fn is_worker(port: &impl Port) -> bool {
+    let Some(leader) = port.leader() else { return false };
+    let inventory = port.inventory();
+    let records = inventory.member_records();
+    let sells = |node: &NodeId| records.may_sell(*node) && inventory.session_of(*node).is_some_and(|session| session.open);
+    [leader].into_iter().chain(records.sellers()).find(sells) == Some(port.node())
+}
+
 impl Passes {
     /// Takes one page of the decision whose turn it is. Returns how long to rest, or `None` if there is no work.
     pub(crate) async fn take_turn<P: Port>(&mut self, caller: &Caller<P>) -> Option<Duration> {
-        let mut work = if caller.port.leads() { caller.port.inventory().call_off_work() } else { BTreeMap::new() };
+        let mut work = if is_worker(&caller.port) { caller.port.inventory().call_off_work() } else { BTreeMap::new() };
         self.by_decision.retain(|decided, _| work.contains_key(decided));
         let decided = *work.keys().find(|decided| Some(**decided) > self.last).or_else(|| work.keys().next())?;
         let goods = work.remove(&decided)?;

@@ -39,13 +39,12 @@ async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, op
     if open.is_some() {
         counts::check_opening(app, sku)?;
     }
-    let level = app.port.inventory().level();
     let command = match open {
         Some(asked) if asked.only_close && asked.end_call_off => {
             return Err(Reply::malformed_at("/end_call_off", "only_close and end_call_off contradict each other. Send one of them."));
         }
         Some(asked) if asked.end_call_off => ending_call_off(app, name, sku).await?,
-        Some(asked) if asked.only_close || level >= Level::OPEN_ENDS_ONLY_CLOSE => ending_close(sku),
+        Some(asked) if asked.only_close => ending_close(sku),
         Some(_) => opening(app, sku, headers).await?,
         None => Command::SetSale { sku, open: false },
     };
@@ -74,9 +73,12 @@ async fn ending_call_off<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId) ->
     Ok(caller.audited(OperatorCommand::SetSale { sku, open: true }))
 }
 
-/// A plain opening at the previous level, which also ends a halt.
+/// A plain opening. At the previous level it also ends a halt.
 async fn opening<P: Port>(caller: &Caller<P>, sku: SkuId, headers: &HeaderMap) -> Result<Command<'static>, Reply> {
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
+    if caller.port.inventory().level() >= Level::OPEN_ENDS_ONLY_CLOSE {
+        return Ok(ending_close(sku));
+    }
     let is_halted = caller.port.inventory().sku(sku).is_some_and(|sku| sku.halt.is_some());
     if !is_halted {
         return Ok(Command::SetSale { sku, open: true });

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use holdfast_api::Time;
-use holdfast_inventory::{Answer, Level, SettingsPatch};
+use holdfast_inventory::{Answer, Level, NodeId, SettingsPatch};
 use serde_json::{Value, json as value};
 
 use super::any_age::{DAY, ONE_UNIT, age, bought, cancel};
@@ -318,4 +318,16 @@ async fn a_call_off_blocks_house_seats_again() {
     work(&shop).await;
     let hall = send(&shop, "hall", "open", END).await.body;
     assert_eq!((fields(&hall, "state available confirmed"), &hall["seating"]["blocked"]), (value!(["open", 1, 0]), &value!(1)));
+}
+
+#[tokio::test]
+async fn a_leader_that_does_not_sell_leaves_the_work_to_a_member_that_sells() {
+    let shop = Shop::selling(9);
+    let ann = bought(&shop, "ann", "tee", 1).await;
+    send(&shop, "tee", "call-off", REFUND).await;
+    for (leader, due) in [(None, "confirmed"), (Some(NodeId(2)), "cancelled")] {
+        *shop.node.leader.lock().unwrap() = leader;
+        work(&shop).await;
+        assert_eq!(status(&shop, &ann).await, due);
+    }
 }

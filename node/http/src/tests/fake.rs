@@ -75,6 +75,7 @@ pub(crate) struct Fake {
     admission: Admission,
     /// The kinds of work that the node refuses as if it were overloaded.
     pub(crate) shed: Mutex<Vec<Work>>,
+    pub(crate) leader: Mutex<Option<NodeId>>,
     /// Cluster time.
     pub(crate) now: AtomicU64,
     pub(crate) stopping: CancellationToken,
@@ -128,6 +129,7 @@ impl Fake {
             meter: Meter::default(),
             admission: Admission::new(AdmissionConfig { batch: BATCH, request_ttl: Duration::ZERO, memory_bytes: 1, connections: 1 }),
             shed: Mutex::default(),
+            leader: Mutex::new(Some(NODE)),
             now: AtomicU64::new(START),
             stopping: CancellationToken::new(),
         };

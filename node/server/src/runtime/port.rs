@@ -130,8 +130,8 @@ impl Port for Serving {
         self.runtime.config.node
     }
 
-    fn leads(&self) -> bool {
-        self.runtime.leads.load(Ordering::Acquire)
+    fn leader(&self) -> Option<NodeId> {
+        self.raft.leader().borrow().leader
     }
 
     fn cluster_id(&self) -> u128 {

@@ -89,8 +89,8 @@ impl Port for Arc<Fake> {
         NODE
     }
 
-    fn leads(&self) -> bool {
-        true
+    fn leader(&self) -> Option<NodeId> {
+        *self.leader.lock().unwrap()
     }
 
     fn cluster_id(&self) -> u128 {
