@@ -23,7 +23,8 @@ pub struct CallOff {
     /// With `refund` as `orders`: leave these items sold, whatever `past` says.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub spare: Vec<String>,
-    /// With `refund` as `orders`: cancel paid orders whole. Default: buyers keep their other SKUs. Holds are always released whole.
+    /// With `refund` as `orders`: cancel paid orders whole. Default: buyers keep their other SKUs, also if an earlier call has said
+    /// otherwise. Holds are always released whole.
     #[serde(default, skip_serializing_if = "is_false")]
     pub whole_orders: bool,
     /// Change nothing, and only show in `call_off.items` what would happen.
