@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """One HTTP call calls off a sale with many paid orders, and the cluster gives each order exactly one record of a refund.
 
-First the call-off runs alone, and the nodes' processor time is compared with that of the previous release under its own command. Then
-another sale runs beside it as fast as it can. At last the leader is killed twice during a call-off, and then all nodes.
+When the call-off runs alone, the nodes' processor time is compared with that of release 0.8.0 under its own command. Another call-off
+goes through two kills of the leader and one of all nodes, and a smaller one through a restore. Beside the last, another sale runs as fast
+as it can.
 """
 
 import statistics
@@ -24,6 +25,8 @@ ALONE_SECONDS = 5
 POLL_SECONDS = 0.2
 # The nodes write history in the background. They are at rest when they use less than this share of a core.
 AT_REST = 0.1
+# Their call-off outlasts a backup.
+RESTORED_ORDERS = 10_000
 
 
 class Show:
@@ -135,6 +138,17 @@ def survive_kills(show: Show, checks: Checks) -> None:
     buyers.check_none_lost(checks)
 
 
+def survive_restore(show: Show, checks: Checks) -> None:
+    cluster = show.cluster
+    show.call_off()
+    show.await_progress(lambda shown: shown["units_left"] < len(show.orders))
+    cluster.run("backup", "--out=running.backup")
+    saved = time.time()
+    cluster.restore(cluster.dir / "running.backup")
+    show.await_done()
+    checks.that(show.check_records(checks, 1) > saved, "a restored cluster finishes the call-off that ran during its backup")
+
+
 def main() -> None:
     parser, checks = arguments(__doc__), Checks()
     parser.add_argument("older", type=Path, help="the program of release 0.8.0")
@@ -145,6 +159,8 @@ def main() -> None:
         command = ("sku", "call-off", show.name, "--apply", "--out=refunds.csv")
         older = processor_time(cluster, "the command of 0.8.0", lambda: cluster.run(*command, seconds=5 * PATIENCE_SECONDS))
         checks.that(cluster.ask("sku", "show", show.name)["confirmed"] == 0, "that command has cancelled every order")
+    with running(args.holdfast, args.base_port) as cluster:
+        survive_restore(Show(cluster, "matinee", min(args.orders, RESTORED_ORDERS)), checks)
     with running(args.holdfast, args.base_port) as cluster:
         show = Show(cluster, "gala", args.orders)
         share = processor_time(cluster, "one call", show.be_refunded) / older
