@@ -9,8 +9,8 @@ use holdfast_client::Client;
 use crate::failure::Failure;
 
 /// Why a sender whose cursor has sent no `refund-due` does not begin to send it by default.
-pub(super) const REFUNDS_ARE_NEW: &str = "the sender of this cursor has sent no refund-due so far, so your shop may refund in another way. \
-    If its receiver pays refund-due, stop that other way. Then start once with --refunds. To send no refunds, name the types with --only";
+pub(super) const REFUNDS_ARE_NEW: &str = "this cursor does not show that refund-due was sent, so your shop may refund in another way. If \
+    its receiver pays refund-due, stop that other way. Then start once with --refunds. To send no refunds, name the types with --only";
 
 /// The log index at which a new cursor begins by default, which skips nothing. Fails if an order has been paid, because the shop may have
 /// shipped it. The message names `option`, which says where to begin.
