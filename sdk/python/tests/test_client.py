@@ -30,6 +30,7 @@ from scripted import FILE, ORDER, Exchange, Nodes
 
 EVENT = FILE["answers"]["feed, with a new type"]["text"].split("\n\n")[1] + "\n\n"
 NOTHING: Any = None
+WORD: Any = "no"
 patient = partial(Holdfast, attempt_timeout=5)
 
 
@@ -179,7 +180,7 @@ def test_a_wrong_call_sends_nothing(nodes: Nodes) -> None:
         lambda: holdfast.orders.create_many([{"buyer": "ann", "lines": ORDER["lines"], "replaces": None}]),  # type: ignore[typeddict-item]
         lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], replaces="o-1", if_units=NOTHING),
         lambda: holdfast.orders.create_many([{"buyer": "ann", "lines": ORDER["lines"], "if_units": NOTHING}]),
-        lambda: holdfast.orders.cancel("o-1", restock=NOTHING),
+        lambda: holdfast.orders.cancel("o-1", restock=WORD),
         lambda: holdfast.skus.adjust("tee", stock=3, if_stock=None, reason="count", idempotency_key="k"),  # type: ignore[arg-type]
         lambda: holdfast.orders.create_many({"buyer": "ann", "lines": []} for _ in range(8193)),
         lambda: holdfast.skus.update("tee", 1, closes_at=datetime.fromisoformat("2040-05-01T10:00")),

@@ -40,7 +40,7 @@ export interface BatchOrder extends CreateOrder {
 export interface CancelOptions extends CallOptions {
   /** Also cancel an order that is older than the cluster's cancel window, which is refused with `unknown-order` otherwise. */
   anyAge?: boolean;
-  /** `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. */
+  /** `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. `true` sells even house seats. */
   restock?: boolean;
 }
 
@@ -194,8 +194,9 @@ function withoutJourney(line: ReturnLine): ReturnLine {
   return isObject(line) ? { ...line, ...journey } : line;
 }
 
-function termsOf(anyAge = false, restock = true): CancelOrder | undefined {
+function termsOf(anyAge = false, restock?: boolean): CancelOrder | undefined {
   if (typeof anyAge !== "boolean") throw new UsageError("anyAge must be true or false.");
-  if (typeof restock !== "boolean") throw new UsageError("restock must be true or false.");
-  return anyAge || !restock ? { ...(anyAge && { any_age: true }), ...(!restock && { restock }) } : undefined;
+  if (restock !== undefined && typeof restock !== "boolean") throw new UsageError("restock must be true or false.");
+  const isNamed = restock !== undefined;
+  return anyAge || isNamed ? { ...(anyAge && { any_age: true }), ...(isNamed && { restock }) } : undefined;
 }

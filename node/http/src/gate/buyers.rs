@@ -48,7 +48,7 @@ impl<P: Port> Caller<P> {
             return Ok(());
         }
         let detail = "At the api listener, only a shop's key can read refunds. While the cluster asks for no keys, use the admin listener.";
-        Err(Reply::new(holdfast_api::ProblemType::Forbidden, detail))
+        Err(Reply::new(ProblemType::Forbidden, detail))
     }
 
     /// Checks that the caller may name a presale in an order's body. A buyer may not, or any buyer could enter any presale.

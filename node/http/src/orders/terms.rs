@@ -12,6 +12,7 @@ use crate::request::text::normalized;
 
 /// The terms of an order.
 #[derive(Clone, Default)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Terms {
     pub(super) confirm: bool,
     /// The order's optional fields, such as its hold time, reference and metadata.

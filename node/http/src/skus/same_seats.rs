@@ -2,6 +2,8 @@
 //!
 //! Each SKU with a plan has its own seat map, so two of them would each sell a seat of the same name. Only the caller knows whether that is
 //! one chair, or the same hall on two dates. Two top sales are never compared: each date usually has its own.
+//!
+//! `apply` does not repeat the comparison, which can take too long for it. So two requests that are in flight together can both pass.
 
 use std::sync::Arc;
 

@@ -105,10 +105,11 @@ class AsyncOrders(plain.AsyncOrders):
         """Gives up a held order. Its units go back on sale, unless the answer has `replaced_by`: that order goes on."""
         return await self._caller.call(_contract.RELEASE_ORDER.request(order_id))
 
-    async def cancel(self, order_id: str, *, any_age: bool = False, restock: bool = True) -> models.Order:
+    async def cancel(self, order_id: str, *, any_age: bool = False, restock: bool | None = None) -> models.Order:
         """Cancels a confirmed order. One that is older than the cluster's cancel window needs `any_age`.
 
-        Its units go back on sale, unless `restock` is False. After the refusal `order-replaced` the buyer has other goods: do not refund.
+        Its units go back on sale, but house seats are blocked again. `restock` puts all of them on sale, or none.
+        After the refusal `order-replaced` the buyer has other goods: do not refund.
         """
         return await self._caller.call(_contract.CANCEL_ORDER.request(order_id, body=_terms(any_age, restock) or None))
 
@@ -126,7 +127,7 @@ class AsyncOrders(plain.AsyncOrders):
         *,
         idempotency_key: str,
         any_age: bool = False,
-        restock: bool = True,
+        restock: bool | None = None,
     ) -> models.Order:
         """Returns some units or named `seats` of a confirmed order, at most once for a key. The order goes on with the rest."""
         body = {**as_returned(lines), **_terms(any_age, restock)}
@@ -140,6 +141,6 @@ def _listing(query: Mapping[str, object]) -> Request[models.OrderList]:
 def _terms(any_age: object, restock: object) -> dict[str, bool]:
     if not isinstance(any_age, bool):
         raise UsageError("any_age must be True or False.")
-    if not isinstance(restock, bool):
+    if restock is not None and not isinstance(restock, bool):
         raise UsageError("restock must be True or False.")
-    return ({"any_age": True} if any_age else {}) | ({} if restock else {"restock": False})
+    return ({"any_age": True} if any_age else {}) | ({} if restock is None else {"restock": restock})

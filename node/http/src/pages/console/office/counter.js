@@ -98,7 +98,7 @@ export async function counter(items, sale, order) {
   const isBest = (/** @type {{sku: string, seats?: string[]}} */ { sku, seats }) => !seats && Boolean(items.get(sku)?.seating);
   const options = { value: order?.reference, maxlength: 200, isOptional: true, hint: "A name, or the number of a receipt." };
   const reference = textField("Reference", options);
-  const offSale = option("Keep returned units off sale", "For damaged goods, or a house seat.", {});
+  const offSale = option("Keep returned units off sale", "For damaged goods.", {});
   const notes = [order?.reference, order?.metadata && JSON.stringify(order.metadata)].filter(Boolean).join(" · ");
   const sharing = option("Give the reference and the shop’s notes to the new buyer", `The new buyer can then read: ${notes}`, {});
   const more = h("div", "stack", buyer.element, reference.element, notes !== "" && sharing.element, order && offSale.element);
@@ -160,7 +160,7 @@ export async function counter(items, sale, order) {
       ["The shop’s notes", isPassedOn && Boolean(order?.metadata) && (isPrivate ? "stay with the old order" : "go to the new buyer")],
     );
     const sold = "The order counts as paid at once. Holdfast takes no money: collect it yourself, and hand out the tickets or goods.";
-    const later = house ? " If a house seat comes back later, it goes on sale unless you keep it off." : "";
+    const later = house ? " A house seat that comes back later is blocked again." : "";
     const expired = order || names.buyer === walkIn ? undefined : await expiredNotice(names.buyer, items);
     const { pending, send } = placing(subject, desk);
     ask({

@@ -109,7 +109,7 @@ function cancel(order, step, items) {
   const units = isAllRetired ? "Its items are retired, so nothing goes back on sale," : `The units ${backOnSale(halt)},${others}`;
   const hasParts = order.lines.length > 1 || order.lines[0].quantity > 1;
   const onlyWhole = hasParts && order.erased ? " Its buyer is erased, so it can only be cancelled whole." : "";
-  const hint = "For damaged goods, or a house seat. They leave the stock, and seats are blocked.";
+  const hint = "For damaged goods. They leave the stock, and seats are blocked, as house seats always are.";
   const canWriteOff = step === "cancel" && retired === 0 && !order.lines.some(({ from }) => from);
   const offSale = option("Keep them off sale", hint, {});
   const line = lineNote(isAllRetired ? 0 : Math.max(...order.lines.map(({ sku }) => items.topOf(sku)?.waiting ?? 0)), halt);
