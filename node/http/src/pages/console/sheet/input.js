@@ -106,7 +106,7 @@ export function itemsInput(context, compare) {
     given: () => [`--prefix=${context().prefix}`, ...(context().mayLackUnits ? ["--units-optional"] : [])],
     typed: () => typed.control.value,
     prepare,
-    notes: ({ entries }) => entries.map(({ note }) => note),
+    notes: ({ entries, warning }) => [warning ?? "", ...entries.map(({ note }) => note)],
     draw,
   });
   const shown = preview(list.worded);
@@ -143,6 +143,7 @@ export function itemsInput(context, compare) {
     await prepare(answer);
     if (!isUnchanged()) throw new Wrong(CHANGED);
     draw(answer);
+    if (answer.warning) throw new Wrong(`Nothing was created. ${list.worded(answer.warning)}`);
     const entries = compared.get(answer) ?? [];
     const wrong = having(entries, "wrong").length;
     if (wrong > 0 && !leavesOut.control.checked) throw new Wrong(`The preview shows ${counted(wrong, "wrong line")}. Nothing was created.`);
