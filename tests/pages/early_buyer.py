@@ -257,7 +257,9 @@ def a_total_is_right_or_absent(stage: Stage) -> None:
     ]:
         set_up_shop(stage, **SHOP, skus={"sum-A": {"price": first}, "sum-B": {"price": second}})
         ann.goto(url)
-        add(ann, "A", "A", "B")
+        # The basket outlasts the reload.
+        if first == "€0.10":
+            add(ann, "A", "A", "B")
         says(ann, "1 × B")
         expect(ann.locator("#sum")).to_have_text(total)
         expect(ann.locator("#total")).to_be_visible(visible=bool(total))

@@ -1,7 +1,8 @@
 // Draws the basket: a row with a counter for each of the goods, and above the button what the order will have.
 
-import { basketLines, categoryOf, changeCount, grouped, hasCategories, isGone, tradedFor, unitsOf } from "./basket.js";
+import { basketLines, changeCount, grouped, hasCategories, isGone, tradedFor, unitsOf } from "./basket.js";
 import { element, resize, show, write } from "./dom.js";
+import { categoryOf } from "./goods.js";
 import { t } from "./language.js";
 import { stateText } from "./picker.js";
 import { allGoods, goodsName, goodsOf, isTrain, ownName, priceOf } from "./sale.js";

@@ -3,8 +3,9 @@
 // The page counts the tickets, and the script for seats keeps the chosen seats of each category. Only `basketLines` joins the two, so it
 // does not matter in which picture a seat was chosen.
 
+import { categoryOf, isOver } from "./goods.js";
 import { offeredUnits } from "./offer.js";
-import { allGoods, goodsOf, hasLine, isOver, isTrain } from "./sale.js";
+import { allGoods, goodsOf, hasLine, isTrain } from "./sale.js";
 import { seatPicker } from "./seating.js";
 import { page } from "./state.js";
 
@@ -13,9 +14,6 @@ import { page } from "./state.js";
 const isForOne = () => (page.changing ? offeredUnits(page.changing) : page.sale?.per_buyer_limit) === 1;
 
 export const hasBasket = () => !hasLine() && allGoods().length > 1 && !isForOne();
-
-/** The same for all goods that share their seats. @param {Offer} goods */
-export const categoryOf = (goods) => goods.seating?.sku ?? goods.sku;
 
 export const hasCategories = () => new Set(allGoods().map(categoryOf)).size > 1;
 

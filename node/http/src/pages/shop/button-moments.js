@@ -2,9 +2,10 @@
 
 import { basketLines, hasBasket, hasCategories, unitsOf } from "./basket.js";
 import { msOf, now } from "./clock.js";
+import { isOver, stopText } from "./goods.js";
 import { sentences, spanText, t, whenText } from "./language.js";
 import { buy } from "./purchase.js";
-import { allGoods, chosenGoods, comingPresales, isOver, isTrain, myPresale, openingOf, stopText, usablePresale } from "./sale.js";
+import { allGoods, chosenGoods, comingPresales, isTrain, myPresale, openingOf, usablePresale } from "./sale.js";
 import { awaitsSeats, journeyLeft, withSeats } from "./seating.js";
 import { session } from "./session.js";
 import { shop } from "./settings.js";

@@ -2,6 +2,7 @@
 
 import { retryAfter } from "./backoff.js";
 import { now, pause, setClock } from "./clock.js";
+import { t } from "./language.js";
 import { judgeToken, session } from "./session.js";
 
 /** @import { Answer } from "./types.js" */
@@ -36,7 +37,7 @@ export async function read(path, init = {}) {
     const mayHideCopy = (status === 409 || status >= 429) && !wasDeliveredOnce(headers);
     return { status, body, kind: body.type?.split(":").pop() ?? "", stamp: Number(headers.get("Holdfast-Stamp")), mayHideCopy };
   } catch {
-    return { status: 0, kind: "", body: {}, stamp: 0 };
+    return { status: 0, kind: "", body: {}, stamp: 0, isLost: true };
   }
 }
 
@@ -71,6 +72,9 @@ export async function post(path, deadline, { json, headers }, isRepeated) {
   }
   return { status: 0, kind: "", body: {}, stamp: 0 };
 }
+
+/** Why a read has failed. A node's or a proxy's error shows that the buyer's own network works. @param {{isLost?: boolean}} answer */
+export const troubleOf = ({ isLost }) => t(isLost ? (navigator.onLine ? "noConnection" : "offline") : "noAnswer");
 
 /** @param {string} sku */
 export const skuPath = (sku) => `skus/${encodeURIComponent(sku)}`;

@@ -1,4 +1,4 @@
-// Keeps the choice of a visitor who is not signed in, because the shop's sign-in loads the page anew, maybe in another tab.
+// Keeps the buyer's choice for a reload, and for the shop's sign-in, which loads the page anew, maybe in another tab.
 
 import { seatPicker } from "./seating.js";
 import { session } from "./session.js";
@@ -20,19 +20,23 @@ function currentDraft() {
   return { picked, shown, quantity, counts: [...counts], seatDraft: seatPicker?.draft() ?? seatDraft };
 }
 
-/** Only the first call has an effect. */
-export function restoreDraft() {
+/** Only the first call has an effect. The choice of one buyer is not shown to the next. @param {unknown} signedIn */
+export async function restoreDraft(signedIn) {
   if (written !== undefined) return;
-  /** @type {{ at?: number, draft?: Draft }} */
-  const { at = 0, draft } = stored(DRAFT) ?? {};
-  if (draft && Date.now() - at < DRAFT_LASTS_MS) Object.assign(page, draft, { counts: new Map(draft.counts) });
-  written = JSON.stringify(currentDraft());
+  /** @type {{ at?: number, buyer?: string, draft?: Draft }} */
+  const { at = 0, buyer, draft } = stored(DRAFT) ?? {};
+  if (draft && Date.now() - at < DRAFT_LASTS_MS) {
+    if (buyer) await signedIn;
+    if (!buyer || buyer === session.buyer) Object.assign(page, draft, { counts: new Map(draft.counts) });
+  }
+  written = JSON.stringify(["", currentDraft()]);
 }
 
+/** The change of an offer is no draft: it begins anew with what the offer has. */
 export function keepDraft() {
-  if (written === undefined) return;
-  const draft = session.buyer ? undefined : currentDraft();
-  const text = JSON.stringify(draft) ?? "";
-  if (text !== written && (draft || stored(DRAFT)?.draft)) stored(DRAFT, { at: Date.now(), draft });
+  if (written === undefined || page.changing) return;
+  const [{ buyer }, draft] = [session, currentDraft()];
+  const text = JSON.stringify([buyer, draft]);
+  if (text !== written) stored(DRAFT, { at: Date.now(), buyer, draft });
   written = text;
 }

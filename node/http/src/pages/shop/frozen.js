@@ -49,9 +49,6 @@ export function drawWarning() {
   const { saved, board } = boards();
   if (!saved) return "";
   if (contradictsSaved()) return t("boardDiffers");
-  // Changes from before level 14 were not counted, and show only as these differences.
-  const differs = (/** @type {keyof typeof board} */ part) => saved[part] !== board[part];
-  const seen = { hours: differs("opens_at"), removals: differs("removed"), units: differs("passed") };
-  const names = Object.entries({ ...seen, ...board.changes }).flatMap(([kind, count]) => (count ? t(CHANGES[kind] ?? "changedOther") : []));
+  const names = Object.entries(board.changes ?? {}).flatMap(([kind, count]) => (count ? t(CHANGES[kind] ?? "changedOther") : []));
   return names.length ? t("drawChanged", { names: [...new Set(names)].join(", ") }) : "";
 }

@@ -15,6 +15,7 @@ const formatsOf = (locale) => ({
   locale,
 });
 
+const NAMES = Object.keys(TEXTS.en);
 const PLURAL_FORMS = /** @type {const} */ (["zero", "one", "two", "few", "many", "other"]);
 const RIGHT_TO_LEFT = /Arab|Hebr|Thaa|Syrc|Nkoo|Adlm|Rohg/;
 
@@ -79,8 +80,11 @@ function formFor(forms, count) {
   return forms[used.indexOf(rules.select(Number(count)))] ?? last;
 }
 
-/** @param {TextName} name @param {Record<string, string | number | undefined>} [values] */
-export const t = (name, values) => phrase(TEXTS, name, values);
+/**
+ * `.ci/bundle` puts the number of a text in place of its name.
+ * @param {TextName} name @param {Record<string, string | number | undefined>} [values]
+ */
+export const t = (name, values) => phrase(TEXTS, NAMES[Number(name)] ?? name, values);
 
 /**
  * A text of a table that has all languages.

@@ -12,8 +12,9 @@ import { chosenGoods, hasLine } from "./sale.js";
 import { session, signIn } from "./session.js";
 import { canHash, rankOf } from "./shuffle.js";
 import { myPlace, page, waitingPlace } from "./state.js";
+import { prospectsOf } from "./turn.js";
 
-/** @import { Answer, Board, KeptPlace, Place, Prospect } from "./types.js" */
+/** @import { Answer, Board, Fallback, KeptPlace, Place } from "./types.js" */
 
 const JOIN_TRIES = 6;
 const LONGEST_JOIN_PAUSE_MS = 10000;
@@ -37,9 +38,6 @@ export async function readBoard() {
   if (status === 200 && !isOlder(body, page.board)) page.board = body;
   return status === 200;
 }
-
-/** @param {Board} board @param {Place} place @returns {Prospect[]} */
-export const prospectsOf = (board, { choices }) => (choices ? (board.choices ?? []).filter(({ sku }) => choices.includes(sku)) : [board]);
 
 /**
  * Empty while the place cannot have been served. Otherwise it changes whenever that may have happened.
@@ -118,7 +116,7 @@ export function keepPlace({ order, ...place }) {
 }
 
 /** Returns whether the answer was definite. @param {Answer} answer @returns {Promise<boolean>} */
-export async function takePlace({ status, kind, body }) {
+async function takePlace({ status, kind, body }) {
   if (kind === "place-state") return takePlace(await call("GET", `places/${body.place}`));
   if (kind === "unknown-place") {
     page.note = t("placeGone");
@@ -157,6 +155,18 @@ function joinRefusal(answer, wait) {
   if (kind === "line-full") return t(body.limit ? "joinedTooOften" : "lineFull");
   if (status === 429) return wait > LONGEST_JOIN_PAUSE_MS ? sentences(t("tooMany"), t("tryAgainIn", { span: spanText(wait) })) : "";
   return status >= 400 && status < 500 && !body.retry_after_ms ? refusalText(answer) : "";
+}
+
+/** @param {KeptPlace} place @param {Fallback["change"]} json */
+export async function changePlace({ id }, json) {
+  const answer = await call(json.choices ? "POST" : "PATCH", `places/${id}${json.choices ? "/choices" : ""}`, { json });
+  const { status, kind } = answer;
+  // The answer may have been lost, or another device may have changed the place.
+  await takePlace(status === 200 ? answer : await call("GET", `places/${id}`));
+  const place = waitingPlace();
+  if (!place || JSON.stringify({ ...place, ...json }) === JSON.stringify(place)) return;
+  if (kind === "buyer-limit") page.note = refusalText(answer);
+  else page.note = t(status === 400 || status === 409 ? "cannotChange" : "mayHaveFailed");
 }
 
 /** @param {KeptPlace} place */

@@ -10,7 +10,7 @@ import { restoreDraft } from "./draft.js";
 import { saveBoard } from "./frozen.js";
 import { holdings, readHoldings } from "./holdings.js";
 import { language, sentences, t } from "./language.js";
-import { followPlace, leave, readBoard } from "./line.js";
+import { changePlace, followPlace, leave, readBoard } from "./line.js";
 import { moment } from "./moments.js";
 import { endChange, startChange } from "./offer.js";
 import { askForStep, extendOffers, isOffer, readOrders, urgentHold } from "./orders.js";
@@ -51,15 +51,19 @@ async function look() {
   }
   const translated = loadTranslations(language, translate);
   const signedIn = hasSettings && signIn(moment().turn);
-  const isAnswered = (await readSale()) && (await readBoard());
-  if (page.sale) restoreDraft();
+  const trouble = await readSale();
+  const isAnswered = !trouble && (await readBoard());
+  if (page.sale) await restoreDraft(signedIn);
   const hasSeats = hasSettings && (await readSeats(draw));
-  page.isStale = !isAnswered || !hasSeats;
+  const shopTrouble = isAnswered && hasSeats ? "" : trouble || t("noAnswer");
+  if (shopTrouble) page.trouble = shopTrouble;
   // A slow token address must not hold up a buyer who has a token.
   if (!session.buyer) await signedIn;
   recallBuyer(() => waitingPlace() || (myPlace() && urgentHold()));
   await readHoldings();
-  await Promise.all([readOrders(), followPlace()]);
+  // A node that has lost its majority still tells what is on sale, but not what has become of a hold.
+  const [holdTrouble] = await Promise.all([readOrders(), followPlace()]);
+  page.trouble = shopTrouble || holdTrouble;
   saveBoard();
   await Promise.all([extendOffers(), translated]);
   page.isReady = true;
@@ -161,7 +165,8 @@ onClick("leave", () => {
 onClick("fallbacks", (button) => {
   const { place, fallbacks } = moment();
   const way = fallbacks?.find((_, at) => button === element("fallbacks").children[at]);
-  return place && way && askFirst(place.id, way.name, sentences(way.effect, t("noUndo")), way.action, t("back"), t("confirm"));
+  if (!place || !way) return false;
+  return askFirst(place.id, way.name, sentences(way.effect, t("noUndo")), () => changePlace(place, way.change), t("back"), t("confirm"));
 });
 onClick("notify", () => Notification.requestPermission());
 element("check").addEventListener("click", async () => {

@@ -2,13 +2,14 @@
 
 import { byButton } from "./button-moments.js";
 import { msOf, now } from "./clock.js";
+import { isCalledOff, isOver } from "./goods.js";
 import { holdings, myUnits } from "./holdings.js";
 import { countdown, counted, sentences, t, timeText, whenText } from "./language.js";
 import { insideLine, outsideLine, placeNote } from "./line-moments.js";
 import { changeMoment } from "./offer.js";
 import { isOffer, pay, standsStill, unitsIn, urgentHold } from "./orders.js";
 import { buy } from "./purchase.js";
-import { allGoods, goodsName, goodsOf, hasLine, isCalledOff, isOver, isTrain, limitNow, usablePresale } from "./sale.js";
+import { allGoods, goodsName, goodsOf, hasLine, isTrain, limitNow, usablePresale } from "./sale.js";
 import { session } from "./session.js";
 import { shop } from "./settings.js";
 import { myOrders, myPlace, myPurchase, page, waitingPlace } from "./state.js";
@@ -125,11 +126,11 @@ export function remark() {
   dropOldNote();
   const [newest] = myOrders();
   const end = newest && newest.status !== "held" && newest.status !== "confirmed" && (newest.replaced_by ? "replaced" : newest.status);
-  const ended = end && !newest.seen && !waitingPlace() && t(end);
-  const stale = page.isStale && t("noAnswer");
+  const turn = end === "expired" && isOffer(newest) && t("turnCame", { time: whenText(msOf(newest.created_at)) });
+  const ended = end && !newest.seen && !waitingPlace() && sentences(turn, t(end));
   const failing = session.state === "failing" && t("signInFailing");
   const [opening, hold] = [msOf(page.sale?.opens_at), urgentHold()];
   // A line makes no offer before the opening, so that has moved since.
-  const putOff = opening > now() && (opening === page.putOffTo || (hold && isOffer(hold))) && !isCalledOff(page.sale) && t("putOff");
-  return page.note || stale || failing || (page.isReady && !hold && (ended || placeNote(Boolean(newest)))) || putOff || "";
+  const putOff = opening > now() && (page.isPutOff || (hold && isOffer(hold))) && !isCalledOff(page.sale) && t("putOff");
+  return page.note || page.trouble || failing || (page.isReady && !hold && (ended || placeNote(Boolean(newest)))) || putOff || "";
 }

@@ -2,13 +2,14 @@
 //
 // An order can be replaced only once, and then names its successor. So unlike a purchase, a change needs no stored key.
 
-import { categoryOf, grouped, isGone, unitsOf } from "./basket.js";
+import { grouped, isGone, unitsOf } from "./basket.js";
 import { APPLY_WITHIN_MS, post, syncClock } from "./calls.js";
 import { msOf, now, pause } from "./clock.js";
+import { categoryOf, isOver } from "./goods.js";
 import { sentences, t } from "./language.js";
 import { isOffer, keepOrder, readOrder, standsStill, urgentHold } from "./orders.js";
 import { refusalText } from "./refusals.js";
-import { allGoods, goodsOf, isOver } from "./sale.js";
+import { allGoods, goodsOf } from "./sale.js";
 import { answerSeats, chosenLines, seatPicker, withSeats } from "./seating.js";
 import { session, signIn } from "./session.js";
 import { myPlace, page } from "./state.js";

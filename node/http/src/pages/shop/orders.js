@@ -1,12 +1,13 @@
 // The orders that the buyer has: keeps them current, and extends, pays and gives back a hold.
 
-import { call } from "./calls.js";
+import { call, troubleOf } from "./calls.js";
 import { msOf, now } from "./clock.js";
+import { isPaused } from "./goods.js";
 import { t } from "./language.js";
-import { allGoods, goodsOf, isPaused } from "./sale.js";
+import { allGoods, goodsOf } from "./sale.js";
 import { session } from "./session.js";
 import { shop } from "./settings.js";
-import { myOrders, myPurchase, page } from "./state.js";
+import { myOrders, page } from "./state.js";
 
 /** @import { Answer, KeptOrder, Order } from "./types.js" */
 
@@ -15,8 +16,13 @@ const MOST_KEPT_ORDERS = 24;
 const BEFORE_PAYMENT_MS = 4000;
 /** A slow answer makes the time that a paused hold has left look shorter, by less than this. */
 const READS_DIFFER_MS = 10000;
+/** Paid orders before the newest are read so often. */
+const OLDER_ORDERS_LAST_MS = 60000;
+let olderOrdersDue = 0;
 
 export const isLive = (/** @type {Order} */ order) => order.status === "held" || order.status === "confirmed";
+/** The buyer needs the number of a cancelled order to ask about her refund. @param {KeptOrder} order */
+export const isShown = (order) => isLive(order) || (order.status === "cancelled" && !order.replaced_by && !order.seen);
 export const isOffer = (/** @type {Order} */ order) => order.node === 0;
 
 /** Whether a pause has stopped the time of this hold. @param {Order} order */
@@ -47,7 +53,7 @@ export function keepOrder(order) {
   const left = rest && old?.left && Math.abs(rest - old.left) < READS_DIFFER_MS ? old.left : rest;
   const kept = { missed: isOffer(order) && document.hidden, ...old, ...order, extended, left };
   const newestFirst = [kept, ...all.filter((other) => other !== old)].sort((a, b) => msOf(b.created_at) - msOf(a.created_at));
-  myOrders(newestFirst.filter((one, at) => at === 0 || isLive(one) || one === kept).slice(0, MOST_KEPT_ORDERS));
+  myOrders(newestFirst.filter((one, at) => at === 0 || isShown(one) || one === kept).slice(0, MOST_KEPT_ORDERS));
 }
 
 /** @param {string} id @param {Partial<KeptOrder>} marks */
@@ -72,18 +78,19 @@ export async function readOrder(id, signal) {
   takeOrder(id, answer);
   const { replaced_by, buyer } = answer.body;
   if (replaced_by && buyer === session.buyer) await readOrder(replaced_by, signal);
+  return answer;
 }
 
-/** Reads the holds and the newest order. Even an expired one may still be paid late. */
+/** Reads the orders that may change: even an expired one may still be paid late. Returns why a hold could not be read, or nothing. */
 export async function readOrders() {
-  const { order: older, ...purchase } = myPurchase();
-  if (older) {
-    keepOrder(older);
-    myPurchase(purchase);
-  }
-  const mayChange = (/** @type {KeptOrder} */ { status, replaced_by, seen }) =>
-    status === "confirmed" || ((status === "expired" || replaced_by) && !seen);
-  await Promise.all(myOrders().map((order, at) => (order.status === "held" || (at === 0 && mayChange(order))) && readOrder(order.id)));
+  const areAllDue = now() > olderOrdersDue;
+  if (areAllDue) olderOrdersDue = now() + OLDER_ORDERS_LAST_MS;
+  const troubles = myOrders().map(async ({ id, status, replaced_by, seen }, at) => {
+    const mayChange = status === "confirmed" || ((status === "expired" || replaced_by) && !seen);
+    const answer = (status === "held" || (mayChange && (at === 0 || areAllDue))) && (await readOrder(id));
+    return answer && status === "held" && (!answer.status || answer.status >= 500) && troubleOf(answer);
+  });
+  return (await Promise.all(troubles)).find(Boolean) || "";
 }
 
 /** Returns whether the answer was definite. @param {string} id @param {"extend" | "release"} name @param {AbortSignal} [signal] */
@@ -121,7 +128,13 @@ export async function extendOffers() {
 export async function pay(order) {
   const { id, extended } = order;
   const signal = AbortSignal.timeout(BEFORE_PAYMENT_MS);
-  await (isOffer(order) && !extended ? step(id, "extend", signal) : readOrder(id, signal));
+  if (isOffer(order) && !extended) await step(id, "extend", signal);
+  const answer = await readOrder(id, signal);
+  // Without a connection to its host, the checkout would be the browser's error page.
+  if (answer.isLost && !signal.aborted && (!navigator.onLine || shop.checkout().startsWith("/"))) {
+    page.trouble = troubleOf(answer);
+    return;
+  }
   const latest = myOrders().find((one) => one.id === id);
   if (latest?.status !== "held") return noteChange(order);
   if (standsStill(latest) || msOf(latest.expires_at) > now()) location.assign(shop.checkout().replaceAll("{order}", id));

@@ -3,12 +3,11 @@
 import { hasBasket, isGone, linesBeside } from "./basket.js";
 import { now } from "./clock.js";
 import { element, resize, show, write } from "./dom.js";
+import { endText, isOver, MOST_CHOICES, stopText } from "./goods.js";
 import { myUnits } from "./holdings.js";
 import { t, timeText } from "./language.js";
 import { offeredUnits } from "./offer.js";
-import {
-  allGoods, chosenGoods, goodsName, hasLine, isCalledOff, isOver, isTrain, limitNow, MOST_CHOICES, openingOf, stopText,
-} from "./sale.js";
+import { allGoods, chosenGoods, goodsName, hasLine, isTrain, limitNow, openingOf } from "./sale.js";
 import { seatPicker } from "./seating.js";
 import { ownLook } from "./settings.js";
 import { page } from "./state.js";
@@ -89,7 +88,7 @@ function drawOptions(all, chosen) {
 
 /** @param {Offer} goods */
 export function stateText(goods) {
-  if (isOver(goods)) return t(isCalledOff(goods) ? "optionCalledOff" : "optionClosed");
+  if (isOver(goods)) return endText(goods);
   if (goods.sold_out && !goods.final && linesBeside(page.changing?.lines ?? [], goods).length) return t("heldForYou");
   if (goods.sold_out && !isTrain(goods)) return t(goods.final ? "optionSoldOut" : "optionTaken");
   if (goods.stopped && !page.sale?.stopped) return stopText(goods, "optionPaused");

@@ -1,42 +1,49 @@
 // What is for sale, and on which terms for this buyer. A cache may have answered, so times are judged by the clock.
 
 import { basketLines, hasBasket, isGone } from "./basket.js";
-import { read, skuPath } from "./calls.js";
+import { read, skuPath, troubleOf } from "./calls.js";
 import { isOlder, msOf, now } from "./clock.js";
+import { isCalledOff, isOver, isPaused, MOST_CHOICES } from "./goods.js";
 import { myUnits } from "./holdings.js";
 import { apart, isolated, t } from "./language.js";
 import { journeyLeft } from "./seating.js";
 import { session } from "./session.js";
 import { ownLook } from "./settings.js";
 import { page } from "./state.js";
+import { stored } from "./store.js";
 
 /** @import { Answer, Offer } from "./types.js" */
 
-export const MOST_CHOICES = 4;
-const PAUSE_TEXTS = /** @type {const} */ ({
-  salePaused: "onPause",
-  pausedEarly: "onPauseEarly",
-  pausedJoin: "onPauseJoin",
-  optionPaused: "optionOnPause",
-});
+/** A buyer who comes back within this time after the opening that she saw still learns that it has moved. */
+const OPENING_LASTS_MS = 86400000;
 
-/** Returns whether the cluster answered. @returns {Promise<boolean>} */
+/** Returns why the cluster did not answer, or nothing. @returns {Promise<string>} */
 export async function readSale() {
-  const { status, kind, body } = page.sku ? await read(`${skuPath(page.sku)}/availability`) : { status: 0, kind: "malformed", body: {} };
-  if (isOlder(body, page.sale)) return true;
+  const answer = page.sku ? await read(`${skuPath(page.sku)}/availability`) : { status: 0, kind: "malformed", body: {}, stamp: 0 };
+  const { status, kind, body } = answer;
+  if (isOlder(body, page.sale)) return "";
   if (kind === "unknown-sku" || kind === "malformed") page.sale = null;
-  else if (status !== 200) return false;
+  else if (status !== 200) return troubleOf(answer);
   else if (body.top_sale && body.top_sale !== page.sku && body.waiting >= 0) {
     // Only the top sale has the line.
     page.picked = body.kind === "sale" ? [] : [page.sku];
     page.sku = body.top_sale;
     return readSale();
   } else {
-    if (page.sale && msOf(body.opens_at) > (msOf(page.sale.opens_at) || now())) page.putOffTo = msOf(body.opens_at);
+    noteOpening(msOf(body.opens_at));
     page.sale = { ...body, skus: body.skus && bySize(body.skus) };
   }
   if (page.sale?.kind === "sale") Object.assign(page.sale, stateOfGoods());
-  return true;
+  return "";
+}
+
+/** The cluster does not say that a sale was postponed, so the browser remembers the opening. @param {number} opening */
+function noteOpening(opening) {
+  const name = `\nopening ${page.sku}`;
+  const [seen, wasPutOff] = stored(name) ?? [];
+  const isLater = page.sale ? opening > (msOf(page.sale.opens_at) || now()) : opening > seen && seen > now() - OPENING_LASTS_MS;
+  page.isPutOff = isLater || (opening === seen && wasPutOff);
+  if (opening && opening !== seen) stored(name, [opening, isLater]);
 }
 
 /** The cluster counts no units of closed goods in their sale, so it calls a sale sold out that is only closed for now, or over. */
@@ -107,15 +114,6 @@ export function goodsName(sku) {
 
 /** Its own, or else that of its inner sale. @param {Offer} goods */
 export const priceOf = ({ sku, sale = "" }) => apart(ownLook("price", sku) || (sale === page.sku ? "" : ownLook("price", sale)));
-
-/** @param {Offer} offer */
-export const isOver = (offer) => msOf(offer.closes_at) <= now() || (offer.state === "closed" && !offer.stopped) || isCalledOff(offer);
-
-export const isCalledOff = (/** @type {Offer | null | undefined} */ offer) => offer?.halt?.kind === "called_off";
-export const isPaused = (/** @type {Offer | null | undefined} */ offer) => offer?.halt?.kind === "paused";
-
-/** A text about a stopped sale. The names with `paused` are older than pauses, and speak of a closed one. @param {Offer} offer */
-export const stopText = (offer, /** @type {keyof typeof PAUSE_TEXTS} */ name) => t(isPaused(offer) ? PAUSE_TEXTS[name] : name);
 
 /** The presales that have not ended, earliest first. */
 export function comingPresales() {

@@ -3,10 +3,11 @@
 // Without the script a hall still sells its best available seats. A train sells nothing, because nobody has asked for the journey.
 // Seats that were chosen before the sign-in wait for the script too.
 
-import { basketLines, categoryOf, grouped, hasBasket, hasCategories, isGone, linesBeside, unitsOf } from "./basket.js";
+import { basketLines, grouped, hasBasket, hasCategories, isGone, linesBeside, unitsOf } from "./basket.js";
 import { read } from "./calls.js";
 import { pause } from "./clock.js";
 import { element, show, write } from "./dom.js";
+import { categoryOf } from "./goods.js";
 import { apart, phrase, sentences, t } from "./language.js";
 import { isLive } from "./orders.js";
 import { allGoods, chosenGoods, goodsName, goodsOf, hasLine, isTrain, ownName, priceOf } from "./sale.js";

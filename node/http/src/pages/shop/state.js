@@ -20,7 +20,7 @@ export const page = {
   counts: new Map(),
   /** The goods or the category whose plan the buyer has turned to. */
   shown: "",
-  /** Seats and journeys from before the sign-in, for the script for seats. @type {SeatDraft | undefined} */
+  /** Seats and journeys from before the page was loaded, for the script for seats. @type {SeatDraft | undefined} */
   seatDraft: undefined,
   /** The offer that the buyer is changing. @type {KeptOrder | undefined} */
   changing: undefined,
@@ -31,12 +31,12 @@ export const page = {
   isBusy: false,
   /** A buyer with a confirmed order has asked for the button again. */
   wantsMore: false,
-  /** The new opening, if the page has seen the sale put off. */
-  putOffTo: 0,
+  /** This browser has seen an earlier opening. */
+  isPutOff: false,
   /** The result of the last action. */
   note: "",
-  /** The last look got no answer. */
-  isStale: false,
+  /** Why the last look got no answer. */
+  trouble: "",
 };
 
 /** @param {string} part @param {unknown} [next] */

@@ -2,22 +2,29 @@
 //
 // A rank says little by itself. The line spends no time on places that have left or were removed, or whose goods are gone.
 
-import { msOf, now } from "./clock.js";
-import { prospectsOf } from "./line.js";
-import { goodsOf, isOver } from "./sale.js";
+import { msOf } from "./clock.js";
+import { isOver } from "./goods.js";
 
-/** @import { Board, KeptPlace, Prospect } from "./types.js" */
+/** @import { Board, KeptPlace, Offer, Place, Prospect, Situation } from "./types.js" */
 
 /** A line that was idle makes the offers of at most this much time at once. */
 const PACE_CREDIT_MS = 1000;
 const MINUTE_MS = 60000;
-/** Differs by page, because a page that comes near may ask the shop for a token. */
-const NEAR_MS = 300000 * (1 + Math.random());
 
 /** Nobody is served before this time. @param {Board} board */
 export const lineOpening = (board) => Math.max(msOf(board.opens_at) || 0, msOf(board.draw?.draw_at) || 0);
 
-export const isSoon = (/** @type {number} */ at) => at - now() < NEAR_MS;
+/** @param {Board} board @param {Pick<Place, "choices">} place @returns {Prospect[]} */
+export const prospectsOf = (board, { choices }) => (choices ? (board.choices ?? []).filter(({ sku }) => choices.includes(sku)) : [board]);
+
+/** The most that one place could get now. @param {Pick<Prospect, "available" | "together">} one */
+export const roomOf = ({ available, together = available }) => Math.min(available, together);
+
+/** @template T @param {T[]} all @param {(one: T) => number} count */
+export const sum = (all, count) => all.reduce((total, one) => total + count(one), 0);
+
+/** Whether the line can make offers of these goods at this time. @param {Offer | undefined} goods @param {number} time */
+const serves = (goods, time) => goods && !goods.stopped && !isOver(goods, time) && !(msOf(goods.opens_at) > time);
 
 /** A cached board may be older than the place. @param {Board} board @param {KeptPlace} place */
 export const isCounted = (board, place) => board.index >= (place.since ?? place.index);
@@ -30,28 +37,17 @@ export function mostAhead(board, place, rank) {
 }
 
 /** How many who wait for this must be between front and rank. @param {Board} board @param {number} rank @param {Prospect} of */
-const leastAhead = (board, rank, of) => of.waiting - 1 - board.aside - Math.max(board.joined - 1 - rank, 0);
+export const leastAhead = (board, rank, of) => of.waiting - 1 - board.aside - Math.max(board.joined - 1 - rank, 0);
 
-/** The fewest offers that the line makes before it reaches this rank. @param {Board} board @param {number} rank */
-function offersBefore(board, rank) {
-  const start = Math.max(lineOpening(board), now());
+/** No offer comes before this time, at the line's pace. @param {Situation} situation @param {number} rank */
+export function pacedTurn({ board, goods, time }, rank) {
   const supplies = (board.choices ?? [board]).map(({ sku, waiting, available, together = Infinity }) => {
-    const goods = goodsOf(sku);
-    const serves = goods && !goods.stopped && !isOver(goods) && !(msOf(goods.opens_at) > start) && together >= board.max_quantity;
-    return { waiting, offers: serves ? Math.floor(available / board.max_quantity) : 0 };
+    const isServed = serves(goods.find((one) => one.sku === sku), Math.max(lineOpening(board), time)) && together >= board.max_quantity;
+    return { waiting, offers: isServed ? Math.floor(available / board.max_quantity) : 0 };
   });
   // During the next `count` offers the line can skip only those who wait for goods that last for fewer.
-  const skipped = (/** @type {number} */ count) => supplies.reduce((sum, one) => sum + (one.offers < count ? one.waiting : 0), 0);
-  return Math.max(0, ...supplies.map(({ offers }) => Math.min(offers, leastAhead(board, rank, board) - skipped(offers))));
-}
-
-/** `isPaced`: the time depends on the places ahead. @param {Board} board @param {KeptPlace} place @param {number} rank */
-export function earliestTurn(board, place, rank) {
-  const prospects = prospectsOf(board, place);
-  const opening = Math.max(lineOpening(board), Math.min(...(place.choices ?? [""]).map((sku) => msOf(goodsOf(sku)?.opens_at) || 0)));
-  const wait = board.per_second ? (1000 * offersBefore(board, rank)) / board.per_second : 0;
-  const paced = Math.max(lineOpening(board), board.as_of_ms) + wait - PACE_CREDIT_MS;
-  const at = Math.max(opening, paced - (paced % MINUTE_MS));
-  const isInReach = prospects.some((one) => leastAhead(board, rank, one) < one.available + one.held);
-  return { at, isPaced: at > opening, isNear: isSoon(at) && isInReach };
+  const skipped = (/** @type {number} */ count) => sum(supplies, (one) => (one.offers < count ? one.waiting : 0));
+  const before = Math.max(0, ...supplies.map(({ offers }) => Math.min(offers, leastAhead(board, rank, board) - skipped(offers))));
+  const paced = Math.max(lineOpening(board), board.as_of_ms) + (1000 * before) / (board.per_second ?? Infinity) - PACE_CREDIT_MS;
+  return paced - (paced % MINUTE_MS);
 }

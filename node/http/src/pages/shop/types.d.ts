@@ -28,6 +28,8 @@ export interface Answer {
   stamp: number;
   /** A proxy may have sent the request to another node too, where it can still succeed. */
   mayHideCopy?: boolean;
+  /** Not even a proxy answered. */
+  isLost?: boolean;
   // biome-ignore lint/suspicious/noExplicitAny: the caller knows the type by the status.
   body: any;
 }
@@ -66,11 +68,9 @@ export interface Purchase {
   together?: number;
   since?: number;
   doubt?: number;
-  /** Where the page of 0.2.0 kept its order. */
-  order?: KeptOrder;
 }
 
-/** The choice of a visitor who has yet to sign in. */
+/** A choice that is not ordered yet. */
 export interface Draft {
   picked: string[];
   shown: string;
@@ -90,13 +90,33 @@ export interface ChosenSeats {
   seats: string[];
   /** Those that others got. `seats` is then the page's suggestion. */
   lost?: string[];
+  /** How many of the lost seats have no replacement. */
+  missing?: number;
 }
 
-/** A change of a waiting place: its button, what the buyer must know before she agrees, and the call. */
+/** A change of a waiting place: its button, what the buyer must know before she agrees, and the request. */
 export interface Fallback {
   name: string;
   effect?: string;
-  action: () => unknown;
+  change: { choices?: string[]; quantity?: number };
+}
+
+/** Goods with their name and their own price, as the buyer reads them. */
+export type NamedGoods = Offer & { name: string; price: string };
+
+/** All that decides what the page says to a waiting buyer. */
+export interface Situation {
+  place: KeptPlace;
+  /** All goods of the sale. */
+  goods: NamedGoods[];
+  sale: Availability;
+  board: Board;
+  time: number;
+  /** The board shows that the place may have been served. */
+  hasTurn?: boolean;
+  /** A node has said before that the place waits although its turn has come. */
+  isAside?: boolean;
+  isSignInFailing?: boolean;
 }
 
 /** What the page says and offers now. */

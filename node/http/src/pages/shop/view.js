@@ -2,22 +2,23 @@
 
 import { announce, mayAskToNotify } from "./announce.js";
 import { keepAwake, needsTap } from "./awake.js";
-import { basketLines, hasBasket } from "./basket.js";
+import { hasBasket } from "./basket.js";
 import { drawBasket } from "./basket-view.js";
 import { msOf } from "./clock.js";
 import { useColour } from "./colour.js";
 import { element, resize, show, write } from "./dom.js";
 import { keepDraft } from "./draft.js";
 import { drawWarning, savedBoard } from "./frozen.js";
+import { isCalledOff } from "./goods.js";
 import { chooseLanguage, countdown, counted, ownText, sentences, speakOf, t, timeText, unitsText } from "./language.js";
 import { isTyped } from "./line-moments.js";
 import { contentOf, moment, remark } from "./moments.js";
 import { dropStaleChange, mayChange } from "./offer.js";
-import { isLive, unitsIn } from "./orders.js";
+import { isLive, isShown, unitsIn } from "./orders.js";
 import { drawPicker } from "./picker.js";
 import { verifyCommand } from "./proof.js";
 import { allGoods, chosenGoods, goodsOf } from "./sale.js";
-import { drawSeating, seatsText } from "./seating.js";
+import { chosenLines, drawSeating, seatsText } from "./seating.js";
 import { session } from "./session.js";
 import { lookOf, shop } from "./settings.js";
 import { canHash } from "./shuffle.js";
@@ -133,17 +134,24 @@ function holdButtonStill(isChoosing) {
 }
 
 /** @param {Moment} shown */
-function drawLook({ order, choice }) {
-  const goods = choice ? chosenGoods() : ((order ?? myOrders().find(isLive))?.lines ?? []);
+function drawLook({ order, choice, place, action }) {
   const priced = (/** @type {Line} */ { sku, quantity }) => ({ price: goodsOf(sku) ? look("price", sku) : "", quantity });
-  const lines = choice ? [] : (order ? [order] : myOrders().filter(isLive)).flatMap((one) => one.lines);
-  const own = lines.filter(({ sku }) => goodsOf(sku));
+  // A place gets one of its choices.
+  const choices = place ? (place.choices ?? [page.sku]).map((sku) => ({ sku, quantity: place.quantity })) : [];
+  const lines = choice || place ? [] : (order ? [order] : myOrders().filter(isLive)).flatMap((one) => one.lines);
+  const goods = choice ? chosenGoods() : place ? choices : lines;
+  const own = [...choices, ...lines].filter(({ sku }) => goodsOf(sku));
+  const amounts = (place ? own.map((line) => [line]) : [own]).map((some) => amountText(some.map(priced)));
+  const amount = amounts.includes("") ? "" : (new Set(amounts).size > 1 ? amounts : amounts.slice(0, 1)).join(t("orElse"));
   // A basket has the prices in its rows.
-  const price = own.length ? amountText(own.map(priced)) : look("price", choice && !hasBasket() ? goods[0]?.sku : "");
-  const total = totalText((choice && hasBasket() ? basketLines() : lines).map(priced));
+  const price = own.length ? amount : look("price", choice && !hasBasket() ? goods[0]?.sku : "");
+  const chosen = choice ? chosenLines().map(priced) : [];
+  const total = totalText(choice && hasBasket() ? chosen : lines.map(priced));
   show("total", total);
   write("sum", total);
-  // Goods may be the nights of a tour. Only an order shows its own date: during a choice that would move the picker.
+  // Under a plan, the button stays in view and the price does not.
+  element("go").dataset.price = action ? totalText(chosen) || amountText(chosen) : "";
+  // Goods may be the nights of a tour. Only an order or a place shows its own date: during a choice that would move the picker.
   const sku = new Set(own.map((line) => line.sku)).size === 1 ? own[0].sku : "";
   const event = page.sale ? [look("date", sku), look("place", sku)].filter(Boolean) : [];
   write("event", event.map((text) => ownText(text) ?? text).join("\n"));
@@ -154,27 +162,28 @@ function drawLook({ order, choice }) {
   const picture = /** @type {HTMLImageElement} */ (element("picture"));
   const source = page.sale === null ? "" : look("picture", goods[0]?.sku);
   if (source && picture.getAttribute("src") !== source) picture.src = source;
-  const isShown = source !== "" && !(picture.complete && picture.naturalWidth === 0);
-  show("picture", isShown);
-  main.classList.toggle("pictured", isShown);
+  const hasPicture = source !== "" && !(picture.complete && picture.naturalWidth === 0);
+  show("picture", hasPicture);
+  main.classList.toggle("pictured", hasPicture);
 }
 
 /** The small print, and a list if the moment is not about the buyer's only order. @param {Moment} shown */
 function drawOrders({ place, choice, order: hold }) {
-  const live = page.isReady ? myOrders().filter(isLive) : [];
-  const listed = live.length > 1 || place || (choice && !hold) ? live : [];
+  // After a call-off she may have paid for a hold that has ended.
+  const all = page.isReady ? myOrders().filter((order) => isShown(order) || isCalledOff(page.sale)) : [];
+  const listed = all.length > 1 || !all.every(isLive) || place || (choice && !hold) ? all : [];
   show("others", listed.length);
   for (const [at, item] of resize(element("orders"), listed.length, () => document.createElement("li")).entries()) {
     const order = listed[at];
     const content = contentOf(order) || unitsText(unitsIn([order]));
-    const head = t(order.status === "held" ? "listedHeld" : "listedConfirmed", { content });
-    write(item, [head, seatsText(order.lines), t("order", { id: order.id })].filter(Boolean).join("\n"));
+    const head = t(order.status === "held" ? "listedHeld" : isLive(order) ? "listedConfirmed" : "listedEnded", { content });
+    write(item, [head, isLive(order) && seatsText(order.lines), t("order", { id: order.id })].filter(Boolean).join("\n"));
   }
-  const about = hold ?? (live.length > listed.length && !myPurchase().since ? live[0] : undefined);
+  const about = hold ?? (all.length > listed.length && !myPurchase().since ? all[0] : undefined);
   const seats = about && seatsText(about.lines);
   const offered = page.changing && t("offerNow", { content: contentOf(page.changing) || unitsText(unitsIn([page.changing])) });
   write("my-seats", [offered, seats].filter(Boolean).join("\n"));
-  write("small", live.length > listed.length ? t("order", { id: live[0].id }) : "");
+  write("small", all.length > listed.length ? t("order", { id: all[0].id }) : "");
 }
 
 function drawProof() {

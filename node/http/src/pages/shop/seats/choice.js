@@ -6,7 +6,7 @@ import { categoriesInOrder, layouts, othersOf, readHall, venueOf } from "./hall.
 import { isFreeIn, knownOf, readMap, readOtherMaps } from "./maps.js";
 import { about } from "./names.js";
 import { SEAT_TEXTS } from "./texts.js";
-import { chooseIn, journeyIn, pinJourney, seatsIn, travel } from "./wishes.js";
+import { chooseIn, journeyIn, missingIn, pinJourney, seatsIn, travel } from "./wishes.js";
 
 /** @import { Availability, Journey, SeatHost, Seating, SeatScene } from "../types.js" */
 /** @import { Layout } from "../../console/ui/seat-plan.js" */
@@ -155,7 +155,8 @@ function mendIn(seating, mine, most) {
   const lost = kept.filter((name) => !isOpen(layout.numberOf(name)));
   if (kept.length === names.length && !lost.length) return false;
   const numbers = kept.map((name) => layout.numberOf(name));
-  chooseIn(seating, (lost.length ? nextBestTo(layout, isOpen, numbers) : numbers).map((seat) => layout.nameOf(seat)), lost);
+  const next = lost.length ? nextBestTo(layout, isOpen, numbers) : numbers;
+  chooseIn(seating, next.map((seat) => layout.nameOf(seat)), lost, lost.length && missingIn(seating) + kept.length - next.length);
   recall();
   if (lost.length) choice.lostAt = performance.now();
   return lost.length > 0;

@@ -46,7 +46,9 @@ export function drawLegend(isChoosing) {
     const count = seating.stops ? countFreeIn(knownOf(seating)) : available;
     write(name, ownName);
     write(free, count === undefined ? "" : say(count ? "countFree" : "noneFree", { count }));
-    write(cost, price);
+    // A row may end between two prices, but not inside one.
+    const prices = price.split(/(?<=, )/);
+    for (const [at, part] of resize(cost, prices.length, () => make("span")).entries()) write(part, prices[at]);
     Object.assign(button, { value: seating.sku, ariaPressed: String(seating.sku === choice.scene?.seating.sku) });
   }
 }

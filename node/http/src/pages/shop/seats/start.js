@@ -13,7 +13,7 @@ import { about, seatLabels } from "./names.js";
 import { field, fillSelect, make } from "./parts.js";
 import { drawPicture, makePicture, showAll, showSeat } from "./picture.js";
 import { SEAT_STYLE } from "./style.js";
-import { chooseIn, forgetSeats, lostIn, restoreWishes, seatDraft, seatsIn, wishFor } from "./wishes.js";
+import { chooseIn, forgetSeats, lostIn, missingIn, restoreWishes, seatDraft, seatsIn, wishFor } from "./wishes.js";
 
 /** @import { Answer, SeatHost, Seating, SeatPicker, SeatScene, Wish } from "../types.js" */
 
@@ -119,6 +119,9 @@ function aboutReplaced(namesIn) {
   return { count: categories.flatMap(({ seating }) => namesIn(seating) ?? []).length, names: labels.join("; ") };
 }
 
+/** How many of her seats others got, with no free seat to take their place. */
+const countMissing = () => (choice.scene ? categoriesInOrder(choice.scene) : []).reduce((sum, { seating }) => sum + missingIn(seating), 0);
+
 function drawPicked() {
   const { layout, picked, objection, host, scene } = choice;
   const [chosen, entries] = [chosenSeats(), legendEntries()];
@@ -140,7 +143,8 @@ function drawPicked() {
   const [lost, instead] = [aboutReplaced(lostIn), aboutReplaced(seatsIn)];
   const isAsOffered = picked.every((seat) => choice.known.offered?.includes(seat));
   const stranded = layout && !lost.count && !isAsOffered ? strandedBy(layout, isFree, picked) : [];
-  const replaced = lost.count ? [say("seatsLost", lost), instead.count && say("nextBest", instead)] : [];
+  const rest = countMissing() ? say("noOtherSeat", { count: countMissing() }) : instead.count && say("nextBest", instead);
+  const replaced = lost.count ? [say("seatsLost", lost), rest] : [];
   const warning = stranded.length ? [say("strands", about(stranded)), say("moveOver")] : [];
   write(element("seats-said"), picked.length ? say("seatsChosen", about(picked)) : "");
   write(element("seat-advice"), host.sentences(objection, ...replaced, ...warning));
@@ -181,7 +185,8 @@ function button() {
   // A basket counts its missing seats itself.
   if (isOwn && !picked.length && scene?.tickets === undefined) return { text: say("chooseSeats"), isAsleep: true };
   const instead = aboutReplaced(seatsIn);
-  return instead.count ? { text: say("takeInstead", instead), isAsleep: performance.now() - lostAt < REPLACED_PAUSE_MS } : undefined;
+  const text = countMissing() ? say("takeOnlySeats", { count: chosenSeats().length }) : say("takeInstead", instead);
+  return instead.count ? { text, isAsleep: performance.now() - lostAt < REPLACED_PAUSE_MS } : undefined;
 }
 
 /** @param {Wish} asked @param {Answer} answer */

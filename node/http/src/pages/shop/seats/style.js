@@ -40,12 +40,14 @@ export const SEAT_STYLE = `
 #plan-bar li { display: flex; align-items: center; gap: 5px; margin: 0 }
 
 #seat-legend button { display: flex; align-items: center; gap: 10px; width: 100%; margin: 0; padding: 6px 12px; text-align: start }
-#seat-legend button { border-color: transparent }
+#seat-legend button { flex-wrap: wrap; row-gap: 0; border-color: transparent }
 #seat-legend button[aria-pressed="true"] { background: var(--bg); border-color: var(--soft) }
 #seats-outside:not(:empty) { padding: 6px 12px; font-size: 14px }
 #seat-legend b { max-width: 45%; font-weight: 600; overflow-wrap: break-word }
 #seat-legend small { flex: 1 0 auto; color: var(--soft); font-size: 13px }
-#seat-legend span { max-width: 45%; text-align: end; font-variant-numeric: tabular-nums }
+#seat-legend button > span { margin-inline-start: auto; text-align: end; font-variant-numeric: tabular-nums }
+#seat-legend span span { display: inline-block; white-space: pre-wrap }
+.seated #go[data-price]:not([data-price=""])::after { content: " · " attr(data-price); unicode-bidi: isolate }
 
 /* Without a bar the button floats over the plan, and has the colour of its seats. */
 .seated:not(.with-bar) :is(#go, #sign-in) { box-shadow: 0 0 0 8px var(--card) }

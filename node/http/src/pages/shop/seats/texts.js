@@ -42,6 +42,9 @@ const SEATS_ENGLISH = {
   seatsLost: "Just taken: {names}.",
   nextBest: "Next best: {names}.",
   takeInstead: "Take this seat instead|Take these {count} seats instead",
+  noOtherSeat:
+    "No other seat is free, so your choice has one seat fewer.|No other seat is free, so your choice has {count} seats fewer.",
+  takeOnlySeats: "Take only one seat|Take only {count} seats",
   category: "Show the seats of",
   categories: "Categories",
   notInPicture: "With a separate seating plan: {names}",
@@ -102,6 +105,9 @@ const SEATS_GERMAN = {
   seatsLost: "Gerade vergeben: {names}.",
   nextBest: "Nächstbeste Wahl: {names}.",
   takeInstead: "Stattdessen diesen Platz nehmen|Stattdessen diese {count} Plätze nehmen",
+  noOtherSeat:
+    "Kein anderer Platz ist frei. Ihre Auswahl hat einen Platz weniger.|Kein anderer Platz ist frei. Ihre Auswahl hat {count} Plätze weniger.",
+  takeOnlySeats: "Nur einen Platz nehmen|Nur {count} Plätze nehmen",
   category: "Plätze anzeigen für",
   categories: "Kategorien",
   notInPicture: "Mit eigenem Sitzplan: {names}",
@@ -162,6 +168,8 @@ const SEATS_CHINESE = {
   seatsLost: "{names} 刚刚被订走。",
   nextBest: "为您推荐 {names}。",
   takeInstead: "改订 {names}|改订这 {count} 个座位",
+  noOtherSeat: "已无其他空座，您的选择少了 {count} 个座位。",
+  takeOnlySeats: "只订 {count} 个座位",
   category: "查看以下区域的座位",
   categories: "票档",
   notInPicture: "其他票档（另有座位图）：{names}",

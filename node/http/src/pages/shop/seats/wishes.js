@@ -21,7 +21,7 @@ export function journeyIn(seating) {
 /** Seats that were chosen for the old journey may not be free for the new one. @param {Seating} seating @param {Journey} journey */
 export function travel(seating, journey) {
   journeys.set(routeOf(seating), journey);
-  for (const entry of chosen.values()) if (entry.route === routeOf(seating)) Object.assign(entry, { seats: [], lost: [] });
+  for (const entry of chosen.values()) if (entry.route === routeOf(seating)) Object.assign(entry, { seats: [], lost: [], missing: 0 });
 }
 
 /** @param {Seating} seating */
@@ -30,15 +30,18 @@ export const seatsIn = (seating) => chosen.get(categoryOf(seating))?.seats;
 /** @param {Seating} seating */
 export const lostIn = (seating) => chosen.get(categoryOf(seating))?.lost ?? [];
 
+/** @param {Seating} seating */
+export const missingIn = (seating) => chosen.get(categoryOf(seating))?.missing ?? 0;
+
 /** Once she has a ticket or a seat in a train, the journey of another train must not change this one. @param {Seating} seating */
 export function pinJourney(seating) {
   if (seating.stops) journeys.set(routeOf(seating), journeyIn(seating));
 }
 
 /** @param {Seating} seating @param {string[]} [seats] Their names; absent for the best available. @param {string[]} [lost] */
-export function chooseIn(seating, seats, lost) {
+export function chooseIn(seating, seats, lost, missing = 0) {
   if (!seats) return void chosen.delete(categoryOf(seating));
-  chosen.set(categoryOf(seating), { route: routeOf(seating), seats, lost });
+  chosen.set(categoryOf(seating), { route: routeOf(seating), seats, lost, missing });
   pinJourney(seating);
 }
 
