@@ -39,7 +39,7 @@ export interface Shapes {
   adjustStock: { query: undefined; body: types.AdjustStock; answer: types.Sku };
   closeSku: { query: undefined; body: undefined; answer: types.Sku };
   openSku: { query: undefined; body: types.OpenSku; answer: types.Sku };
-  callOffSku: { query: undefined; body: undefined; answer: types.Sku };
+  callOffSku: { query: undefined; body: types.CallOff; answer: types.Sku };
   retireSku: { query: undefined; body: types.RetireSku; answer: types.Retirement };
   eraseBuyer: { query: undefined; body: types.EraseBuyer; answer: types.Erasure };
   addPlan: { query: undefined; body: types.NewPlan; answer: types.PlanSummary };
@@ -51,6 +51,7 @@ export interface Shapes {
   pauseSku: { query: undefined; body: undefined; answer: types.Sku };
   resumeSku: { query: undefined; body: undefined; answer: types.Sku };
   postponeSku: { query: undefined; body: types.Postpone; answer: types.Sku };
+  readCallOff: { query: undefined; body: undefined; answer: types.CallOffInfo };
   auditSku: { query: undefined; body: undefined; answer: types.Audit };
   listAudits: { query: types.ListAuditsQuery; body: undefined; answer: types.AuditPage };
   readReport: { query: undefined; body: undefined; answer: types.ReportProgress };
@@ -264,6 +265,10 @@ export const OPERATIONS = {
   postponeSku: {
     method: "POST", path: "/v1/skus/{sku}/postpone", admin: true, bounded: false,
     fields: ["sku", "stock", "available", "held", "confirmed", "mode", "state", "hold_ttl_ms", "late_confirm", "version", "index"],
+  },
+  readCallOff: {
+    method: "GET", path: "/v1/skus/{sku}/call-off", admin: true, bounded: false,
+    fields: ["sku", "state", "units_left", "units_total", "units_spared", "detail"],
   },
   auditSku: {
     method: "GET", path: "/v1/skus/{sku}/audit", admin: true, bounded: false,

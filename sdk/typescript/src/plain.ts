@@ -27,6 +27,11 @@ export class Skus {
     return this.#caller.call("postponeSku", { id: sku, body }, options);
   }
 
+  /** Shows how far a call-off is, and what happens to each item (linearizable). It needs the admin listener. */
+  async callOffProgress(sku: string, options?: CallOptions): Promise<types.CallOffInfo> {
+    return this.#caller.call("readCallOff", { id: sku }, options);
+  }
+
   /** Shows where every unit of a SKU is (linearizable). It needs the admin listener. */
   async audit(sku: string, options?: CallOptions): Promise<types.Audit> {
     return this.#caller.call("auditSku", { id: sku }, options);

@@ -174,6 +174,72 @@ export interface BatchAnswer {
 /** Result of one order of a batch. */
 export type BatchResult = { order: Order } | { problem: Problem };
 
+/** Body of `POST /v1/skus/{sku}/call-off`. Without a body the sale stops, and its orders wait for a decision. */
+export interface CallOff {
+  /** Change nothing, and only show in `call_off.items` what would happen. */
+  dry_run?: boolean;
+  /**
+   * What happens to the orders. Default: what an earlier call has said. If none has, no order is cancelled, and paid ones are an
+   * alarm.
+   */
+  orders?: CallOffOrders | null;
+  /** With `refund` as `orders`: the fate of the paid items that are retired or over. */
+  past?: ItemFate | null;
+  /** With `refund` as `orders`: refund the buyers of these items, whatever `past` says. */
+  refund?: string[];
+  /** With `refund` as `orders`: leave these items sold, whatever `past` says. */
+  spare?: string[];
+  /**
+   * With `refund` as `orders`: cancel paid orders whole. Default: buyers keep their other SKUs, also if an earlier call has said
+   * otherwise. Holds are always released whole.
+   */
+  whole_orders?: boolean;
+}
+
+/** How far the call-off of a SKU is. The numbers are those of the SKU and of everything under it. */
+export interface CallOffInfo {
+  /** The SKU or sale. */
+  sku: string;
+  /** How far it is. */
+  state: CallOffState;
+  /** The held and paid units that the cluster has still to take back, or that have no decision. */
+  units_left: number;
+  /** `units_left` when the latest decision was made. */
+  units_total: number;
+  /** The paid units that stay sold. */
+  units_spared: number;
+  /** The state in words, with the next step if a person must take one. The words may change. */
+  detail: string;
+  /** The call-off of this SKU or of a sale above it. Absent if there is none. */
+  halt?: Halt | null;
+  /** The goods with held or paid units, retired ones first. Absent in the cluster's health. */
+  items?: CallOffItem[];
+  /** If it is stuck: the ids of some orders that the cluster cannot cancel. */
+  stuck_orders?: string[];
+}
+
+/** Goods of a sale that is called off. */
+export interface CallOffItem {
+  /** Its name. A retired item may share it with another. */
+  sku: string;
+  /** Its units in confirmed orders. */
+  paid: number;
+  /** Its units in held orders. */
+  held: number;
+  /** Its closing time, if that had passed when the sale was called off. */
+  closed_at?: Time | null;
+  /** What happens to its paid units. Absent if nobody has decided that. */
+  fate?: ItemFate | null;
+  /** Whether it is retired. */
+  retired?: boolean;
+}
+
+/** What a call-off does with the orders of its sale. */
+export type CallOffOrders = "refund" | "keep";
+
+/** How far a call-off is. Later releases may add values. */
+export type CallOffState = "not_called_off" | "undecided" | "running" | "stuck" | "done" | "unknown";
+
 /** Answer to `GET /v1/me`. */
 export interface CallerInfo {
   /** Whether callers need a key. */
@@ -194,7 +260,10 @@ export interface CancelOrder {
   any_age?: boolean;
   /** The units to return; the order goes on with the rest. Default: all of them. */
   lines?: ReturnLine[];
-  /** `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`. */
+  /**
+   * `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. `true` puts them all on sale. By default
+   * they go on sale, but house seats are blocked again.
+   */
   restock?: boolean | null;
 }
 
@@ -264,6 +333,8 @@ export interface ClusterHealth {
    * buyers.
    */
   alarms?: string[];
+  /** The first 16 call-offs that are undecided, stuck or running. The first two kinds are also in `alarms`. */
+  call_offs?: CallOffInfo[];
   /** How full each capacity is. */
   capacities?: CapacityUse[];
   /** Where history begins, if an operator has dropped its oldest part. */
@@ -431,7 +502,10 @@ export interface CreateOrder {
    * order needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line.
    */
   replaces?: string;
-  /** With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. Default: `true`. */
+  /**
+   * With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. `true` puts it all on sale. By
+   * default it goes on sale, but house seats are blocked again.
+   */
   restock?: boolean | null;
 }
 
@@ -487,8 +561,13 @@ export interface CreateSku {
   /** The sale that it is in. A sale can be in a sale that is in no other. */
   sale?: string | null;
   /**
-   * Initial stock: 0–10^12 units. Not together with `plan`. Otherwise required, except for a sale or a SKU in one: there the default
-   * is no limit.
+   * With `plan` and `sale`: its seats are not those of the same names elsewhere in the topmost sale, but of another date, hall or
+   * train.
+   */
+  separate_seats?: boolean;
+  /**
+   * Initial stock: 0–10^12 units. Not together with `plan`. Otherwise required, except for a sale, and for goods that share the seats
+   * or the capacity of a sale above them. For a sale or a SKU in one, 10^12 means no limit.
    */
   stock?: number | null;
   /** Makes it a train with these 2–65 stops, for good. A seat is then sold leg by leg. Requires `plan`. */
@@ -1267,7 +1346,7 @@ export interface Halt {
   since: Time;
   /** The log index at which it began. A cancel belongs to a call-off if its index is higher. */
   index: number;
-  /** Whether the SKU was closed during this halt. Opening it then ends only that close. */
+  /** Whether the SKU was closed during this halt. */
   closed_since_halt?: boolean;
   /** Whether the paused SKU is also closed, so that it sells again only when it is opened. */
   stays_closed?: boolean;
@@ -1411,6 +1490,9 @@ export interface ItemEntry {
   /** Its title. */
   title?: string | null;
 }
+
+/** What a call-off does with the paid units of one item. */
+export type ItemFate = "refund" | "spare";
 
 /** Answer to `POST /v1/previews/items`. */
 export interface ItemsPreview {
@@ -1976,8 +2058,8 @@ export interface NodeFacts {
   /** The round-trip times to the members that answer. Only the leader measures them. */
   round_trips?: RoundTrip[];
   /**
-   * For each shop's key that has called it since its start, by name: the milliseconds since the last call. `null` before release
-   * 0.9.0.
+   * For each shop's key that has called it since its start, by name: the milliseconds since the last call. Calls with its buyers'
+   * tokens count under `NAME (tokens)`. `null` before release 0.9.0.
    */
   shop_keys_idle_ms?: Record<string, unknown> | null;
   /** Typical time of a recent sync of its Raft log, in microseconds, if measured. */
@@ -1992,7 +2074,9 @@ export interface NodeFacts {
 
 /** Body of `POST /v1/skus/{sku}/open`, which may also have none. */
 export interface OpenSku {
-  /** End only a close, and leave any pause or call-off. Default: also end a pause or a call-off, unless the SKU was closed during it. */
+  /** Also end the SKU's call-off. Orders that are not cancelled yet stay valid, and the units of the others are for sale. */
+  end_call_off?: boolean;
+  /** End only a close, and leave any pause or call-off. From cluster level 16 on, that is the default. */
   only_close?: boolean;
 }
 
@@ -2167,8 +2251,13 @@ export interface PatchSku {
   picture?: string | null;
   /** All presales: the list replaces the present one. */
   presales?: Presale[] | null;
-  /** The sale that the goods are in. They can enter or leave one only while no order has units of them. A sale never moves. */
+  /**
+   * The sale that the goods are in. They can enter or leave one only while no order has units of them. Close them before they leave a
+   * sale that restricts them. A sale never moves.
+   */
   sale?: string | null;
+  /** With `sale`: the seats of the goods are not those of the same names in that sale, but of another date, hall or train. */
+  separate_seats?: boolean;
   /** Display name: at most 500 characters. */
   title?: string | null;
 }
@@ -2527,7 +2616,7 @@ export interface Refund {
 export interface RefundList {
   /** The refunds of this page. A page may be empty although a next one exists. */
   refunds: Refund[];
-  /** The units that held and confirmed orders still have, without those of retired goods. A call-off is finished when it is 0. */
+  /** The units that held and confirmed orders still have, without those that stay sold. A call-off is finished when it is 0. */
   units_left: number;
   /** The present call-off of the SKU or of a sale above it; of several, the first. */
   call_off?: Halt | null;
@@ -2932,9 +3021,14 @@ export interface Sku {
   version: number;
   /** Log index at which these numbers were read. In the answer to a replayed adjustment, the index of the adjustment. */
   index: number;
+  /** Only in the response to a call-off: what happens to the orders. */
+  call_off?: CallOffInfo | null;
   /** The sale closes at this time. Orders at that time or later are refused. */
   closes_at?: Time | null;
-  /** Whether it has been closed for so long that earlier orders no longer count towards a limit per buyer, its own or one under it. */
+  /**
+   * Whether it has been closed for so long that earlier orders no longer count towards a limit per buyer, its own or one under it. It
+   * then cannot open again with that limit.
+   */
   counts_forgotten?: boolean;
   /** Set while it or a sale above it is paused or called off. */
   halt?: Halt | null;
@@ -3081,6 +3175,8 @@ export interface SkuRow {
   title?: string | null;
   /** Places that wait in the line; absent if the SKU has none. */
   waiting?: number | null;
+  /** How far its call-off is, while it or a sale above it is called off. */
+  call_off?: CallOffState | null;
   /** When it stops selling. */
   closes_at?: Time | null;
   /** Set while it or a sale above it is paused or called off. */

@@ -41,7 +41,8 @@ class CreateOrder(TypedDict):
     """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
     order needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line."""
     restock: NotRequired[bool | None]
-    """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. Default: `true`."""
+    """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. `true` puts it all on sale. By
+    default it goes on sale, but house seats are blocked again."""
 
 
 class CreateSku(TypedDict):
@@ -77,9 +78,12 @@ class CreateSku(TypedDict):
     """Earlier openings for entitled buyers. They need `opens_at`, and the SKU must be in no sale."""
     sale: NotRequired[str | None]
     """The sale that it is in. A sale can be in a sale that is in no other."""
+    separate_seats: NotRequired[bool]
+    """With `plan` and `sale`: its seats are not those of the same names elsewhere in the topmost sale, but of another date, hall or
+    train."""
     stock: NotRequired[int | None]
-    """Initial stock: 0–10^12 units. Not together with `plan`. Otherwise required, except for a sale or a SKU in one: there the default
-    is no limit."""
+    """Initial stock: 0–10^12 units. Not together with `plan`. Otherwise required, except for a sale, and for goods that share the
+    seats or the capacity of a sale above them. For a sale or a SKU in one, 10^12 means no limit."""
     stops: NotRequired[Sequence[str]]
     """Makes it a train with these 2–65 stops, for good. A seat is then sold leg by leg. Requires `plan`."""
     title: NotRequired[str | None]
@@ -108,7 +112,10 @@ class PatchSku(TypedDict):
     presales: NotRequired[Sequence[params.Presale | models.PresaleInfo] | None]
     """All presales: the list replaces the present one."""
     sale: NotRequired[str | None]
-    """The sale that the goods are in. They can enter or leave one only while no order has units of them. A sale never moves."""
+    """The sale that the goods are in. They can enter or leave one only while no order has units of them. Close them before they leave
+    a sale that restricts them. A sale never moves."""
+    separate_seats: NotRequired[bool]
+    """With `sale`: the seats of the goods are not those of the same names in that sale, but of another date, hall or train."""
     title: NotRequired[str | None]
     """Display name: at most 500 characters."""
 

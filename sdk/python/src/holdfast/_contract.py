@@ -192,6 +192,10 @@ POSTPONE_SKU = Operation(
     "postponeSku", "POST", "/v1/skus/{sku}/postpone", models.Sku,
     is_admin=True, is_bounded=False,
 )
+READ_CALL_OFF = Operation(
+    "readCallOff", "GET", "/v1/skus/{sku}/call-off", models.CallOffInfo,
+    is_admin=True, is_bounded=False,
+)
 AUDIT_SKU = Operation(
     "auditSku", "GET", "/v1/skus/{sku}/audit", models.Audit,
     is_admin=True, is_bounded=False,

@@ -182,7 +182,7 @@ class Halt(Model):
     index: int
     """The log index at which it began. A cancel belongs to a call-off if its index is higher."""
     closed_since_halt: bool | None = None
-    """Whether the SKU was closed during this halt. Opening it then ends only that close."""
+    """Whether the SKU was closed during this halt."""
     stays_closed: bool | None = None
     """Whether the paused SKU is also closed, so that it sells again only when it is opened."""
 
@@ -497,6 +497,56 @@ class Problem(Model):
     """`version-stale`: the current version of the settings."""
     waiting: int | None = None
     """`in-line`: places that wait."""
+
+
+ItemFate: TypeAlias = Literal["refund", "spare"]
+"""What a call-off does with the paid units of one item."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class CallOffItem(Model):
+    """Goods of a sale that is called off."""
+
+    sku: str
+    """Its name. A retired item may share it with another."""
+    paid: int
+    """Its units in confirmed orders."""
+    held: int
+    """Its units in held orders."""
+    closed_at: datetime | None = None
+    """Its closing time, if that had passed when the sale was called off."""
+    fate: ItemFate | None = None
+    """What happens to its paid units. Absent if nobody has decided that."""
+    retired: bool | None = None
+    """Whether it is retired."""
+
+
+CallOffState: TypeAlias = Literal["not_called_off", "undecided", "running", "stuck", "done", "unknown"]
+"""How far a call-off is. Later releases may add values."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class CallOffInfo(Model):
+    """How far the call-off of a SKU is. The numbers are those of the SKU and of everything under it."""
+
+    sku: str
+    """The SKU or sale."""
+    state: CallOffState
+    """How far it is."""
+    units_left: int
+    """The held and paid units that the cluster has still to take back, or that have no decision."""
+    units_total: int
+    """`units_left` when the latest decision was made."""
+    units_spared: int
+    """The paid units that stay sold."""
+    detail: str
+    """The state in words, with the next step if a person must take one. The words may change."""
+    halt: Halt | None = None
+    """The call-off of this SKU or of a sale above it. Absent if there is none."""
+    items: list[CallOffItem] = field(default_factory=list)
+    """The goods with held or paid units, retired ones first. Absent in the cluster's health."""
+    stuck_orders: list[str] = field(default_factory=list)
+    """If it is stuck: the ids of some orders that the cluster cannot cancel."""
 
 
 AccessMode: TypeAlias = Literal["open", "observe", "keys"]
@@ -1454,8 +1504,8 @@ class NodeFacts(Model):
     round_trips: list[RoundTrip] = field(default_factory=list)
     """The round-trip times to the members that answer. Only the leader measures them."""
     shop_keys_idle_ms: dict[str, Any] | None = None
-    """For each shop's key that has called it since its start, by name: the milliseconds since the last call. `null` before release
-    0.9.0."""
+    """For each shop's key that has called it since its start, by name: the milliseconds since the last call. Calls with its buyers'
+    tokens count under `NAME (tokens)`. `null` before release 0.9.0."""
     sync_us: int | None = None
     """Typical time of a recent sync of its Raft log, in microseconds, if measured."""
     tls_files_unusable: bool | None = None
@@ -1553,6 +1603,8 @@ class ClusterHealth(Model):
     alarms: list[str] = field(default_factory=list)
     """What an operator should look at in the sales, as sentences: draws that are overdue or can serve nobody, and capacities that
     refuse buyers."""
+    call_offs: list[CallOffInfo] = field(default_factory=list)
+    """The first 16 call-offs that are undecided, stuck or running. The first two kinds are also in `alarms`."""
     capacities: list[CapacityUse] = field(default_factory=list)
     """How full each capacity is."""
     history_begin: HistoryBegin | None = None
@@ -2047,7 +2099,7 @@ class RefundList(Model):
     refunds: list[Refund]
     """The refunds of this page. A page may be empty although a next one exists."""
     units_left: int
-    """The units that held and confirmed orders still have, without those of retired goods. A call-off is finished when it is 0."""
+    """The units that held and confirmed orders still have, without those that stay sold. A call-off is finished when it is 0."""
     call_off: Halt | None = None
     """The present call-off of the SKU or of a sale above it; of several, the first."""
     gaps: list[HistoryGap] = field(default_factory=list)
@@ -2485,10 +2537,13 @@ class Sku(Model):
     """Version of the settings. The `ETag` begins with it."""
     index: int
     """Log index at which these numbers were read. In the answer to a replayed adjustment, the index of the adjustment."""
+    call_off: CallOffInfo | None = None
+    """Only in the response to a call-off: what happens to the orders."""
     closes_at: datetime | None = None
     """The sale closes at this time. Orders at that time or later are refused."""
     counts_forgotten: bool | None = None
-    """Whether it has been closed for so long that earlier orders no longer count towards a limit per buyer, its own or one under it."""
+    """Whether it has been closed for so long that earlier orders no longer count towards a limit per buyer, its own or one under it.
+    It then cannot open again with that limit."""
     halt: Halt | None = None
     """Set while it or a sale above it is paused or called off."""
     kind: SkuKind | None = None
@@ -2562,6 +2617,8 @@ class SkuRow(Model):
     """Its title."""
     waiting: int | None = None
     """Places that wait in the line; absent if the SKU has none."""
+    call_off: CallOffState | None = None
+    """How far its call-off is, while it or a sale above it is called off."""
     closes_at: datetime | None = None
     """When it stops selling."""
     halt: Halt | None = None

@@ -42,6 +42,33 @@ class AdjustStock(TypedDict):
     """The full names of blocked seats to put on sale again, all or none."""
 
 
+CallOffOrders: TypeAlias = Literal["refund", "keep"]
+"""What a call-off does with the orders of its sale."""
+
+
+ItemFate: TypeAlias = Literal["refund", "spare"]
+"""What a call-off does with the paid units of one item."""
+
+
+class CallOff(TypedDict):
+    """Body of `POST /v1/skus/{sku}/call-off`. Without a body the sale stops, and its orders wait for a decision."""
+
+    dry_run: NotRequired[bool]
+    """Change nothing, and only show in `call_off.items` what would happen."""
+    orders: NotRequired[CallOffOrders | None]
+    """What happens to the orders. Default: what an earlier call has said. If none has, no order is cancelled, and paid ones are an
+    alarm."""
+    past: NotRequired[ItemFate | None]
+    """With `refund` as `orders`: the fate of the paid items that are retired or over."""
+    refund: NotRequired[Sequence[str]]
+    """With `refund` as `orders`: refund the buyers of these items, whatever `past` says."""
+    spare: NotRequired[Sequence[str]]
+    """With `refund` as `orders`: leave these items sold, whatever `past` says."""
+    whole_orders: NotRequired[bool]
+    """With `refund` as `orders`: cancel paid orders whole. Default: buyers keep their other SKUs, also if an earlier call has said
+    otherwise. Holds are always released whole."""
+
+
 class ReturnLine(TypedDict):
     """Units of one line of an order that go back on sale."""
 
@@ -61,7 +88,8 @@ class CancelOrder(TypedDict):
     lines: NotRequired[Sequence[ReturnLine | _Line | Any]]
     """The units to return; the order goes on with the rest. Default: all of them."""
     restock: NotRequired[bool | None]
-    """`false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`."""
+    """`false` keeps the units off sale: it takes them out of the stock, or blocks their seats. `true` puts them all on sale. By
+    default they go on sale, but house seats are blocked again."""
 
 
 class ChangeChoices(TypedDict):
@@ -190,7 +218,8 @@ class CreateOrder(TypedDict):
     """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
     order needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line."""
     restock: NotRequired[bool | None]
-    """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. Default: `true`."""
+    """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. `true` puts it all on sale. By
+    default it goes on sale, but house seats are blocked again."""
 
 
 class KeyedOrder(TypedDict):
@@ -282,9 +311,12 @@ class CreateSku(TypedDict):
     """Earlier openings for entitled buyers. They need `opens_at`, and the SKU must be in no sale."""
     sale: NotRequired[str | None]
     """The sale that it is in. A sale can be in a sale that is in no other."""
+    separate_seats: NotRequired[bool]
+    """With `plan` and `sale`: its seats are not those of the same names elsewhere in the topmost sale, but of another date, hall or
+    train."""
     stock: NotRequired[int | None]
-    """Initial stock: 0–10^12 units. Not together with `plan`. Otherwise required, except for a sale or a SKU in one: there the default
-    is no limit."""
+    """Initial stock: 0–10^12 units. Not together with `plan`. Otherwise required, except for a sale, and for goods that share the
+    seats or the capacity of a sale above them. For a sale or a SKU in one, 10^12 means no limit."""
     stops: NotRequired[Sequence[str]]
     """Makes it a train with these 2–65 stops, for good. A seat is then sold leg by leg. Requires `plan`."""
     title: NotRequired[str | None]
@@ -593,8 +625,10 @@ class NewPlan(TypedDict):
 class OpenSku(TypedDict):
     """Body of `POST /v1/skus/{sku}/open`, which may also have none."""
 
+    end_call_off: NotRequired[bool]
+    """Also end the SKU's call-off. Orders that are not cancelled yet stay valid, and the units of the others are for sale."""
     only_close: NotRequired[bool]
-    """End only a close, and leave any pause or call-off. Default: also end a pause or a call-off, unless the SKU was closed during it."""
+    """End only a close, and leave any pause or call-off. From cluster level 16 on, that is the default."""
 
 
 class PatchSku(TypedDict):
@@ -619,7 +653,10 @@ class PatchSku(TypedDict):
     presales: NotRequired[Sequence[Presale | _PresaleInfo | Any] | None]
     """All presales: the list replaces the present one."""
     sale: NotRequired[str | None]
-    """The sale that the goods are in. They can enter or leave one only while no order has units of them. A sale never moves."""
+    """The sale that the goods are in. They can enter or leave one only while no order has units of them. Close them before they leave
+    a sale that restricts them. A sale never moves."""
+    separate_seats: NotRequired[bool]
+    """With `sale`: the seats of the goods are not those of the same names in that sale, but of another date, hall or train."""
     title: NotRequired[str | None]
     """Display name: at most 500 characters."""
 

@@ -25,6 +25,10 @@ class AsyncSkus:
         listener."""
         return await self._caller.call(_contract.POSTPONE_SKU.request(sku, body=body))
 
+    async def call_off_progress(self, sku: str) -> models.CallOffInfo:
+        """Shows how far a call-off is, and what happens to each item (linearizable). It needs the admin listener."""
+        return await self._caller.call(_contract.READ_CALL_OFF.request(sku))
+
     async def audit(self, sku: str) -> models.Audit:
         """Shows where every unit of a SKU is (linearizable). It needs the admin listener."""
         return await self._caller.call(_contract.AUDIT_SKU.request(sku))
