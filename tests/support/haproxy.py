@@ -52,9 +52,7 @@ def in_front_of(
     cluster.run("deploy", "all", "--server-name", HOST)
     file = cluster.data / "deploy/haproxy/haproxy.cfg"
     # Only root could change its user.
-    text = re.sub(r"    (user|group) haproxy\n", "", file.read_text())
-    # Other checks may run an HAProxy in the same network.
-    file.write_text(edit(text.replace("abns@holdfast-", f"abns@{cluster.base_port}-")))
+    file.write_text(edit(re.sub(r"    (user|group) haproxy\n", "", file.read_text())))
     public, shops = (f"{HOST}:{cluster.base_port + offset}" for offset in (0, 1))
     settings = {"HOLDFAST_PUBLIC": public, "HOLDFAST_SHOPS": shops, "HOLDFAST_CERTIFICATE": str(file.with_name("holdfast-shops.pem"))}
     if certificate:

@@ -38,7 +38,7 @@ mod tests {
 
     #[test]
     fn the_job_names_a_folder_with_a_space_and_a_percent_sign() {
-        let job = job(Path::new("/usr/bin/holdfast"), Path::new("/root/50% off"), "root");
-        assert_eq!(job, "0 4 1 * * root /usr/bin/holdfast setup --dir '/root/50\\% off' --user root\n");
+        let job = job(Path::new("/usr/bin/holdfast"), Path::new("/srv/50% off"), "root");
+        assert_eq!(job, "0 4 1 * * root /usr/bin/holdfast setup --dir '/srv/50\\% off' --user root\n");
     }
 }
