@@ -10,19 +10,19 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
 
 use super::hours;
-use crate::checks::now;
 use crate::failure::Failure;
 
 /// Postpones a SKU. With a `zone`, its other times keep their distance from the opening on the clocks of that zone.
 pub(super) async fn postpone(client: &Client, name: &str, asked: &Postpone, zone: Option<&TimeZone>) -> Result<SkuInfo, Failure> {
+    let now = Time(Timestamp::now().as_millisecond().unsigned_abs());
     let Some(zone) = zone else {
         let mut dry = *asked;
         dry.dry_run = true;
-        refuse_shift(&client.postpone_sku(name, &dry).await?.moved, asked.opens_at, now(), &TimeZone::system())?;
+        refuse_shift(&client.postpone_sku(name, &dry).await?.moved, asked.opens_at, now, &TimeZone::system())?;
         return Ok(client.postpone_sku(name, asked).await?);
     };
     let mut sku = client.postpone_sku(name, asked).await?;
-    let kept = on_the_clock(&sku.moved, asked.opens_at, now(), zone);
+    let kept = on_the_clock(&sku.moved, asked.opens_at, now, zone);
     let corrected: Vec<MovedTime> = kept.iter().filter(|time| !sku.moved.contains(time)).cloned().collect();
     if !asked.dry_run && !corrected.is_empty() {
         hours::set(client, &corrected).await.map_err(|failure| {

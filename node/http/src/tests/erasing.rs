@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use holdfast_api::{OrderInfo, OrderPage, Time};
-use holdfast_inventory::{Level, MAX_ERASED_AT_ONCE, SettingsPatch};
+use holdfast_inventory::{Command, Erasure, Level, MAX_ERASED_AT_ONCE, OperatorCommand, SettingsPatch};
 use http_body_util::BodyExt as _;
 use serde_json::json as value;
 
@@ -138,8 +138,10 @@ async fn no_answer_and_no_backup_has_an_erased_text() {
 async fn an_order_erased_below_level_11_is_cancelled_whole_and_a_late_payment_notice_refunds_nothing() {
     let shop = Shop::of_old_data(Level::L10_SEATS);
     let id = paid(&shop).await;
+    let order = shop.node.inventory().buyer_latest(NAME).unwrap();
     shop.node.pass(2 * DAY);
-    erase(&shop, false).await;
+    // The command that releases of that level proposed.
+    shop.node.command(Command::Operate(Box::new(OperatorCommand::Erase(Erasure { orders: vec![order], places: Vec::new() }))));
     shop.node.upgrade();
     for body in [ONE_UNIT, &ONE_UNIT.replace("true", "false")] {
         assert_eq!(cancel(&shop, &id, "k", body).await.problem(), "order-erased");
