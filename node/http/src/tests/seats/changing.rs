@@ -105,8 +105,7 @@ async fn an_orders_history_shows_its_house_seats_and_write_offs() {
     let part = value!({ "lines": [chosen("adult", &["A-2"])], "restock": false }).to_string();
     assert_eq!(cancel(&shop, second.as_str().unwrap(), "p", &part).await.status, 200);
     assert_eq!(cancel(&shop, second.as_str().unwrap(), "", "").await.status, 200);
-    for (id, expected) in
-        [(first, value!([[["A-1", "A-2"], null], [null, 1]])), (second, value!([[["A-3"], null], [null, 1], [null, null]]))]
+    for (id, expected) in [(first, value!([[["A-1", "A-2"], null], [null, 1]])), (second, value!([[["A-3"], null], [null, 1], [null, 1]]))]
     {
         let history = shop.get(&format!("/v1/orders/{}/history", id.as_str().unwrap())).await.body;
         assert_eq!(rows(&history["events"], "house_seats written_off"), expected);
