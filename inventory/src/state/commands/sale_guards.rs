@@ -35,6 +35,18 @@ impl Inventory {
         }
     }
 
+    /// The paid units whose buyers would get neither goods nor a refund if the SKU were retired.
+    pub(in crate::state) fn units_owed(&self, sku: &Sku) -> u64 {
+        if sku.is_sale() {
+            // Retiring a sale ends its call-off, which may still be refunding retired goods.
+            if sku.is_called_off() && self.level >= Level::CALL_OFFS_FINISH { self.call_off_units(sku.id).left } else { 0 }
+        } else if self.is_called_off(sku.id) && self.decided(sku.id).is_none_or(|decided| decided.ruling.refunds()) {
+            sku.confirmed
+        } else {
+            0
+        }
+    }
+
     /// Checks that the rules for sales allow a waiting line on this SKU. Below [`Level::L12_CHAINS`] no presale may be pending, because the
     /// line would refuse the presale's orders.
     pub(in crate::state) fn validate_line_by_sales(&self, sku: &Sku) -> Result<(), SaleRefusal> {

@@ -167,18 +167,6 @@ impl Inventory {
         outcome
     }
 
-    /// The paid units whose buyers would get neither goods nor a refund if the SKU were retired.
-    pub(in crate::state) fn units_owed(&self, sku: &Sku) -> u64 {
-        if sku.is_sale() {
-            // Retiring a sale ends its call-off, which may still be refunding retired goods.
-            if sku.is_called_off() && self.level >= Level::CALL_OFFS_FINISH { self.call_off_units(sku.id).left } else { 0 }
-        } else if self.is_called_off(sku.id) && self.decided(sku.id).is_none_or(|decided| decided.ruling.refunds()) {
-            sku.confirmed
-        } else {
-            0
-        }
-    }
-
     /// Call it after the SKU's halt has changed.
     pub(in crate::state) fn note_halt(&mut self, id: SkuId) {
         let Some((is_called_off, is_retired)) = self.skus.record(id).map(|sku| (sku.is_called_off(), sku.retired)) else { return };
