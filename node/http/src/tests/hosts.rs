@@ -7,13 +7,12 @@ use holdfast_node_listen::{FastPath as _, Parsed};
 
 use super::fast::post;
 use super::guarded::{Guarded, signed};
-use super::{call, json};
+use super::{call, json, one};
 use crate::app::HttpLimits;
 use crate::gate::Gate;
 use crate::metrics::Metrics;
 use crate::{AdminNames, FastOrders, Front};
 
-const ORDER: &str = r#"{"buyer":"ann","lines":[{"sku":"tee-m","quantity":1}]}"#;
 const FOREIGN: &str = "other.example:7111";
 
 #[tokio::test(start_paused = true)]
@@ -29,7 +28,7 @@ async fn without_keys_a_node_answers_only_its_own_names() {
                 assert_eq!(reply.status, if is_served { 200 } else { 403 }, "{mode} {host} {path}");
             }
             let authorization = format!("Authorization: Bearer {}\r\n", guarded.seller);
-            let order = post("k", &authorization, ORDER).replace("Host: localhost", &format!("Host: {host}"));
+            let order = post("k", &authorization, &one("ann")).replace("Host: localhost", &format!("Host: {host}"));
             assert_eq!(matches!(FastOrders::new(&gate).parse(order.as_bytes()), Parsed::Complete(..)), is_served, "{mode} {host}");
         }
         assert_eq!(call(Front::api(&gate), json("GET", "/livez", &[("host", FOREIGN)], "")).await.status, 200);
