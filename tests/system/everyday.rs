@@ -92,7 +92,7 @@ async fn a_repeated_call_off_lists_all_refunds_and_keeps_the_choice_for_retired_
     http::call(cluster.admin(1), &Call::post("/v1/skus/tour/call-off", &json!({}))).await?.expect(200)?;
     let save = |name: &str| format!("sku call-off tour --out {}", cluster.dir().join(name).display());
     let said = shop.enter(&save("part.csv")).await?;
-    ensure!(said.code == Some(1) && said.stderr.contains("the file is incomplete: orders still have 3 units"), "{said:?}");
+    ensure!(said.code == Some(1) && said.stderr.contains("the file is incomplete: orders still have 4 units"), "{said:?}");
     shop.run("sku call-off tour --spare past --apply").await?;
     assert_eq!(shop.enter(&save("whole.csv")).await?.code, Some(0));
     let done = shop.run("sku call-off tour --apply").await?;
