@@ -178,7 +178,7 @@ async fn remedies_work_with_a_node_down_and_outlast_a_close() -> Result<()> {
         shop.run(&format!("sku close {sku}")).await?;
         for _ in 0..2 {
             let said = shop.enter(&format!("sku open {sku}")).await?;
-            ensure!(said.code == Some(0) && said.stderr.contains(&format!("holdfast {way}")), "{said:?}");
+            ensure!(said.code == Some(1) && said.stderr.contains(&format!("holdfast {way}")), "{said:?}");
         }
         ensure!(shop.run(way).await?["halt"].is_null());
     }

@@ -118,9 +118,9 @@ async fn only_a_deliberate_opening_ends_a_call_off() -> Result<()> {
     let shop = Operator(&cluster, "");
     let halt = async || shop.run("sku show gig").await.map(|sku| sku["halt"]["kind"].clone());
     shop.run_all(&["sku close gig", "sku close brief", "sku call-off gig --apply"]).await?;
-    for line in ["sku open gig --only-close", "sku open brief gig"] {
+    for (line, code) in [("sku open gig --only-close", 0), ("sku open brief gig", 1)] {
         let said = shop.enter(line).await?;
-        ensure!(said.code == Some(0) && said.stderr.contains("is called off") && halt().await? == "called_off", "{said:?}");
+        ensure!(said.code == Some(code) && said.stderr.contains("is called off") && halt().await? == "called_off", "{said:?}");
     }
     assert_eq!(shop.run("sku show brief").await?["state"], "open");
     let said = typed(&cluster, "sku open gig", "y").await?;

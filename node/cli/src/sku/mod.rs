@@ -136,7 +136,7 @@ pub(crate) async fn run(command: SkuCommand) -> Result<(), Failure> {
     let sku = match command {
         SkuCommand::Create(args) => client.add_sku(&args.into()).await?,
         SkuCommand::Show(args) => client.sku_info(&args.sku).await?,
-        SkuCommand::Close(args) => return args.run(&client, None).await,
+        SkuCommand::Close(args) => return args.run(&client, None, false).await,
         SkuCommand::Open(args) => return args.run(&client).await,
         SkuCommand::Pause(args) => return mishaps::pause(&client, &args.sku, json).await,
         SkuCommand::Resume(args) => return args.run(&client).await,

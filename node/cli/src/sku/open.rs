@@ -30,13 +30,17 @@ pub(super) fn way(sku: &SkuInfo) -> String {
 
 /// Warns if a SKU that was just opened is not on sale.
 pub(super) async fn warn(client: &Client, sku: SkuInfo) {
-    if sku.state == SaleState::Open {
-        return;
+    if sku.state != SaleState::Open {
+        output::warning(&format!("warning: {}", why_shut(client, sku).await));
     }
+}
+
+/// Says that a SKU is not on sale, why, and how to change that.
+pub(super) async fn why_shut(client: &Client, sku: SkuInfo) -> String {
     let (name, state) = (sku.sku.clone(), sku.state);
     let path = super::path(client, sku).await.unwrap_or_default();
     let cause = cause(&path, state).unwrap_or_else(|| format!("a sale above it is {state}"));
-    output::warning(&format!("warning: {name} is not on sale, because {cause}"));
+    format!("{name} is not on sale, because {cause}")
 }
 
 /// Explains why the first SKU of `path` is not on sale, and how to change that: it or a sale above it is closed, halted, or outside its
@@ -66,7 +70,8 @@ fn stop_of(sku: &SkuInfo) -> String {
     own_halt(sku).map_or_else(|| "closed".to_owned(), |halt| halt.kind.to_string())
 }
 
-fn own_halt(sku: &SkuInfo) -> Option<&Halt> {
+/// The pause or call-off of the SKU itself, and not that of a sale above it.
+pub(super) fn own_halt(sku: &SkuInfo) -> Option<&Halt> {
     sku.halt.as_ref().filter(|halt| halt.sku == sku.sku)
 }
 

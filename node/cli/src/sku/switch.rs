@@ -28,7 +28,7 @@ pub(super) struct SwitchArgs {
 pub(super) struct OpenArgs {
     #[command(flatten)]
     pub(super) switch: SwitchArgs,
-    /// End only a close. That is the default.
+    /// Succeed also if a SKU stays paused or called off, as a job that counts stock needs. Default: the command then fails.
     #[arg(long)]
     only_close: bool,
     /// Also end a call-off. Its returned units go on sale, and waiting buyers get offers. Cancelled orders stay cancelled, and their refunds
@@ -39,14 +39,14 @@ pub(super) struct OpenArgs {
 
 impl OpenArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let asked = if self.only_close || !self.end_call_off { OpenSku::only_close() } else { OpenSku::end_call_off() };
-        self.switch.run(client, Some(asked)).await
+        let asked = if self.end_call_off { OpenSku::end_call_off() } else { OpenSku::only_close() };
+        self.switch.run(client, Some(asked), !self.only_close).await
     }
 }
 
 impl SwitchArgs {
-    /// Closes the SKUs, unless `opens` says how to open them.
-    pub(super) async fn run(self, client: &Client, opens: Option<OpenSku>) -> Result<(), Failure> {
+    /// Closes the SKUs, unless `opens` says how to open them. With `refuses_halts` it fails if one stays paused or called off.
+    pub(super) async fn run(self, client: &Client, opens: Option<OpenSku>, refuses_halts: bool) -> Result<(), Failure> {
         let (done, failed) = if let [name] = &self.skus[..] {
             let sku = switch(client, name, opens).await?;
             show(&sku, self.endpoints.json)?;
@@ -56,7 +56,8 @@ impl SwitchArgs {
             list::show(&done, self.endpoints.json)?;
             (done, failed)
         };
-        let mut shut = done.iter().filter(|sku| opens.is_some() && sku.state != SaleState::Open);
+        let is_refused = |sku: &SkuInfo| refuses_halts && open::own_halt(sku).is_some();
+        let mut shut = done.iter().filter(|sku| opens.is_some() && sku.state != SaleState::Open && !is_refused(sku));
         for sku in shut.by_ref().take(WARNED_SKUS) {
             open::warn(client, sku.clone()).await;
         }
@@ -69,8 +70,13 @@ impl SwitchArgs {
             causes.push(format!("{}: {}", word(name), Failure::from(error).detail().trim_end_matches('.')));
         }
         causes.extend((failures > WARNED_SKUS).then(|| format!("{} more failed", failures - WARNED_SKUS)));
-        if causes.is_empty() {
-            return Ok(());
+        let halted: Vec<&SkuInfo> = done.iter().filter(|sku| is_refused(sku)).collect();
+        for sku in halted.iter().copied().take(WARNED_SKUS) {
+            causes.push(open::why_shut(client, sku.clone()).await);
+        }
+        causes.extend((halted.len() > WARNED_SKUS).then(|| format!("{} more stay paused or called off", halted.len() - WARNED_SKUS)));
+        if failures == 0 {
+            return if causes.is_empty() { Ok(()) } else { Err(Failure::Failed(causes.join("; "))) };
         }
         let (causes, all) = (causes.join(". "), counted(self.skus.len() as u64, "SKU"));
         Err(Failure::Failed(format!("{causes}. Done: {} of {all}. Repeat the command for the others", done.len())))
