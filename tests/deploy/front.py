@@ -24,8 +24,8 @@ BUYERS_WRITES = ["POST /v1/orders", f"POST /v1/orders/{ID}/release", "POST /v1/s
 SHOPS_WRITES = ["POST /v1/orders", "POST /v1/orders/batch", f"POST /v1/orders/{ID}/confirm", "DELETE /v1/skus/a/line/places?buyer=ann"]
 # Anybody may call these at a node, but no page needs them.
 NOT_FOR_PAGES = {"/livez", "/readyz", "/openapi.json", "/v1/me"}
-# The requests of one kind that three nodes get at once, and a few more.
-AT_ONCE, CROWD = 48, 56
+# The writes of buyers that three nodes get at once, and a few more. Then the orders of shops that they get at once.
+AT_ONCE, CROWD, SHOPS_AT_ONCE = 192, 200, 48
 
 
 def caller(cluster: SecureCluster, offset: int) -> httpx.Client:
@@ -50,6 +50,10 @@ class StandIns(ExitStack):
         self.drained: set[int] = set()
         self.health = 200
         self.turns = threading.Semaphore(0)
+        # The connections of HAProxy's own reads of the clock. The first ones are held until all have arrived.
+        self.warmed: set[object] = set()
+        self.is_warm = threading.Event()
+        self.callback(self.is_warm.set)
         self.ports = {node: self.serve(node) for node in NODES}
         self.callback(self.turns.release, 10 * CROWD)
 
@@ -90,6 +94,10 @@ class StandIns(ExitStack):
         return server.server_port
 
     def status(self, node: int, request: BaseHTTPRequestHandler) -> int:
+        if request.path == "/v1/time" and "x-forwarded-for" not in request.headers:
+            self.warmed.add((node, request.client_address))
+            self.is_warm.wait()
+            return 200
         if node in self.drained:
             return 403 if "holdfast-reroute" in request.headers else 503
         self.seen.append((node, f"{request.command} {request.path} {request.headers.get('number', '')}".strip()))
@@ -112,6 +120,7 @@ class StandIns(ExitStack):
         def edit(text: str) -> str:
             for node, port in self.ports.items():
                 text = text.replace(self.cluster.address(node), f"{HOST}:{port}")
+            text = text.replace("inter 20s", "inter 100s")
             # A busy machine needs long to send a crowd. One thread reads the requests in the order in which they were sent.
             return re.sub(r"(timeout (server|queue|http-request)) (5|10|35|45)s", r"\1 100s", text).replace(
                 "global\n", "global\nnbthread 1\n"
@@ -210,9 +219,9 @@ def a_crowd_is_queued(checks: Checks, cluster: SecureCluster, public: httpx.Clie
 
 def the_excess_is_refused(checks: Checks, cluster: SecureCluster, shops: httpx.Client, nodes: StandIns) -> None:
     with ExitStack() as stack:
-        for _ in range(AT_ONCE):
+        for _ in range(SHOPS_AT_ONCE):
             begin(stack, cluster, 1, "POST /v1/orders")
-        nodes.await_requests(AT_ONCE)
+        nodes.await_requests(SHOPS_AT_ONCE)
         nodes.lines()
         refusal = shops.post("/v1/orders")
         marks = [refusal.headers[name] for name in ("content-type", "retry-after", "holdfast-delivery")]
@@ -222,7 +231,7 @@ def the_excess_is_refused(checks: Checks, cluster: SecureCluster, shops: httpx.C
         )
         checks.that("got" in shops.post(f"/v1/orders/{ID}/confirm").headers, "a confirm passes the orders of shops too")
         nodes.lines()
-        nodes.turns.release(AT_ONCE)
+        nodes.turns.release(SHOPS_AT_ONCE)
 
 
 def polls_and_feeds_take_no_place(checks: Checks, cluster: SecureCluster, public: httpx.Client, nodes: StandIns) -> None:
@@ -241,6 +250,9 @@ def polls_and_feeds_take_no_place(checks: Checks, cluster: SecureCluster, public
 
 def before_stand_ins(checks: Checks, cluster: SecureCluster) -> None:
     with StandIns(cluster) as nodes, nodes.behind_haproxy(), caller(cluster, 0) as public, caller(cluster, 1) as shops:
+        until("the connections for an opening", lambda: len(nodes.warmed) >= AT_ONCE)
+        checks.that(len(nodes.warmed) == AT_ONCE, f"HAProxy opens {len(nodes.warmed)} connections before the first buyer")
+        nodes.is_warm.set()
         only_the_calls_of_buyers_pass(checks, "HAProxy", public, nodes)
         no_private_answer_is_cached(checks, "HAProxy", public, nodes)
         got = public.get("/checkout", headers={"cookie": "a=b"}).headers["got"].split()
