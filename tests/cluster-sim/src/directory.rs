@@ -33,8 +33,8 @@ pub(crate) struct Known {
     pub(crate) strikes: Vec<Planned>,
     /// A plan without faults may demand that there is none.
     may_cut: bool,
-    has_struck_a_cancel: bool,
-    has_struck_a_call_off: bool,
+    /// The cues that get one fault in a run, and have had it.
+    struck: Vec<Cue>,
 }
 
 impl Directory {
@@ -56,6 +56,13 @@ impl Directory {
     pub(crate) fn draw(&self, random: &mut SmallRng) -> u64 {
         let nodes = &self.known().nodes;
         nodes[random.random_range(0..nodes.len())]
+    }
+
+    fn is_first_strike(&self, cue: Cue) -> bool {
+        let mut known = self.known();
+        let is_first = !known.struck.contains(&cue);
+        known.struck.extend(is_first.then_some(cue));
+        is_first
     }
 
     /// Makes a fault after a while, unless the faults are over by then.
@@ -98,7 +105,7 @@ impl Driver for Directory {
         match cue {
             // That node does not learn of the change before its call returns.
             Cue::KeyEnds if self.known().may_cut && actor.one_in(2) => self.strike(Duration::ZERO, CUT_OFF_AT_REVOKE, Fault::CutOff, any),
-            Cue::OldCancel if actor.one_in(12) && !std::mem::replace(&mut self.known().has_struck_a_cancel, true) => {
+            Cue::OldCancel if actor.one_in(12) && self.is_first_strike(cue) => {
                 self.strike(ms(0..25), ms(20..1_200), *actor.any(&[Fault::Kill, Fault::PowerCut]), Target::Leader);
             }
             // It may learn of the erasures by a snapshot.
@@ -106,9 +113,7 @@ impl Driver for Directory {
             // It may be scrubbing its files.
             Cue::Erased if actor.one_in(2) => self.strike(ms(50..500), ms(20..1_200), *actor.any(&[Fault::Kill, Fault::PowerCut]), any),
             // The next leader must go on with its work.
-            Cue::CallOff
-                if self.known().may_cut && actor.one_in(3) && !std::mem::replace(&mut self.known().has_struck_a_call_off, true) =>
-            {
+            Cue::CallOff if self.known().may_cut && actor.one_in(3) && self.is_first_strike(cue) => {
                 self.strike(ms(0..150), ms(20..1_200), *actor.any(&[Fault::Kill, Fault::PowerCut, Fault::CutOff]), Target::Leader);
             }
             _ => {}
