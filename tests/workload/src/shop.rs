@@ -22,7 +22,8 @@ pub fn wares(scale: &Scale) -> Vec<Ware> {
     let Scale { stocks: [hot, brief], brief_hold_ms, .. } = *scale;
     let larger = [
         Ware::goods(HOT, hot, 0),
-        Ware::goods(HELD, 20_000, 600_000),
+        // After an outage, a run ends ten minutes later, with the bonus of its brief holds. These must not end between its feed and its audits.
+        Ware::goods(HELD, 20_000, 900_000),
         Ware::goods(BRIEF, brief, brief_hold_ms).confirms_late(),
         Ware::goods(LIMITED, 4_000, 0).limit(2),
         Ware::goods(SHUT, 4_000, 0).closing(),
