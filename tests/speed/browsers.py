@@ -31,6 +31,8 @@ UNITS, EARLY_BUYERS, EARLY_WINNERS = 1000, 1200, 900
 # The least successes ÷ capacity, by the percentage of the capacity that arrives.
 LEAST_SHARES = {200: 0.8, 500: 0.7}
 EXCESS_SHARE = 0.8
+# The most that the shipped front gives to buyers, and the open files that it expects.
+BUYERS_CONNECTIONS, SYSTEMD_FILES = 100_000, 524_288
 # A crowd of which fewer arrive has not been sent.
 LEAST_ARRIVED = 0.9
 SEATS = 20_000
@@ -140,10 +142,16 @@ def largest(trial: Trial) -> None:
 
 def excess(trial: Trial) -> None:
     """The public front has no TLS here: its handshakes would take the generator's core long before the nodes are busy."""
+
+    def edit(text: str) -> str:
+        # Buyers keep their share of the connections on a machine that allows fewer files.
+        most = BUYERS_CONNECTIONS * min(resource.getrlimit(resource.RLIMIT_NOFILE)[1], SYSTEMD_FILES) // SYSTEMD_FILES
+        return re.sub(r' ssl crt "\$HOLDFAST_CERTIFICATE".*', "", text).replace(f"fe_conn gt {BUYERS_CONNECTIONS}", f"fe_conn gt {most}")
+
     rounds = []
     for _ in trial.rounds:
         with trial.shop() as shop:
-            shop.start_haproxy(lambda text: re.sub(r' ssl crt "\$HOLDFAST_CERTIFICATE".*', "", text), "http")
+            shop.start_haproxy(edit, "http")
             shop.confirm_through_haproxy()
             shop.slow_down()
             rounds.append(shop.bench("visits", "--at=500", "--seconds=20"))
