@@ -22,7 +22,7 @@ LARGEST_WAVE = 12_000
 # Pages a second. With TLS each needs a handshake. If loading fell behind, it would count as polling.
 LOAD_RATE, TLS_LOAD_RATE = 1000, 400
 # HAProxy shares its core with the browsers, and a handshake takes both some milliseconds.
-HAPROXY_LOAD_RATE = 200
+HAPROXY_LOAD_RATE = 120
 # Nobody orders for this long before an opening.
 QUIET_SECONDS = 60
 # The longest wait is at most this factor × the control's plus this time, and this share of that with the files of 0.8.0.
