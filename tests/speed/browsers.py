@@ -31,8 +31,10 @@ UNITS, EARLY_BUYERS, EARLY_WINNERS = 1000, 1200, 900
 # The least successes ÷ capacity, by the percentage of the capacity that arrives.
 LEAST_SHARES = {200: 0.8, 500: 0.7}
 EXCESS_SHARE = 0.8
-# The most that the shipped front gives to buyers, and the open files that it expects.
-BUYERS_CONNECTIONS, SYSTEMD_FILES = 100_000, 524_288
+# The most that the shipped front gives to buyers, and those that the shop and the nodes need beside them.
+BUYERS_CONNECTIONS, SPARE_CONNECTIONS = 100_000, 1000
+# The front shares the generator's core, so the nodes must be slower than without one.
+EXCESS_NICENESS = 13
 # A crowd of which fewer arrive has not been sent.
 LEAST_ARRIVED = 0.9
 SEATS = 20_000
@@ -130,7 +132,7 @@ def arrival(trial: Trial) -> None:
 
 def largest(trial: Trial) -> None:
     # HAProxy reserves two files for each connection.
-    pages = min(LARGEST_WAVE, resource.getrlimit(resource.RLIMIT_NOFILE)[1] // 2 - 1000)
+    pages = min(LARGEST_WAVE, resource.getrlimit(resource.RLIMIT_NOFILE)[1] // 2 - SPARE_CONNECTIONS)
     phases = []
     for _ in trial.rounds:
         with trial.shop() as shop:
@@ -144,8 +146,8 @@ def excess(trial: Trial) -> None:
     """The public front has no TLS here: its handshakes would take the generator's core long before the nodes are busy."""
 
     def edit(text: str) -> str:
-        # Buyers keep their share of the connections on a machine that allows fewer files.
-        most = BUYERS_CONNECTIONS * min(resource.getrlimit(resource.RLIMIT_NOFILE)[1], SYSTEMD_FILES) // SYSTEMD_FILES
+        # On a machine that allows fewer files, too, some connections must stay free for the shop. HAProxy reserves two files for each.
+        most = min(BUYERS_CONNECTIONS, resource.getrlimit(resource.RLIMIT_NOFILE)[1] // 2 - SPARE_CONNECTIONS)
         return re.sub(r' ssl crt "\$HOLDFAST_CERTIFICATE".*', "", text).replace(f"fe_conn gt {BUYERS_CONNECTIONS}", f"fe_conn gt {most}")
 
     rounds = []
@@ -153,7 +155,7 @@ def excess(trial: Trial) -> None:
         with trial.shop() as shop:
             shop.start_haproxy(edit, "http")
             shop.confirm_through_haproxy()
-            shop.slow_down()
+            shop.slow_down(EXCESS_NICENESS)
             rounds.append(shop.bench("visits", "--at=500", "--seconds=20"))
     crowds = [(each["500 %"], each["capacity"]["succeeded_per_second"]) for each in rounds]
     arrived = min(crowd["arrived"] / crowd["seconds"] / capacity for crowd, capacity in crowds)

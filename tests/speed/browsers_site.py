@@ -112,12 +112,12 @@ class Shop(haproxy.SecureCluster):
     def drain(self, node: int) -> None:
         self.run("member", "drain", node)
 
-    def slow_down(self) -> None:
+    def slow_down(self, niceness: int = SLOW_NICENESS) -> None:
         """Makes the nodes so slow that a generator beside them can send five times their capacity."""
         self.start("busy", *on(NODE_CORES), sys.executable, "-c", "while True: pass")
         for process in self.processes.values():
             for thread in os.listdir(f"/proc/{process.pid}/task"):
-                os.setpriority(os.PRIO_PROCESS, int(thread), SLOW_NICENESS)
+                os.setpriority(os.PRIO_PROCESS, int(thread), niceness)
 
     def silence(self, node: int) -> None:
         """The node's machine drops all packets from now on."""
