@@ -404,7 +404,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: holdfast-job-e83b601c
+  name: holdfast-job-c70d65af
   labels:
     app.kubernetes.io/component: job
     app.kubernetes.io/instance: holdfast
@@ -595,7 +595,7 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: holdfast-check-e83b601c
+  name: holdfast-check-c70d65af
   labels:
     app.kubernetes.io/component: check
     app.kubernetes.io/instance: holdfast
