@@ -11,12 +11,12 @@ import subprocess
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import closing
+from contextlib import closing, suppress
 from functools import partial
 from http.client import HTTPConnection
 from typing import Any
 
-from harness import PATIENCE_SECONDS, call, http, until
+from harness import NODES, PATIENCE_SECONDS, call, http, run, until
 from office import act, confirm_call_off, console, downloaded, field, follow, says, tick
 from playwright.sync_api import Page, expect
 from stage import PATIENCE_MS, Stage, serving, staged
@@ -256,7 +256,20 @@ def a_call_off_that_waits_or_is_stuck_says_so_and_has_a_way_out(stage: Stage) ->
     stage.run("sku", "create", "play", "--stock", 9)
     mixed = as_shop(stage, "/v1/orders", {"buyer": "gone", "lines": [line("play"), line("mug")], "confirm": True})["id"]
     as_shop(stage, "/v1/orders", {"buyer": "ann", "lines": [line("play")], "confirm": True})
-    stage.run("buyer", "erase", "gone", "--apply")
+    # A buyer can be erased only when her idempotency keys are forgotten.
+    stage.operator_key = stage.run("key", "create", "ops", "--role", "operator")
+    for node in NODES:
+        with suppress(ProcessLookupError):
+            stage.kill(node)
+        run("flock", stage.data / f"node-{node}/lock", "true")
+    stage.revive(*NODES, clock_offset_ms=2 * 86_400_000)
+
+    def is_erased() -> bool:
+        with suppress(RuntimeError):
+            return bool(stage.run("buyer", "erase", "gone", "--apply"))
+        return False
+
+    until("the erasure", is_erased)
     stage.call("POST", "/v1/skus/play/call-off")
     page = console(stage, "sales/play", key_of(stage, "merchant"))
     expect(page.locator(".heading .chip")).to_have_text("called off, not finished")
@@ -306,6 +319,6 @@ if __name__ == "__main__":
             the_merchant_chooses_for_items_that_are_retired_or_over,
             a_retired_item_shares_no_closing_time,
             a_terminal_asks_for_each_of_them,
-            a_call_off_that_waits_or_is_stuck_says_so_and_has_a_way_out,
             one_item_is_called_off_and_a_later_payment_is_listed,
+            a_call_off_that_waits_or_is_stuck_says_so_and_has_a_way_out,
         )
