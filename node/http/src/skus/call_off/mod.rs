@@ -52,23 +52,25 @@ pub(crate) async fn read<P: Port>(caller: Caller<P>, name: PathParam) -> Respons
 async fn run<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId, asked: &CallOff) -> Result<CallOffInfo, Reply> {
     choice::validate_form(asked)?;
     let choose = || Choice::of(&caller.port.inventory(), sku, asked, caller.port.time().now);
+    let require_level = |has_stopped: bool| {
+        if asked.orders.is_some() && caller.port.inventory().level() < Level::CALL_OFFS_FINISH {
+            return Err(sale_problems::call_off_needs_level(name, has_stopped));
+        }
+        Ok(())
+    };
     if asked.dry_run || asked.orders == Some(CallOffOrders::Refund) {
         // A wrong name must change nothing, so check the names before the sale stops.
         caller.port.linearize().await.map_err(problem::of_unavailable)?;
         let choice = choose()?;
         if asked.dry_run {
             // The command line learns from this that it must cancel the orders itself.
-            if asked.orders.is_some() && caller.port.inventory().level() < Level::CALL_OFFS_FINISH {
-                return Err(sale_problems::call_off_needs_level(name, false));
-            }
+            require_level(false)?;
             return Ok(choice.preview(progress::with_items(caller, sku)));
         }
     }
     command::run(caller, name, caller.audited(OperatorCommand::Halt { sku, change: HaltChange::CallOff })).await?;
+    require_level(true)?;
     if asked.orders.is_some() {
-        if caller.port.inventory().level() < Level::CALL_OFFS_FINISH {
-            return Err(sale_problems::call_off_needs_level(name, true));
-        }
         // Choose again, because only now no further goods can be paid.
         let decision = choose()?.decision().map_err(|items| sale_problems::undecided_items(name, &items))?;
         command::run(caller, name, caller.audited(OperatorCommand::DecideCallOff { sku, decision })).await?;
