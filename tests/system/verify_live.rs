@@ -1,5 +1,8 @@
 //! `verify --from` on running nodes: idle, in a sale, and with one node whose answers are falsified.
 
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::{self, Said, holdfast};
@@ -12,6 +15,13 @@ use holdfast_tests::{checks, ports, program};
 use serde_json::{Value, json};
 
 const EXIT_FAILED: i32 = 1;
+const AUDIT: &str = "/v1/skus/sneaker/audit";
+/// Moves a log index to one that no other node reports.
+const FAR: u64 = 1_000_000;
+/// Answers that a lagging node gives for another index: those of two rounds of questions.
+const LAGGING_ANSWERS: u32 = 7;
+
+type Lie = fn(&str, &mut Value);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_at_rest_are_found_sound_with_the_facts_an_auditor_wants() -> Result<()> {
@@ -39,37 +49,16 @@ async fn nodes_at_rest_are_found_sound_with_the_facts_an_auditor_wants() -> Resu
 async fn each_lie_names_the_node_the_index_and_the_thing() -> Result<()> {
     let turn = Turn::share().await?;
     let cluster = sold(&turn).await?;
-    let audit = "/v1/skus/sneaker/audit";
-    told(&cluster, &["node 3 differs at index", "in the digest"], |path, body| {
-        if path == "/v1/cluster" {
-            body["digest"]["value"] = "0".repeat(32).into();
-        }
-    })
-    .await?;
-    // One more unit in stock and pool: the sum is right, but other nodes differ.
-    told(
-        &cluster,
-        &["node 3 differs at index", "the units of sneaker", "nodes 1 and 2 said stock 100,", "stock 101,"],
-        move |path, body| {
-            if path == audit {
-                add(body, "stock", 1);
-                add(body, "pool", 1);
-            }
-        },
-    )
-    .await?;
-    told(&cluster, &["node 3", "at index", "the units of sneaker do not add up"], move |path, body| {
-        if path == audit {
+    told(&cluster, &["node 3 differs at index", "in the digest"], another_digest).await?;
+    told(&cluster, &["node 3 differs at index", "the units of sneaker", "nodes 1 and 2 said stock 100,", "stock 101,"], one_more_unit)
+        .await?;
+    told(&cluster, &["node 3", "at index", "the units of sneaker do not add up"], |path, body| {
+        if path == AUDIT {
             add(body, "confirmed", 1);
         }
     })
     .await?;
-    told(&cluster, &["node 3 differs at index", "its orders", "43: 1 held", "42: 0 held"], |path, body| {
-        if let Some(orders) = body["orders"].as_array_mut().filter(|_| path == "/v1/orders") {
-            orders.retain(|order| order["buyer"] != "eve");
-        }
-    })
-    .await?;
+    told(&cluster, &["node 3 differs at index", "its orders", "43: 1 held", "42: 0 held"], one_order_fewer).await?;
     // The number of orders in each status is right, but two have swapped theirs.
     told(&cluster, &["node 3 differs at index", "its orders"], |path, body| {
         if let Some(orders) = body["orders"].as_array_mut().filter(|_| path == "/v1/orders") {
@@ -85,24 +74,36 @@ async fn each_lie_names_the_node_the_index_and_the_thing() -> Result<()> {
         }
     })
     .await?;
-    told(&cluster, &["did not report a common log index"], move |path, body| match path {
-        "/v1/cluster" => add(&mut body["digest"], "index", 1_000_000),
-        _ if path == audit => add(body, "index", 1_000_000),
+    told(&cluster, &["did not report a common log index"], |path, body| match path {
+        "/v1/cluster" => add(&mut body["digest"], "index", FAR),
+        AUDIT => add(body, "index", FAR),
         _ => {}
     })
     .await?;
-    let liar = Liar::before(cluster.admin(3), |path, body| {
-        if path == "/v1/cluster" {
-            body["digest"]["value"] = "0".repeat(32).into();
-        }
-    })
-    .await?;
+    let liar = Liar::before(cluster.admin(3), another_digest).await?;
     let (differs, absent) = (format!("http://{}", liar.address()), format!("http://{}", ports::free(1)?[0]));
     let titles = [titled(&[admins(&cluster)[0].clone(), differs]).await?, titled(&[absent]).await?];
     ensure!(titles == ["What was checked is not sound", "It failed"], "{titles:?}");
     let twice = [format!("http://{}", cluster.admin(1)), format!("http://{}", cluster.admin(1))];
     let said = verify(&twice, &[]).await?;
     ensure!(said.code == Some(EXIT_FAILED) && said.stderr.contains("the same node, 1"), "{said:?}");
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_third_node_that_lags_is_awaited_and_shows_which_of_two_is_wrong() -> Result<()> {
+    let turn = Turn::share().await?;
+    let cluster = sold(&turn).await?;
+    let lies: [(&str, &str, Lie); 3] = [
+        ("in the digest", "/v1/skus", another_digest),
+        ("in the units of sneaker", "/v1/skus", one_more_unit),
+        ("in its orders", "/v1/orders", one_order_fewer),
+    ];
+    for (thing, first_path, lie) in lies {
+        let (late, liar) = (lagging(cluster.admin(2), first_path).await?, Liar::before(cluster.admin(3), lie).await?);
+        let parts = ["node 3 differs at index", thing, "nodes 1 and 2 said", "stop node 3 and"];
+        fails_with([cluster.admin(1), late.address(), liar.address()], &parts).await?;
+    }
     cluster.end().await
 }
 
@@ -138,12 +139,54 @@ async fn sold(turn: &Turn) -> Result<Cluster> {
     Ok(cluster)
 }
 
-/// Falsifies the answers of node 3 with `lie`. Fails unless `verify` then prints one line that contains all `parts`.
+/// Changes the digest in every answer that has one. The nodes may have only the index of an audit in common.
+fn another_digest(path: &str, body: &mut Value) {
+    if path == "/v1/cluster" {
+        body["digest"]["value"] = "0".repeat(32).into();
+    } else if path.ends_with("/audit") {
+        body["digest"] = "0".repeat(32).into();
+    }
+}
+
+/// Adds a unit to stock and pool: the sum is right, but other nodes differ.
+fn one_more_unit(path: &str, body: &mut Value) {
+    if path == AUDIT {
+        add(body, "stock", 1);
+        add(body, "pool", 1);
+    }
+}
+
+fn one_order_fewer(path: &str, body: &mut Value) {
+    if let Some(orders) = body["orders"].as_array_mut().filter(|_| path == "/v1/orders") {
+        orders.retain(|order| order["buyer"] != "eve");
+    }
+}
+
+/// A proxy that shows a node at another index than its peers for a while, from the first request for `first_path` on.
+async fn lagging(admin: SocketAddr, first_path: &'static str) -> Result<Liar> {
+    let answers = AtomicU32::new(0);
+    Liar::before(admin, move |path, body| {
+        let has_begun = path == first_path || answers.load(Ordering::Relaxed) > 0;
+        if has_begun && answers.fetch_add(1, Ordering::Relaxed) < LAGGING_ANSWERS {
+            if path == "/v1/cluster" {
+                add(&mut body["digest"], "index", FAR);
+            } else if path.ends_with("/audit") {
+                add(body, "index", FAR);
+            }
+        }
+    })
+    .await
+}
+
+/// Falsifies the answers of node 3 with `lie`, and expects `verify` to fail with `parts`.
 async fn told(cluster: &Cluster, parts: &[&str], lie: impl Fn(&str, &mut Value) + Send + Sync + 'static) -> Result<()> {
     let liar = Liar::before(cluster.admin(3), lie).await?;
-    let mut urls = admins(cluster);
-    urls[2] = format!("http://{}", liar.address());
-    let said = verify(&urls, &[]).await?;
+    fails_with([cluster.admin(1), cluster.admin(2), liar.address()], parts).await
+}
+
+/// Fails unless `verify` of these admin addresses prints one line that contains all `parts`.
+async fn fails_with(addresses: [SocketAddr; 3], parts: &[&str]) -> Result<()> {
+    let said = verify(&addresses.map(|address| format!("http://{address}")), &[]).await?;
     println!("{}", said.stderr.trim());
     ensure!(said.code == Some(EXIT_FAILED) && said.stderr.trim().lines().count() == 1, "{said:?}");
     let missing = parts.iter().find(|part| !said.stderr.contains(**part));

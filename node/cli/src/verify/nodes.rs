@@ -1,7 +1,8 @@
 //! Compares running nodes.
 //!
 //! Nodes reach the same log index at different times, so their reports are kept until there is an index for which every node has reported.
-//! Everything compared here depends only on the log up to that index, so any difference is a defect.
+//! Everything compared here depends only on the log up to that index, so any difference is a defect. A difference does not end the search for
+//! that index, because two nodes alone cannot show which of them is wrong.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +11,7 @@ use holdfast_client::api::{AuditInfo, OrderSearch, SkuKind, limits::MAX_PAGE};
 use holdfast_client::{Client, ClientConfig, ClientError, Trust};
 use tokio::time::{Instant, sleep};
 
-use super::comparison::{Comparison, named};
+use super::comparison::{Comparison, Difference, named};
 use super::counts::{Orders, Units};
 use super::links::Links;
 use super::report::{Report, by_status};
@@ -28,10 +29,12 @@ pub(super) async fn verify(urls: &[String], trust: &Trust) -> Result<Report, Fai
     ensure_one_cluster(&nodes, urls)?;
     let progress = Progress::of_time("comparing digests and units");
     let mut reports = Reports::new(&nodes).await?;
-    reports.compare_states(&nodes).await?;
+    let compared = reports.compare_states(&nodes).await;
+    reports.ensure_equal(compared)?;
     drop(progress);
     let _progress = Progress::of_time("comparing orders");
-    reports.compare_orders(&nodes).await?;
+    let compared = reports.compare_orders(&nodes).await;
+    reports.ensure_equal(compared)?;
     reports.report(&nodes.iter().map(|node| node.id).collect::<Vec<_>>())
 }
 
@@ -129,12 +132,12 @@ impl Reports {
         Ok(Self { digests, skus, unknown: BTreeMap::new(), orders, without_orders: None })
     }
 
-    /// Asks until all nodes have reported the digest, and the units of each SKU, for a common index.
+    /// Asks until all nodes have reported the digest, and the units of each SKU, for a common index, or one of these shows who differs.
     async fn compare_states(&mut self, nodes: &[Node]) -> Result<(), Failure> {
         let deadline = Instant::now() + VERIFY_WITHIN;
         loop {
             let pending: Vec<_> = self.skus.iter().filter(|(_, units)| units.agreed().is_none()).map(|(name, _)| name.clone()).collect();
-            if pending.is_empty() && self.digests.agreed().is_some() {
+            if self.is_decided() || (pending.is_empty() && self.digests.agreed().is_some()) {
                 return Ok(());
             }
             if Instant::now() >= deadline {
@@ -150,10 +153,9 @@ impl Reports {
                 .into_iter()
                 .flatten()
                 .for_each(|observed| self.record(observed));
-            self.ensure_equal()?;
             if !self.unknown.is_empty() {
                 let listed = listed(nodes).await?;
-                self.skus.retain(|name, _| !self.unknown.contains_key(name) || listed.contains(name));
+                self.skus.retain(|name, units| units.differs() || !self.unknown.contains_key(name) || listed.contains(name));
             }
             sleep(VERIFY_PAUSE).await;
         }
@@ -175,7 +177,7 @@ impl Reports {
     async fn compare_orders(&mut self, nodes: &[Node]) -> Result<(), Failure> {
         let seatings = Seatings::of(&try_join_all(nodes.iter().take(1).map(|node| sku::all(&node.client))).await?.concat());
         let deadline = Instant::now() + VERIFY_ORDERS_WITHIN;
-        while self.orders.agreed().is_none() && Instant::now() < deadline {
+        while self.orders.agreed().is_none() && !self.is_decided() && Instant::now() < deadline {
             for (node, answer) in nodes.iter().zip(try_join_all(nodes.iter().map(|node| node.orders(&seatings))).await?) {
                 match answer {
                     Listed::At(index, orders) => self.orders.record(node.id, index, orders),
@@ -183,17 +185,29 @@ impl Reports {
                     Listed::Moved => {}
                 }
             }
-            self.ensure_equal()?;
             sleep(VERIFY_PAUSE).await;
         }
         Ok(())
     }
 
-    fn ensure_equal(&self) -> Result<(), Failure> {
-        let of_skus = self.skus.iter().find_map(|(name, units)| units.difference(&format!("the units of {name}")));
+    /// The difference that most nodes have reported on.
+    fn difference(&self) -> Option<Difference> {
+        let of_skus = self.skus.iter().filter_map(|(name, units)| units.difference(&format!("the units of {name}")));
         // Different units also change the digest. Report a difference in units first, because it tells the operator more.
-        let found = of_skus.or_else(|| self.orders.difference("its orders")).or_else(|| self.digests.difference("the digest"));
-        found.map_or(Ok(()), |difference| Err(Failure::Unsound(format!("{difference}; stop these nodes and keep their data directories"))))
+        of_skus.chain(self.orders.difference("its orders")).chain(self.digests.difference("the digest")).min_by_key(|found| found.missing)
+    }
+
+    /// Whether all nodes have reported an index at which they differ.
+    fn is_decided(&self) -> bool {
+        self.difference().is_some_and(|found| found.missing == 0)
+    }
+
+    /// Fails on a difference, even if the comparison then timed out or lost a node. A fault that already names its node comes first.
+    fn ensure_equal(&self, compared: Result<(), Failure>) -> Result<(), Failure> {
+        match self.difference() {
+            Some(found) if !matches!(compared, Err(Failure::Unsound(_))) => Err(Failure::Unsound(found.sentence)),
+            _ => compared,
+        }
     }
 
     fn report(&self, ids: &[u64]) -> Result<Report, Failure> {
