@@ -26,7 +26,11 @@ for part; do
         [ -e /etc/haproxy/holdfast-settings.json ] || install -m 644 haproxy/holdfast-settings.json /etc/haproxy
         grep -q Holdfast /etc/haproxy/haproxy.cfg || cp /etc/haproxy/haproxy.cfg /etc/haproxy/haproxy.cfg.before-holdfast
         install -m 644 haproxy/haproxy.cfg /etc/haproxy
+        install -m 644 haproxy/haproxy-buyers.service /etc/systemd/system
+        systemctl enable haproxy-buyers
         systemctl reload-or-restart haproxy
+        # That command does not report a failure of the second process.
+        systemctl reload-or-restart haproxy-buyers
         ;;
     prometheus)
         install -m 640 -g prometheus prometheus/* /etc/prometheus

@@ -1,6 +1,6 @@
 """What the two machines of "Add a load balancer, monitoring and backups" in docs/operating/machines.md must do.
 
-Needs haproxy, keepalived, prometheus, prometheus-alertmanager and curl.
+Needs haproxy, keepalived, prometheus, prometheus-alertmanager, openssl and curl.
 """
 
 import json
@@ -16,7 +16,7 @@ from datetime import datetime
 from http.client import HTTPConnection
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from harness import PATIENCE_SECONDS, Checks, Site, until
+from harness import PATIENCE_SECONDS, Checks, Site, blocks, until
 from machines import Machine, address
 
 MACHINES, SHARED, OWN = (8, 9), address(10), address(100)
@@ -113,6 +113,20 @@ def a_crowd_is_carried(checks: Checks, key: str) -> None:
         checks.that(still_open == FEEDS, f"{still_open:,} feeds are still open")
 
 
+def buyers_get_their_front(checks: Checks, machine: Machine, number: int) -> None:
+    def is_served() -> bool:
+        return ssl.get_server_certificate((address(number), 443)) == (machine.home / "fullchain.pem").read_text()
+
+    issue = "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=www -keyout privkey.pem -out fullchain.pem"
+    commands = blocks("docs/shop-page.md", "Put it on the internet")[0]
+    machine.types(f"{issue}\n{commands}")
+    until("the site's certificate", is_served)
+    machine.types(f"{issue}\n{commands.splitlines()[0]}\nsystemctl reload haproxy")
+    until("the renewed certificate", is_served)
+    status = machine.types("curl -sSk --noproxy '*' -o /dev/null -w '%{http_code}' https://127.0.0.1/shop/crowd")
+    checks.that(status == "200", f"the shop page has status {status}, with a certificate that a reload of haproxy has renewed")
+
+
 def somebody_is_paged(checks: Checks, pager: Pager, pair: dict[int, Machine]) -> None:
     until("both heartbeats", lambda: {(f"/machine-{number}", "HoldfastWatchdog") for number in pair} <= pager.seen)
     machine = pair[MACHINES[0]]
@@ -126,8 +140,11 @@ def somebody_is_paged(checks: Checks, pager: Pager, pair: dict[int, Machine]) ->
 
 
 def one_may_fail(checks: Checks, key: str, pair: dict[int, Machine]) -> None:
+    def holds(machine: Machine) -> bool:
+        return f" {SHARED}/" in machine.types("ip address")
+
     def holder() -> Machine:
-        (machine,) = (machine for machine in pair.values() if f" {SHARED}/" in machine.types("ip address"))
+        (machine,) = filter(holds, pair.values())
         return machine
 
     def sells_after(what: str) -> None:
@@ -137,10 +154,16 @@ def one_may_fail(checks: Checks, key: str, pair: dict[int, Machine]) -> None:
         checks.that(pause < 15 and failed_orders(key) == 0, f"orders pass again {pause:.1f} s after {what}")
 
     first = holder()
-    first.types("systemctl stop haproxy")
-    sells_after("the end of HAProxy")
-    first.types("systemctl start haproxy")
+    first.types("systemctl stop haproxy-buyers")
+    until("the address to leave", lambda: not holds(first))
+    sells_after("the address has left a machine without the process for buyers")
+    first.types("systemctl start haproxy-buyers")
     second = holder()
     assert second is not first
-    second.lose()
+    second.types("systemctl stop haproxy")
+    sells_after("the end of HAProxy")
+    # This must start both processes, or the address cannot come back.
+    second.types("systemctl start haproxy")
+    assert holder() is first
+    first.lose()
     sells_after("the loss of a load balancer")

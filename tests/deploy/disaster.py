@@ -64,6 +64,8 @@ def surround(checks: Checks, operator: Operator, around: Machine, nodes: dict[in
     until("the time of the backup", lambda: prometheus("query", query="time() - max(holdfast_last_backup_timestamp_seconds) < 600")["result"])
     follows = around.types("systemctl is-active holdfast-backup") == "active"
     checks.that("HoldfastBackupBehind" in alerts and follows, f"{when}: Prometheus scrapes {sorted(nodes.values())}, and sees the backup")
+    state = around.types("systemctl show --value --property=ActiveState,NRestarts haproxy-buyers").split()
+    checks.that(sorted(state) == ["0", "active"], f"{when}: the process for buyers runs, and has never crashed: {state}")
 
 
 def await_backup(operator: Operator, around: Machine, order: Any) -> None:

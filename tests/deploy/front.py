@@ -3,7 +3,9 @@
 
 import re
 import shutil
+import signal
 import ssl
+import subprocess
 import threading
 import time
 from collections.abc import Iterator
@@ -116,7 +118,7 @@ class StandIns(ExitStack):
         return [line for _, line in seen]
 
     @contextmanager
-    def behind_haproxy(self) -> Iterator[None]:
+    def behind_haproxy(self) -> Iterator[subprocess.Popen[bytes]]:
         def edit(text: str) -> str:
             for node, port in self.ports.items():
                 text = text.replace(self.cluster.address(node), f"{HOST}:{port}")
@@ -126,8 +128,8 @@ class StandIns(ExitStack):
                 "global\n", "global\nnbthread 1\n"
             )
 
-        with haproxy.in_front_of(self.cluster, edit, site=f"{HOST}:{self.serve(0, has_tls=False)}"):
-            yield
+        with haproxy.in_front_of(self.cluster, edit, site=f"{HOST}:{self.serve(0, has_tls=False)}") as for_buyers:
+            yield for_buyers
 
 
 def only_the_calls_of_buyers_pass(checks: Checks, name: str, public: httpx.Client, nodes: StandIns) -> None:
@@ -249,7 +251,7 @@ def polls_and_feeds_take_no_place(checks: Checks, cluster: SecureCluster, public
 
 
 def before_stand_ins(checks: Checks, cluster: SecureCluster) -> None:
-    with StandIns(cluster) as nodes, nodes.behind_haproxy(), caller(cluster, 0) as public, caller(cluster, 1) as shops:
+    with StandIns(cluster) as nodes, nodes.behind_haproxy() as for_buyers, caller(cluster, 0) as public, caller(cluster, 1) as shops:
         until("the connections for an opening", lambda: len(nodes.warmed) >= AT_ONCE)
         checks.that(len(nodes.warmed) == AT_ONCE, f"HAProxy opens {len(nodes.warmed)} connections before the first buyer")
         nodes.is_warm.set()
@@ -267,8 +269,12 @@ def before_stand_ins(checks: Checks, cluster: SecureCluster) -> None:
         a_crowd_is_queued(checks, cluster, public, shops, nodes)
         the_excess_is_refused(checks, cluster, shops, nodes)
         polls_and_feeds_take_no_place(checks, cluster, public, nodes)
+        for_buyers.send_signal(signal.SIGSTOP)
+        with caller(cluster, 1) as new:
+            checks.that("got" in new.post(f"/v1/orders/{ID}/confirm").headers, "a confirm passes while the process for buyers is frozen")
+        for_buyers.send_signal(signal.SIGCONT)
         nodes.health = 503
-        until("all checks to fail", lambda: "Running on backup" in cluster.log("haproxy"))
+        until("all checks to fail", lambda: "Running on backup" in cluster.log("haproxy-buyers"))
         checks.that("got" in public.post("/v1/orders").headers, "an order reaches a node although all health checks fail")
         servers = f"server {HOST}:{nodes.serve(1, has_tls=False)};"
         with (

@@ -242,6 +242,7 @@ def surround(checks: Checks, operator: Operator, network: Network) -> None:
     operator.types("holdfast member drain 2")
     checks.that(balancers.failed_orders(key) == 0, "no order fails while a node is drained")
     operator.types("holdfast member resume 2")
+    balancers.buyers_get_their_front(checks, pair[min(pair)], min(pair))
     balancers.somebody_is_paged(checks, pager, pair)
     balancers.one_may_fail(checks, key, pair)
 

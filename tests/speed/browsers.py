@@ -31,7 +31,7 @@ UNITS, EARLY_BUYERS, EARLY_WINNERS = 1000, 1200, 900
 # The least successes ÷ capacity, by the percentage of the capacity that arrives.
 LEAST_SHARES = {200: 0.8, 500: 0.7}
 EXCESS_SHARE = 0.8
-# The most that the shipped front gives to buyers, and those that the shop and the nodes need beside them.
+# The most that the shipped front gives to buyers, and those that it needs beside them.
 BUYERS_CONNECTIONS, SPARE_CONNECTIONS = 100_000, 1000
 # The front shares the generator's core, so the nodes must be slower than without one.
 EXCESS_NICENESS = 13
@@ -146,7 +146,7 @@ def excess(trial: Trial) -> None:
     """The public front has no TLS here: its handshakes would take the generator's core long before the nodes are busy."""
 
     def edit(text: str) -> str:
-        # On a machine that allows fewer files, too, some connections must stay free for the shop. HAProxy reserves two files for each.
+        # On a machine that allows fewer files, too, buyers must be refused before HAProxy is full. It reserves two files for each.
         most = min(BUYERS_CONNECTIONS, resource.getrlimit(resource.RLIMIT_NOFILE)[1] // 2 - SPARE_CONNECTIONS)
         return re.sub(r' ssl crt "\$HOLDFAST_CERTIFICATE".*', "", text).replace(f"fe_conn gt {BUYERS_CONNECTIONS}", f"fe_conn gt {most}")
 

@@ -64,7 +64,7 @@ class Shop(haproxy.SecureCluster):
     def __init__(self, program: Path, generator: Path) -> None:
         super().__init__(program, FIRST_PORT)
         self.generator = generator
-        # Where browsers call, where the shop confirms if not at the nodes, and the process of the front.
+        # Where browsers call, where the shop confirms if not at the nodes, and the process of the buyers' front.
         self.front, self.shops_front, self.front_pid = "", "", 0
 
     def address(self, node: int, listener: str = "api") -> str:
@@ -85,7 +85,7 @@ class Shop(haproxy.SecureCluster):
         return both
 
     def confirm_through_haproxy(self) -> None:
-        """The handshakes of the shop's new clients then count as work of the front, which would distort a comparison of fronts."""
+        """The handshakes of the shop's new clients then take time on the front's core, which would distort a comparison of fronts."""
         self.shops_front = f"https://{HOST}:{FIRST_PORT + 1}"
 
     def start_own_front(self) -> None:

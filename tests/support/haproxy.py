@@ -45,10 +45,30 @@ class SecureCluster(Cluster):
 
 
 @contextmanager
+def running(command: list[str], env: dict[str, str], log_file: Path, port: int) -> Iterator[subprocess.Popen[bytes]]:
+    with log_file.open("a") as log, subprocess.Popen(command, env=env, stdout=log, stderr=log) as process:
+
+        def listens() -> bool:
+            if process.poll() is not None:
+                raise RuntimeError(f"{log_file.stem} has ended")
+            socket.create_connection((HOST, port)).close()
+            return True
+
+        try:
+            until(log_file.stem, listens)
+            yield process
+        finally:
+            process.kill()
+
+
+@contextmanager
 def in_front_of(
     cluster: SecureCluster, edit: Callable[[str], str] = str, prefix: Sequence[str] = (), site: str = "", certificate: Path | None = None
 ) -> Iterator[subprocess.Popen[bytes]]:
-    """Buyers call the cluster's base port, and shops the next one. Without a `certificate`, buyers get that for shops."""
+    """Runs both processes, and yields that for buyers.
+
+    Buyers call the cluster's base port, and shops the next one. Without a `certificate`, buyers get that for shops.
+    """
     cluster.run("deploy", "all", "--server-name", HOST)
     file = cluster.data / "deploy/haproxy/haproxy.cfg"
     # Only root could change its user.
@@ -57,19 +77,12 @@ def in_front_of(
     settings = {"HOLDFAST_PUBLIC": public, "HOLDFAST_SHOPS": shops, "HOLDFAST_CERTIFICATE": str(file.with_name("holdfast-shops.pem"))}
     if certificate:
         settings["HOLDFAST_CERTIFICATE"] = str(certificate)
+    env = os.environ | settings | ({"HOLDFAST_SITE": site} if site else {})
     # -dW refuses a configuration with warnings.
     command = [*prefix, shutil.which("haproxy") or "/usr/sbin/haproxy", "-db", "-dW", "-f", str(file)]
-    env = os.environ | settings | ({"HOLDFAST_SITE": site} if site else {})
-    with (cluster.dir / "haproxy.log").open("a") as log, subprocess.Popen(command, env=env, stdout=log, stderr=log) as process:
-
-        def listens() -> bool:
-            if process.poll() is not None:
-                raise RuntimeError("HAProxy has ended")
-            socket.create_connection((HOST, cluster.base_port)).close()
-            return True
-
-        try:
-            until("HAProxy", listens)
-            yield process
-        finally:
-            process.kill()
+    unit = dict(re.findall(r"(?m)^Environment=(\w+)=(.*)$", file.with_name("haproxy-buyers.service").read_text()))
+    with (
+        running(command, env, cluster.dir / "haproxy.log", cluster.base_port + 1),
+        running(command, env | unit, cluster.dir / "haproxy-buyers.log", cluster.base_port) as for_buyers,
+    ):
+        yield for_buyers

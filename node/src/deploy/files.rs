@@ -11,7 +11,7 @@ use crate::init::sync::Synced;
 
 /// Each folder of files, and where they belong.
 pub(super) const FOLDERS: [(&str, &str); 6] = [
-    ("haproxy", "/etc/haproxy, and holdfast-settings.json only once"),
+    ("haproxy", "/etc/haproxy and /etc/systemd/system, and holdfast-settings.json only once"),
     ("keepalived", "/etc/keepalived, once, with the address that the load balancers share"),
     ("prometheus", "/etc/prometheus"),
     ("alertmanager", "/etc/prometheus, once, with your receivers"),
@@ -50,6 +50,7 @@ impl Cluster<'_> {
             ("prepare.sh", include_str!("shipped/prepare.sh").into(), PUBLIC),
             ("install.sh", include_str!("shipped/install.sh").into(), PUBLIC),
             ("haproxy/haproxy.cfg", haproxy::configuration(&self.synced.called, self.shared_name), PUBLIC),
+            ("haproxy/haproxy-buyers.service", include_str!("shipped/haproxy-buyers.service").into(), PUBLIC),
             ("haproxy/holdfast-buyers.map", include_str!("shipped/holdfast-buyers.map").into(), PUBLIC),
             ("haproxy/holdfast-settings.json", include_str!("shipped/holdfast-settings.json").into(), PUBLIC),
             ("haproxy/holdfast-shops.pem", [self.front.certificate.as_str(), &self.front.key].concat(), SECRET),

@@ -33,7 +33,7 @@ fn every_file_uses_tls_and_only_secret_ones_have_a_key() {
     let (haproxy, certificate) = (&files["haproxy/haproxy.cfg"], files["haproxy/holdfast-shops.pem"].as_bytes());
     assert!(authority::is_for(certificate, "stock.internal") && !authority::is_for(certificate, SHARED_NAME));
     let plain: Vec<&str> = haproxy.lines().filter(|line| line.trim().starts_with("bind ") && !line.contains(" ssl crt ")).collect();
-    assert_eq!(plain, ["    bind 127.0.0.1:8444"], "only HAProxy's own reads of the clock");
+    assert_eq!(plain, ["    bind 127.0.0.1:8444"; 2], "only HAProxy's own reads of the clock, and its idle listener");
     assert!(haproxy.contains(" verifyhost shared.internal\n") && !haproxy.contains("10.0.0.1"));
     for server in ["node-1 a:7110 weight 256", "node-3 c:7110 weight 128", "node-4-anyway [::1]:7110 weight 1 backup"] {
         assert_eq!(haproxy.matches(server).count(), haproxy.matches(" from nodes\n").count(), "{server}");

@@ -1,5 +1,5 @@
 {{/*
-The public front of deploy/haproxy, fitted to a pod. The Ingress ends the buyers' TLS.
+The public front of deploy/haproxy, fitted to a pod. The Ingress ends the buyers' TLS. Shops call the nodes' Service, past this process.
 
 The Service chooses a ready node for each connection. So there are no health checks, and each of three entries is one more attempt. Without
 Holdfast-Reroute a node that does not sell closes its connections, which then move to other nodes.
@@ -11,7 +11,7 @@ Holdfast-Reroute a node that does not sell closes its connections, which then mo
 {{- range list 1 2 3 }}{{ $servers = append $servers (printf "    server service-%d %s:7110${2}" . $name) }}{{ end }}
 {{- $text := .Files.Get "files/haproxy.cfg" }}
 {{- $text = regexReplaceAll "(?m)^ *#.*\n|^ +(user|group|server node-1-anyway|option httpchk|http-request set-header Holdfast-Reroute) .*\n" $text "" }}
-{{- $text = regexReplaceAll "(?s)frontend shops .*?\n\n|\\.if defined\\(HOLDFAST_CERTIFICATE\\)\n" $text "" | replace "inter 20s\n.endif" "inter 20s" }}
+{{- $text = regexReplaceAll "(?s)frontend shops .*?\n\n" $text "" }}
 {{- $text = regexReplaceAll "(?m)^    bind .* ssl .*$" $text "    bind \"$$LISTEN\" v4v6" }}
 {{- $text = regexReplaceAll "(?m)^    server node-1 \\S+ weight 1( track \\S+| check .*)?(.*)$" $text (join "\n" $servers) -}}
 holdfast-settings.json: {{ quote $settings }}
@@ -20,6 +20,7 @@ holdfast-buyers.map: |
 haproxy.cfg: |
   {{- $text
     | replace "global\n" (printf "global\n    nbthread 2\n    fd-hard-limit 65536\n    tune.bufsize %d\n" (max 16384 (add 2048 (len $settings))))
+    | replace "global\n" "global\n    setenv HOLDFAST_FOR_BUYERS yes\n    setenv HOLDFAST_CERTIFICATE at-the-ingress\n"
     | replace "libc,none" "libc"
     | replace "node.holdfast.internal" $name
     | trim | nindent 2 }}
