@@ -65,17 +65,16 @@ async fn a_silent_connection_is_closed() {
     assert_eq!(rest(&mut connect(&server).await).await, "");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_kept_connection_has_the_idle_timeout_and_not_that_of_heads() {
-    let times = ListenConfig { header_timeout: Duration::from_millis(40), idle_timeout: Duration::from_millis(400), ..bounds() };
-    let server = start(router(), times).await;
-    let mut client = connect(&server).await;
+    let mut client = super::connect(router(), NoFastPath);
     for _ in 0..2 {
         client.write_all(b"GET /hello HTTP/1.1\r\nHost: x\r\n\r\n").await.unwrap();
         answer(&mut client, "hello").await;
-        // Longer than the timeout of a head, which does not apply between requests.
-        tokio::time::sleep(Duration::from_millis(120)).await;
+        // The timeout of a head does not apply between requests.
+        tokio::time::sleep(3 * bounds().header_timeout).await;
     }
+    tokio::time::sleep(2 * bounds().idle_timeout).await;
     assert_eq!(rest(&mut client).await, "", "the idle timeout closes it");
 }
 

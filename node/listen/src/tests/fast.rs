@@ -7,13 +7,14 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Bytes;
 use axum::routing::post;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
 use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
+use super::badly::answer;
 use super::{SOON, bounds, rest};
 use crate::{FastPath, ListenConfig, Parsed, Throttled, bind, serve};
 
@@ -82,6 +83,11 @@ async fn connect(server: &Server) -> TcpStream {
     stream
 }
 
+/// A connection without a socket, for tests with a paused clock.
+fn in_memory() -> DuplexStream {
+    super::connect(Router::<()>::new(), Words { gate: Arc::new(Semaphore::new(0)), waiting: Arc::new(Semaphore::new(0)) })
+}
+
 async fn send(stream: &mut TcpStream, text: &str) {
     stream.write_all(text.as_bytes()).await.unwrap();
 }
@@ -110,8 +116,7 @@ async fn requests_are_answered_one_after_the_other_however_they_arrive() {
 
 #[tokio::test(start_paused = true)]
 async fn a_client_that_sends_ahead_of_its_refusals_is_paused_and_gets_every_answer() {
-    let words = Words { gate: Arc::new(Semaphore::new(0)), waiting: Arc::new(Semaphore::new(0)) };
-    let mut client = super::connect(Router::<()>::new(), words);
+    let mut client = in_memory();
     let mut paused_ms = async |requests: &str| {
         let (began, expected) = (tokio::time::Instant::now(), requests.replace("ask:", ""));
         client.write_all(requests.as_bytes()).await.unwrap();
@@ -165,17 +170,16 @@ async fn a_silent_connection_is_closed() {
     assert_eq!(rest(&mut connect(&server).await).await, "");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_kept_connection_has_the_idle_timeout() {
-    let times = ListenConfig { header_timeout: Duration::from_millis(40), idle_timeout: Duration::from_millis(400), ..bounds() };
-    let server = start(times).await;
-    let mut client = connect(&server).await;
+    let mut client = in_memory();
     for _ in 0..3 {
-        send(&mut client, "ask:one;").await;
-        expect(&mut client, "one;").await;
-        // Longer than the timeout of the first byte, which does not apply between requests.
-        tokio::time::sleep(Duration::from_millis(120)).await;
+        client.write_all(b"ask:one;").await.unwrap();
+        assert_eq!(answer(&mut client, "one;").await, "one;");
+        // The timeout of the first byte does not apply between requests.
+        tokio::time::sleep(3 * bounds().header_timeout).await;
     }
+    tokio::time::sleep(2 * bounds().idle_timeout).await;
     assert_eq!(rest(&mut client).await, "", "the idle timeout closes it");
 }
 
@@ -248,17 +252,14 @@ async fn a_shutdown_does_not_lose_answers_of_a_client_that_sent_far_ahead() {
     assert_eq!(received, "WAIT;");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn the_timeout_of_a_head_does_not_start_again_at_the_handover() {
-    let times = ListenConfig { header_timeout: Duration::from_millis(800), ..bounds() };
-    let server = start(times).await;
-    let mut client = connect(&server).await;
-    let began = std::time::Instant::now();
+    let mut client = in_memory();
+    let (began, limit) = (tokio::time::Instant::now(), bounds().header_timeout);
     // The start of `ask:`, but also of an unknown method.
-    send(&mut client, "a").await;
-    rest(&mut client).await;
-    let took = began.elapsed();
-    assert!((Duration::from_millis(700)..Duration::from_millis(1_500)).contains(&took), "{took:?}, and twice the time is 1.6 s");
+    client.write_all(b"a").await.unwrap();
+    timeout(3 * limit, client.read_to_end(&mut Vec::new())).await.unwrap().unwrap();
+    assert!((limit..limit * 3 / 2).contains(&began.elapsed()), "{:?}", began.elapsed());
 }
 
 #[tokio::test]
