@@ -267,7 +267,9 @@ async fn buy_demo(dev: &Dev, id: u16, key: &str) -> Result<String> {
     let skus = http::call(dev.admin(id), &Call::get("/v1/skus")).await?.expect(200)?;
     let sku = first_sku(&skus).with_context(|| format!("no demo SKU in {skus}"))?;
     let body = json!({ "buyer": "newcomer", "lines": [{ "sku": sku, "quantity": 1 }] });
-    let order = http::call(dev.api(id), &Call::post("/v1/orders", &body).header("idempotency-key", key)).await?.expect(201)?;
+    let call = Call::post("/v1/orders", &body).header("idempotency-key", key);
+    // A node that the test has just killed may have been the leader.
+    let order = http::definite(dev.api(id), &call, limits::READY_WITHIN).await?.expect(201)?;
     Ok(order["id"].as_str().context("an order without an id")?.to_owned())
 }
 

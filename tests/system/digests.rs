@@ -42,7 +42,9 @@ async fn a_wrong_node_stops(leader: u64) -> Result<()> {
         })
         .await?;
     }
-    command_line::enter(&cluster, 1, "", &format!("leader transfer {leader} --json")).await?.json()?;
+    // A transfer is refused while its target lags or syncs slowly.
+    let leads = async || command_line::enter(&cluster, 1, "", &format!("leader transfer {leader} --json")).await.ok()?.json().ok();
+    wait::until(&format!("node {leader} to lead"), READY_WITHIN, leads).await?;
 
     let sale = Sale::begin(vec![cluster.api(1), cluster.api(2)], SalePlan::new("tee", 1_500).per_second(150));
     sale.reached(100).await?;

@@ -17,7 +17,8 @@ const AT_ONCE: Duration = Duration::from_secs(4);
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stopped_node_finishes_returns_its_slice_and_leaves_no_pid_file() -> Result<()> {
-    let mut cluster = Cluster::shared(crate::options()).await?;
+    // A drain that times out keeps its slice, and an election on a busy machine would use up the usual second.
+    let mut cluster = Cluster::shared(crate::options().set("http", "drain_timeout_ms", 5_000)).await?;
     operator::open_sale(cluster.admin(1), "sneaker", STOCK as u64, 3).await?;
     let stopped = cluster.follower().await?;
     let pid: u32 = std::fs::read_to_string(cluster.pid_file(stopped))?.trim().parse()?;

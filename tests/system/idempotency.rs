@@ -97,11 +97,13 @@ async fn a_key_is_known_after_a_snapshot_was_installed_the_leader_killed_and_all
     cluster.kill(away).await?;
     // Two concurrent buyers make small batches, and so more log entries than the others keep.
     Sale::begin(cluster.apis_up(), SalePlan::new("ticket", MEANWHILE).at_once(2)).finish().await?.ensure_exactly(MEANWHILE, "")?;
-    let told_before = std::fs::metadata(cluster.log(away))?.len();
+    let log = cluster.log(away);
+    let told_before = std::fs::read(&log)?.len();
     cluster.start_all().await?;
-    let told = std::fs::read(cluster.log(away))?;
-    let installed = String::from_utf8_lossy(&told[usize::try_from(told_before)?..]).contains("snapshot installed");
-    ensure!(installed, "node {away} caught up without a snapshot");
+    // A node does not wait for the thread that writes its log.
+    let installed =
+        async || String::from_utf8_lossy(&std::fs::read(&log).ok()?[told_before..]).contains("snapshot installed").then_some(());
+    wait::until(&format!("node {away} to log that it has caught up by a snapshot"), CALL_WITHIN, installed).await?;
     ensure_known(&cluster, &wanted, &order).await?;
 
     let leader = cluster.leader().await?;

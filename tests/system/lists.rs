@@ -25,7 +25,7 @@ async fn a_node_that_missed_history_lists_all_of_it_or_says_that_it_cannot() -> 
     let acknowledged: BTreeSet<String> = report.ids().into_iter().collect();
     ensure!(!acknowledged.is_empty(), "nothing was sold");
 
-    let sold_at = index(cluster.admin(cluster.up()[0])).await.context("no index")?;
+    let sold_at = operator::Audit::of(cluster.admin(cluster.up()[0]), "sneaker").await?.index;
     cluster.spawn(late)?;
     let admin = cluster.admin(late);
     wait::until("the late node", WITHIN, async || index(admin).await.filter(|index| *index >= sold_at)).await?;

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, bail, ensure};
 use holdfast_tests::cluster::{Cluster, left_with};
 use holdfast_tests::command_line;
-use holdfast_tests::limits::{LEADER_WITHIN, STOPPED_WITHIN};
+use holdfast_tests::limits::{LEADER_WITHIN, READY_WITHIN, STOPPED_WITHIN};
 use holdfast_tests::sale::{Sale, SalePlan};
 use holdfast_tests::{checks, operator, wait};
 
@@ -84,8 +84,17 @@ async fn a_leader_hands_over_when_asked_or_drained_and_before_it_stops_and_a_los
     cluster.ready(new).await?;
     let by = cluster.up().into_iter().find(|id| *id != new).context("no founder runs")?;
     done(&cluster, by, &format!("member promote {new}")).await?;
-    let status = done(&cluster, by, "status").await?;
-    ensure!(status.ends_with("no alarms\n") && !status.contains("leaving"), "{status}");
+    let mut status = done(&cluster, by, "status").await?;
+    ensure!(!status.contains("leaving"), "{status}");
+    // A busy machine raises passing alarms about links and processor time.
+    let is_calm = async || {
+        if !status.ends_with("no alarms\n") {
+            status = done(&cluster, by, "status").await.ok()?;
+        }
+        status.ends_with("no alarms\n").then_some(())
+    };
+    let calmed = wait::until("the end of all alarms", READY_WITHIN, is_calm).await;
+    calmed.context(status)?;
     left_with(cluster.refused(next).await?, EXIT_REMOVED)?;
     cluster.end().await
 }

@@ -170,6 +170,8 @@ async fn only_keys_and_entitled_tokens_order_in_a_presale_and_only_within_its_bo
         if let Some(presale) = in_body {
             body["presale"] = presale.into();
         }
+        // A node refuses by its own state, which may lack the last change at node 1 until a linearizable read.
+        ask(&cluster, node, &Call::get("/v1/skus/tour/availability?consistency=linearizable").key(&keys.shop)).await?.expect(200)?;
         let call = Call::post("/v1/orders", &body).header("idempotency-key", format!("at-{node}")).key(&token);
         anyhow::Ok(ask(&cluster, node, &call).await?.problem())
     };

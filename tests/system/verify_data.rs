@@ -84,6 +84,9 @@ async fn parts_of_two_nodes_are_sound_alone_and_not_together() -> Result<()> {
         let mut cluster = Cluster::start(&turn, options()).await?;
         operator::create_sku(cluster.admin(1), "sneaker", 1_000).await?;
         Sale::begin(cluster.apis(), SalePlan::new("sneaker", orders).at_once(1)).finish().await?.ensure_exactly(orders, "")?;
+        // A stop gives up a snapshot that is being written.
+        let snapshots = cluster.data(1).join("snapshots");
+        wait::until("a snapshot", holdfast_tests::limits::AGREED_WITHIN, async || snapshot_files(&snapshots).pop()).await?;
         cluster.stop(1).await?;
         let said = verify(&cluster.data(1)).await?;
         let is_whole = said.stdout.contains("replayed from the first; the snapshot of index");

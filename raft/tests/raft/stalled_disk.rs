@@ -18,6 +18,8 @@ use crate::harness::{Cluster, DEADLINE};
 const QUIET: Duration = Duration::from_millis(1_500);
 /// More entries than a store buffers in memory.
 const MANY: u64 = 100;
+/// A store buffers at least so many entries in memory.
+const BUFFERED: u64 = 16;
 /// The number of orders in one entry. With a buyer name of [`BUYER_BYTES`] each, the entry has a mebibyte.
 const ORDERS: usize = 1_024;
 const BUYER_BYTES: usize = 1_024;
@@ -60,7 +62,8 @@ fn propose_until_blocked(runtime: &Runtime, node: &RaftNode, session: SessionId)
                 (_, _, other) => panic!("{other:?}"),
             }
         });
-        match result.recv_timeout(QUIET) {
+        // A slow sync of the Raft log must not be taken for the block.
+        match result.recv_timeout(if seq <= BUFFERED { DEADLINE } else { QUIET }) {
             Ok(outcomes) => ensure_accepted(&outcomes),
             Err(_) => return (result, seq),
         }
@@ -97,7 +100,7 @@ fn a_node_whose_order_log_hangs_still_does_other_work() {
 
     let (result, accepted) = propose_until_blocked(&runtime, &node, session);
     ensure_the_thread_is_free(&runtime);
-    assert!(accepted > 16, "it blocked after {accepted} MiB");
+    assert!(accepted > BUFFERED, "it blocked after {accepted} MiB");
 
     drop(hold);
     ensure_accepted(&result.recv_timeout(DEADLINE).unwrap());
@@ -123,7 +126,7 @@ fn a_node_whose_raft_log_hangs_still_does_other_work() {
     assert!(early.is_err(), "a proposal returned before its entry was durable: {early:?}");
     ensure_the_thread_is_free(&runtime);
     let accepted = node.status().last_log.0;
-    assert!((16..MANY).contains(&accepted), "it blocked after {accepted} MiB");
+    assert!((BUFFERED..MANY).contains(&accepted), "it blocked after {accepted} MiB");
 
     drop(hold);
     for result in results {
