@@ -30,7 +30,7 @@ impl Listener {
 }
 
 /// A node's address.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Authority {
     /// `host:port`.
     host: String,
@@ -75,6 +75,12 @@ impl Endpoints {
     pub(crate) fn current(&self) -> Option<(usize, &Authority)> {
         let node_index = self.current.load(Ordering::Relaxed).checked_rem(self.nodes.len())?;
         self.nodes.get(node_index).map(|node| (node_index, node))
+    }
+
+    /// The position here of the node that `other` has at `node_index`.
+    pub(crate) fn position_of(&self, other: &Self, node_index: usize) -> Option<usize> {
+        let wanted = other.nodes.get(node_index)?;
+        self.nodes.iter().position(|node| node == wanted)
     }
 
     /// Moves on from the node at `node_index`, which did not serve. Does nothing if another call has already moved on.

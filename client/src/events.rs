@@ -6,7 +6,7 @@ use std::time::Duration;
 use http::{HeaderMap, Method};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep, timeout_at};
 
 use holdfast_api::{EventId, EventQuery, FeedEvent, FeedQuery, headers, paths};
 
@@ -52,6 +52,8 @@ struct Connection {
     node_index: usize,
     body: Incoming,
     reader: FeedReader,
+    /// When the wait for the next chunk ends. A cancelled read leaves it, so that repeated reads still detect a silent node.
+    deadline: Option<Instant>,
 }
 
 impl Client {
@@ -114,6 +116,17 @@ impl EventStream {
             self.listener = self.client.shared.admin_or_api();
         }
         self
+    }
+
+    /// Continues with the nodes of `client`. The open connection stays if its node is among the first `sound` of their addresses.
+    pub fn move_to(&mut self, client: &Client, sound: usize) {
+        let (before, after) = (self.client.shared.endpoints(self.listener), client.shared.endpoints(self.listener));
+        let node_index = self.connection.as_ref().and_then(|connection| after.position_of(before, connection.node_index));
+        match (self.connection.as_mut(), node_index) {
+            (Some(connection), Some(node_index)) if node_index < sound => connection.node_index = node_index,
+            _ => self.restart(),
+        }
+        self.client = client.clone();
     }
 
     /// The id of the cluster that sent the last returned event. Read it before you ask for the next event. The id changes if a restored
@@ -279,7 +292,7 @@ impl EventStream {
             }
             Ok(Ok(answer)) if answer.status().is_success() => {
                 let id = answer.headers().get(headers::HOLDFAST_CLUSTER).and_then(|id| id.to_str().ok()).map(str::to_owned);
-                return Ok(Ok((Connection { node_index, body: answer.into_body(), reader: FeedReader::default() }, id)));
+                return Ok(Ok((Connection { node_index, body: answer.into_body(), reader: FeedReader::default(), deadline: None }, id)));
             }
             Ok(Ok(answer)) => read_refusal(answer, deadline).await,
             Ok(Err(Fault::NotSent(detail) | Fault::NoAnswer(detail))) => OpenError::Fault(detail),
@@ -315,9 +328,11 @@ pub(crate) async fn read_refusal(answer: http::Response<Incoming>, deadline: Ins
 impl Connection {
     /// The events of the next chunk. `None` if the connection ended or was silent for too long.
     async fn read(&mut self) -> Result<Option<Vec<FeedEvent>>, ClientError> {
-        let Ok(Some(Ok(frame))) = timeout(FEED_SILENCE, self.body.frame()).await else {
+        let deadline = *self.deadline.get_or_insert_with(|| Instant::now() + FEED_SILENCE);
+        let Ok(Some(Ok(frame))) = timeout_at(deadline, self.body.frame()).await else {
             return Ok(None);
         };
+        self.deadline = None;
         let Ok(piece) = frame.into_data() else {
             return Ok(Some(Vec::new()));
         };

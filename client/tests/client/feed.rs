@@ -39,6 +39,20 @@ async fn a_feed_that_breaks_before_its_first_event_goes_on_where_it_began() {
 }
 
 #[tokio::test]
+async fn a_feed_that_gets_other_addresses_leaves_only_a_node_that_is_not_sound() {
+    for (sound, next, continued_after) in [(2, 8, "8-0"), (1, 9, "7-0")] {
+        let used = Node::start([answer(200, &format!("{}{}", event(7, 0), event(8, 0)))]).await;
+        let returned = Node::start([answer(200, &format!("{}{}", event(9, 0), event(10, 0)))]).await;
+        let mut feed = client(&[&used, &returned]).events(&EventQuery::default());
+        assert_eq!(feed.next_or_gap().await.unwrap().id().index, 7);
+        feed.move_to(&client(&[&returned, &used]), sound);
+        assert_eq!(feed.next_or_gap().await.unwrap().id().index, next);
+        assert_eq!(feed.next_or_gap().await.unwrap().id().index, next + 1);
+        assert_eq!((used.seen().len(), returned.seen()[0].header(headers::LAST_EVENT_ID)), (1, continued_after));
+    }
+}
+
+#[tokio::test]
 async fn each_event_has_the_cluster_of_its_connection() {
     let named = |cluster: &str, index| Step::Answer {
         status: 200,

@@ -4,7 +4,7 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use futures_util::{Stream, StreamExt as _, stream};
-use holdfast_api::{EventId, EventQuery, FeedChange, FeedEvent};
+use holdfast_api::{EventQuery, FeedChange, FeedEvent};
 use holdfast_client::{Client, ClientError, EventStream};
 use tokio::task::JoinSet;
 
@@ -21,10 +21,6 @@ pub(super) struct Relay {
     wanted: Wanted,
     aside: Option<Aside>,
     window: Window,
-    /// The log index at which the feed began.
-    from: u64,
-    /// The last event that was read from it.
-    last: Option<EventId>,
     deliveries: JoinSet<Delivery>,
 }
 
@@ -50,27 +46,23 @@ impl Wanted {
 
 impl Relay {
     pub(super) fn new(courier: Arc<Courier>, cursor: Cursor, wanted: Wanted, aside: Option<Aside>) -> Self {
-        Self {
-            courier,
-            window: Window::new(cursor.next()),
-            from: cursor.next().index,
-            last: None,
-            cursor,
-            wanted,
-            aside,
-            deliveries: JoinSet::new(),
-        }
+        Self { courier, window: Window::new(cursor.next()), cursor, wanted, aside, deliveries: JoinSet::new() }
     }
 
     /// Runs until it is stopped or fails. Either way it waits for the requests in flight and saves the cursor. Each of
-    /// `later_clients` takes the feed over from the one before.
-    pub(super) async fn run(mut self, mut client: Client, later_clients: impl Stream<Item = Client>) -> Result<(), Failure> {
+    /// `later_clients` takes the feed over from the one before, by [`EventStream::move_to`].
+    pub(super) async fn run(mut self, mut client: Client, later_clients: impl Stream<Item = (Client, usize)>) -> Result<(), Failure> {
+        let feed = client.events(&EventQuery { from: Some(self.cursor.next().index), buyer: None }).with_imported();
+        let feed = if self.wanted.sales { feed.with_sales() } else { feed };
+        let mut feed = if self.wanted.refunds { feed.with_refunds() } else { feed };
         let mut later_clients = pin!(later_clients);
         let outcome = loop {
-            client = tokio::select! {
-                outcome = self.follow(&client) => break outcome,
+            let (later, sound) = tokio::select! {
+                outcome = self.follow(&client, &mut feed) => break outcome,
                 Some(later) = later_clients.next() => later,
             };
+            feed.move_to(&later, sound);
+            client = later;
         };
         self.courier.stop.cancel();
         while let Some(delivery) = self.deliveries.join_next().await {
@@ -84,13 +76,10 @@ impl Relay {
     }
 
     /// Cancel safe.
-    async fn follow(&mut self, client: &Client) -> Result<(), Failure> {
-        let feed = client.events(&EventQuery { from: Some(self.from), buyer: None }).with_imported().after(self.last);
-        let feed = if self.wanted.sales { feed.with_sales() } else { feed };
-        let feed = if self.wanted.refunds { feed.with_refunds() } else { feed };
+    async fn follow(&mut self, client: &Client, feed: &mut EventStream) -> Result<(), Failure> {
         // A stream keeps its unfinished read when another branch of `select!` wins. A plain future would be dropped and started again, so
         // the timeouts that detect a silent node would never expire.
-        let mut feed = pin!(stream::unfold(feed, |mut feed| async move { Some((next_event(&mut feed).await, feed)) }));
+        let mut feed = pin!(stream::unfold(feed, |feed| async move { Some((next_event(feed).await, feed)) }));
         // Poll the cluster's id, because another cluster may take over the addresses. Events carry the id too, but may be rare.
         let mut clusters = pin!(stream::repeat(client).then(next_cluster_id));
         let mut save = tokio::time::interval(SAVE_EVERY);
@@ -135,7 +124,6 @@ impl Relay {
     }
 
     fn take(&mut self, event: FeedEvent) -> Result<Option<FeedEvent>, Failure> {
-        self.last = Some(event.id());
         if let FeedEvent::Gap(lost) = &event {
             tracing::warn!(event = %event.id(), order = lost.order_id, "events cannot be sent: the history of {} is lost or dropped", lost.gap);
         }

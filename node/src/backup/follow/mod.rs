@@ -160,7 +160,8 @@ impl Follower {
     async fn follow(&mut self, path: &Path) -> Result<(), Failure> {
         loop {
             let began = Instant::now();
-            self.nodes.move_to(self.members.urls())?;
+            let urls = self.members.urls();
+            self.nodes.move_to(&urls)?;
             let outcome = self.round(&list(path)?).await;
             let warning = outcome.and(self.report(&list(path)?).await).err().map(|failure| self.warning_of(&failure));
             let next = if warning.is_some() { Instant::now() + self.options.every.min(FOLLOW_RETRY) } else { began + self.options.every };
@@ -170,19 +171,19 @@ impl Follower {
                 None => output::line("the backup goes on")?,
             }
             self.warning = warning;
-            self.wait(next).await;
+            self.wait(next, &urls).await;
         }
     }
 
-    /// Waits until `next`, until a chore has succeeded, or until the nodes have changed. A new node must be asked to keep its log
-    /// before an old one leaves.
-    async fn wait(&mut self, next: Instant) {
+    /// Waits until `next`, until a chore has succeeded, or until there is a node that the last round has not `asked`. It must be asked to
+    /// keep its log before an old one leaves.
+    async fn wait(&mut self, next: Instant, asked: &[String]) {
         loop {
             let done = tokio::select! {
                 biased;
                 Some(done) = self.chores.join_next() => done,
                 () = sleep_until(next) => return,
-                () = self.members.changed() => return,
+                () = self.members.added_to(asked) => return,
             };
             let Err(failure) = done.unwrap_or_else(|error| Err(Failure::Failed(error.to_string()))) else {
                 (self.base_at, self.base_backoff) = (Instant::now() + self.options.every, self.options.every);

@@ -54,9 +54,9 @@ impl Nodes {
     }
 
     /// Asks these addresses from now on.
-    pub(super) fn move_to(&mut self, urls: Vec<String>) -> Result<(), Failure> {
-        if !self.clients.iter().map(|(url, _)| url).eq(&urls) {
-            self.config.admin = urls;
+    pub(super) fn move_to(&mut self, urls: &[String]) -> Result<(), Failure> {
+        if !self.clients.iter().map(|(url, _)| url).eq(urls) {
+            self.config.admin = urls.to_vec();
             self.clients = clients_of(&self.config)?;
         }
         Ok(())

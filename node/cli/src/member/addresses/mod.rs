@@ -5,6 +5,7 @@
 //! * The key goes only to the given addresses, and to those that a node of the program's own cluster has named. A named address is called
 //!   with TLS if any given one is, and with the same trust. Plain HTTP on loopback does not permit it for another machine.
 //! * The program gets a named address only while it answers the task. So an address that is out of reach, as behind a proxy, delays no call.
+//! * The sender stays with its node until another is better. A node that has just returned may be behind, or fail again.
 //! * If another cluster answers at a given address, the program gets only the given ones, and reports that. Following the old members would
 //!   hide a restore.
 
@@ -32,6 +33,8 @@ pub struct MemberAddresses(watch::Receiver<InUse>);
 
 struct InUse {
     urls: Vec<String>,
+    /// How many of them, from the first, are as good as the first.
+    sound: usize,
     client: Client,
 }
 
@@ -75,7 +78,8 @@ impl MemberAddresses {
     /// Starts with the addresses of `config`. `cluster` is the cluster of the program's cursor or folder: without it, or with another one,
     /// `file` is ignored. `warn` reports that the file cannot be written.
     pub async fn start(config: ClientConfig, file: PathBuf, cluster: Option<String>, warn: fn(&str)) -> Result<Self, ClientError> {
-        let in_use = watch::Sender::new(InUse { urls: config.admin.clone(), client: Client::new(config.clone())? });
+        let given = InUse { urls: config.admin.clone(), sound: config.admin.len(), client: Client::new(config.clone())? };
+        let in_use = watch::Sender::new(given);
         let addresses = config.admin.iter().map(|url| Address::new(url, true, &config)).collect::<Result<_, _>>()?;
         let saved = read(&file).filter(|named| Some(&named.cluster) == cluster.as_ref());
         let named = saved.clone().or(cluster.map(|cluster| Named { cluster, admin: Vec::new() }));
@@ -95,14 +99,15 @@ impl MemberAddresses {
         Ok(own)
     }
 
-    /// The addresses, best first. [`changed`](Self::changed) then waits for later ones.
-    pub fn urls(&mut self) -> Vec<String> {
-        self.0.borrow_and_update().urls.clone()
+    /// The addresses, best first.
+    pub fn urls(&self) -> Vec<String> {
+        self.0.borrow().urls.clone()
     }
 
-    /// Waits until the addresses have changed. Cancel safe.
-    pub async fn changed(&mut self) {
-        if self.0.changed().await.is_err() {
+    /// Waits until there is an address that `known` lacks. Cancel safe.
+    pub async fn added_to(&mut self, known: &[String]) {
+        let has_ended = self.0.wait_for(|in_use| in_use.urls.iter().any(|url| !known.contains(url))).await.is_err();
+        if has_ended {
             std::future::pending::<()>().await;
         }
     }
@@ -112,11 +117,14 @@ impl MemberAddresses {
         self.0.borrow().client.clone()
     }
 
-    /// A new client after each change.
-    pub(crate) fn later_clients(self) -> impl Stream<Item = Client> {
-        stream::unfold(self, async |mut own| {
-            own.changed().await;
-            Some((own.client(), own))
+    /// After each change a new client, and how many of its addresses are as good as its first.
+    pub(crate) fn later_clients(self) -> impl Stream<Item = (Client, usize)> {
+        stream::unfold(self.0, async |mut changes| {
+            changes.changed().await.ok()?;
+            let in_use = changes.borrow_and_update();
+            let later = (in_use.client.clone(), in_use.sound);
+            drop(in_use);
+            Some((later, changes))
         })
     }
 }
@@ -128,9 +136,10 @@ impl Task {
         self.learn();
         join_all(self.addresses.iter_mut().filter(|address| address.asked_at.is_none()).map(Address::ask)).await;
         let urls = self.choose(&in_use.borrow().urls);
-        let is_new = urls != in_use.borrow().urls;
+        let sound = self.count_sound(&urls);
+        let is_new = urls != in_use.borrow().urls || sound != in_use.borrow().sound;
         if is_new && let Ok(client) = Client::new(ClientConfig { admin: urls.clone(), ..self.config.clone() }) {
-            in_use.send_replace(InUse { urls, client });
+            in_use.send_replace(InUse { urls, sound, client });
         }
     }
 
@@ -197,6 +206,12 @@ impl Task {
         let mut chosen: Vec<&Address> = self.addresses.iter().filter(stays).collect();
         chosen.sort_by_key(|address| std::cmp::Reverse(self.leads(address)));
         chosen.iter().map(|address| address.url.clone()).collect()
+    }
+
+    fn count_sound(&self, urls: &[String]) -> usize {
+        let leads = |url: &String| self.leads(self.addresses.iter().find(|address| address.url == *url)?);
+        let best = urls.first().and_then(leads);
+        urls.iter().take_while(|url| leads(url) == best).count()
     }
 }
 
