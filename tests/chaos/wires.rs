@@ -51,6 +51,7 @@ impl Wires {
             remembers_ms: Some(REMEMBERED_MS),
             tokens_end: UNIX_EPOCH.elapsed().unwrap_or_default() + TOKEN_LIFE,
             operator: "operator",
+            requires_keys: plan.is_some_and(|plan| plan.on_cables),
         };
         // A scrub itself waits for a routine.
         let waits_for_faults = plan.is_some_and(|plan| plan.faults().iter().any(|kind| *kind != FaultKind::F40));

@@ -54,6 +54,7 @@ impl Shopkeeper {
             remembers_ms: None,
             tokens_end: KEYS_END,
             operator: "root",
+            requires_keys: false,
         };
         let directory = Arc::new(Directory::of(1..=plan.nodes, !plan.faults.is_empty()));
         let actor = Stage::begin(directory.clone(), Recorder::new(trace::passed), scale, seed.rotate_left(16) ^ 1);

@@ -92,6 +92,8 @@ pub struct Scale {
     pub tokens_end: Duration,
     /// The name of the key that the driver sends to the listener for operators.
     pub operator: &'static str,
+    /// Whether the nodes have `access.required`. They then check keys from their start, and no act changes the mode.
+    pub requires_keys: bool,
 }
 
 /// What all actors of a run share.

@@ -81,13 +81,14 @@ impl Clerk {
         for wanted in &lock(&actor.notes).acts {
             ensure!(done.contains(&&**wanted), "lacks `{wanted}`, which was acknowledged");
         }
-        let (adjusted, mut is_open) = (self.adjusted(), true);
+        let (adjusted, mut is_open) = (self.adjusted(), !actor.scale.requires_keys);
         for act in acts {
             is_open &= !act.act.starts_with("access change");
             let is_authors = match &act.act {
                 what if what.starts_with(&adjusted) => act.who == format!("{}.{}", self.key.name, self.key.number),
                 what if what.starts_with(&format!("sku adjust {SKU}")) => act.who.starts_with("clerk-"),
-                what if is_open && what.starts_with("key create ") => act.who == "root",
+                // The driver has no other key before these.
+                what if what.starts_with("key create operator: ") || what.starts_with("key create shop: ") => act.who == "root",
                 what if what.starts_with("level raise ") => act.who == upgrade::AUTHOR,
                 // Mode `open` looks at no key for these.
                 what if is_open && ["plan add ", "order import ", "order take-back "].iter().any(|it| what.starts_with(it)) => {
