@@ -60,7 +60,8 @@ pub struct Postpone {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct OpenSku {
-    /// End only a close, and leave any pause or call-off. From cluster level 16 on, that is the default.
+    /// End only a close, and leave any pause or call-off. From cluster level 16 on, that is the default, but a called-off
+    /// SKU refuses an opening with neither field.
     #[serde(default, skip_serializing_if = "is_false")]
     pub only_close: bool,
     /// Also end the SKU's call-off. Orders that are not cancelled yet stay valid, and the units of the others are for sale.

@@ -79,7 +79,8 @@ async fn only_a_reader_that_asks_gets_or_lacks_the_halts_that_took_effect() -> R
     let (mut sales, later) = (feed(&cluster, 1, None)?.with_sales(), "2099-03-08T10:00:00.000Z");
     act(&cluster, "open pause pause close open resume resume call-off").await?;
     send(&cluster, Call::post("/v1/skus/tee/pause", &json!({})), 409).await?;
-    act(&cluster, "open").await?;
+    send(&cluster, Call::post("/v1/skus/tee/open", &json!({})), 409).await?;
+    send(&cluster, Call::post("/v1/skus/tee/open", &json!({ "only_close": true })), 200).await?;
     send(&cluster, Call::post("/v1/skus/tee/open", &json!({ "end_call_off": true })), 200).await?;
     assert_eq!(rest(&mut sales, "type").await?, json!(["sale-paused", "sale-resumed", "sale-called-off", "sale-reopened"]));
     send(&cluster, Call::post("/v1/skus/tee/postpone", &json!({ "opens_at": later })), 200).await?;

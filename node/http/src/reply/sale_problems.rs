@@ -61,6 +61,11 @@ pub(crate) fn call_off_needs_level(name: &str, has_stopped: bool) -> Reply {
     broken("level", name, format!("{effect} cluster decides on orders only from level 16 on. {way}."))
 }
 
+pub(crate) fn stays_called_off(name: &str) -> Reply {
+    let ways = r#"To sell it again, send {"end_call_off":true}. A job that ends only its own close sends {"only_close":true}"#;
+    broken("called-off", name, format!("The sale of {name} is called off. {ways}."))
+}
+
 pub(crate) fn called_off_above(name: &str, sale: &str) -> Reply {
     broken("called-off", name, format!("The sale {sale} above it is called off. End that call-off first."))
 }

@@ -87,7 +87,7 @@ endpoints! {
     CLOSE_SKU = "closeSku" POST CLOSE => sale::close {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG], problems: NAMES_SKU,
     }
-    /// Opens the sale of a SKU again immediately. A pause stays, and so does a call-off without `end_call_off`.
+    /// Opens the sale of a SKU again immediately. A pause stays. A called-off SKU needs `end_call_off` or `only_close`.
     OPEN_SKU = "openSku" POST OPEN => sale::open {
         may: Permission::Manage, headers: &[Header::IfMatchOptional, Header::KeyOfOpening], answer: json::<SkuInfo>(),
         body: Body::Optional(Schema::of::<holdfast_api::OpenSku>()), sends: &[STAMP, ETAG],

@@ -1,6 +1,9 @@
 //! `POST /v1/skus/{sku}/close` and `/open`: stop and resume a sale immediately.
 //!
 //! A job that closes, counts and opens must not sell a cancelled show. So an opening ends a call-off only if it says so, and never a pause.
+//!
+//! A plain opening of a called-off SKU is refused, because it cannot lead to a sale. That of a paused SKU is not: its close would otherwise
+//! outlast the resume.
 
 use axum::extract::Request;
 use axum::response::Response;
@@ -45,7 +48,7 @@ async fn set<P: Port>(app: &Caller<P>, name: &PathParam, headers: &HeaderMap, op
         }
         Some(asked) if asked.end_call_off => ending_call_off(app, name, sku).await?,
         Some(asked) if asked.only_close => ending_close(sku),
-        Some(_) => opening(app, sku, headers).await?,
+        Some(_) => opening(app, name, sku, headers).await?,
         None => Command::SetSale { sku, open: false },
     };
     let done = command::run(app, name, command).await?;
@@ -74,13 +77,13 @@ async fn ending_call_off<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId) ->
 }
 
 /// A plain opening. At the previous level it also ends a halt.
-async fn opening<P: Port>(caller: &Caller<P>, sku: SkuId, headers: &HeaderMap) -> Result<Command<'static>, Reply> {
+async fn opening<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId, headers: &HeaderMap) -> Result<Command<'static>, Reply> {
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
+    let halt = caller.port.inventory().sku(sku).and_then(|sku| sku.halt);
     if caller.port.inventory().level() >= Level::OPEN_ENDS_ONLY_CLOSE {
-        return Ok(ending_close(sku));
+        return if matches!(halt, Some(Halt::CalledOff(_))) { Err(sale_problems::stays_called_off(name)) } else { Ok(ending_close(sku)) };
     }
-    let is_halted = caller.port.inventory().sku(sku).is_some_and(|sku| sku.halt.is_some());
-    if !is_halted {
+    if halt.is_none() {
         return Ok(Command::SetSale { sku, open: true });
     }
     Ok(caller.audited(if headers.contains_key(IDEMPOTENCY_KEY) {

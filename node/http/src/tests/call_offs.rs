@@ -272,9 +272,14 @@ async fn only_a_call_that_says_so_ends_a_call_off_and_its_cancels() {
         assert_eq!(send(&shop, "tee", "open", body).await.body["halt"]["kind"], "paused");
     }
     send(&shop, "fest", "call-off", r#"{"orders":"refund","past":"refund"}"#).await;
-    for verb in ["open", "close", "open", "open", "close"] {
-        assert_eq!(send(&shop, "fest", verb, "").await.body["halt"]["kind"], "called_off", "{verb}");
+    let only_close = r#"{"only_close":true}"#;
+    for (verb, body) in [("open", only_close), ("close", ""), ("open", only_close), ("open", only_close), ("close", "")] {
+        assert_eq!(send(&shop, "fest", verb, body).await.body["halt"]["kind"], "called_off", "{verb}");
+        let plain = send(&shop, "fest", "open", "").await;
+        assert_eq!(fields(&plain.body, "status rule"), value!([409, "called-off"]));
+        assert!(["end_call_off", "only_close"].iter().all(|way| plain.body["detail"].as_str().unwrap().contains(way)));
     }
+    assert_eq!(send(&shop, "sunday", "open", "").await.status, 200, "goods may have a close of their own");
     assert_eq!(send(&shop, "sunday", "open", END).await.body["rule"], "called-off");
     assert_eq!(send(&shop, "fest", "open", r#"{"end_call_off":true,"only_close":true}"#).await.problem(), "malformed");
     assert_eq!(fields(&send(&shop, "fest", "open", END).await.body, "state halt"), value!(["open", null]));

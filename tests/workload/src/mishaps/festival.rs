@@ -11,7 +11,7 @@ use holdfast_client::api::{
 };
 use serde_json::json;
 
-use super::{call_offs, refunds};
+use super::{call_offs, is_upgraded, refunds};
 use crate::closing::Feed;
 use crate::limits::LONG_HOLD_MS;
 use crate::payments::notice;
@@ -26,8 +26,6 @@ const STOCK: u64 = 100;
 /// By their places in [`Festival::goods`]. Each has one buyer who pays. The first two also have one who does not.
 const BASKETS: [&[usize]; 6] = [&[1], &[0, 2], &[0], &[2], &[0, 1], &[1, 2]];
 const UNPAID: usize = 2;
-/// Below this level a plain opening ends a pause or a call-off.
-const OPEN_ENDS_ONLY_A_CLOSE: u64 = 16;
 
 /// When the merchant ends the call-off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -128,8 +126,13 @@ impl Festival {
     }
 
     async fn open_in_vain(&self, actor: &Actor, kind: HaltKind) -> Result<()> {
-        let is_plain = actor.must(&Request::get("/v1/cluster").admin()).await?["level"].as_u64() >= Some(OPEN_ENDS_ONLY_A_CLOSE);
-        let body = if is_plain { String::new() } else { json!(OpenSku::only_close()).to_string() };
+        let is_plain = is_upgraded(actor).await?;
+        let is_refused = is_plain && kind == HaltKind::CalledOff;
+        if is_refused {
+            let answer = actor.insist_hastily(&self.post(paths::OPEN)).await?;
+            ensure!(answer.is("sale-rule") && answer.body.contains("called-off"), "I49: a plain opening in a call-off gets {answer:?}");
+        }
+        let body = if is_plain && !is_refused { String::new() } else { json!(OpenSku::only_close()).to_string() };
         let shown: SkuInfo = actor.insist_hastily(&Request { body, ..self.post(paths::OPEN) }).await?.expect(200)?;
         let stays = shown.state == SaleState::Closed && shown.halt.as_ref().is_some_and(|halt| halt.kind == kind);
         ensure!(stays, "I49: a sale is {kind}, and after an opening it is {shown:?}");

@@ -29,7 +29,8 @@ use std::cell::RefCell;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use holdfast_client::api::{SkuInfo, paths};
+use holdfast_client::api::{OpenSku, SkuInfo, paths};
+use serde_json::json;
 
 pub(crate) use self::festival::FESTIVAL;
 use self::festival::Festival;
@@ -46,6 +47,8 @@ pub(crate) const MISHAP: &str = "-mishap-";
 
 /// The length of a hold or an offer, in hundredths of a sale. Many pauses are longer.
 const HOLD: u64 = 15;
+/// Below this level a plain opening ends a pause or a call-off.
+const OPEN_ENDS_ONLY_A_CLOSE: u64 = 16;
 const OPERATORS: u32 = 3;
 /// Of each operator in one sale.
 const PAUSES: u32 = 2;
@@ -170,7 +173,14 @@ impl Mishaps {
     async fn close_and_open(&self, sku: &str) -> Result<()> {
         self.actor.must(&close(sku)).await?;
         let open = Request::new("POST", paths::fill(paths::OPEN, sku)).admin().keyed(sku);
-        let shown: SkuInfo = self.actor.insist_hastily(&open).await?.expect(200)?;
+        let was_upgraded = is_upgraded(&self.actor).await?;
+        let mut answer = self.actor.insist_hastily(&open).await?;
+        if answer.is("sale-rule") && answer.body.contains("called-off") {
+            answer = self.actor.insist_hastily(&Request { body: json!(OpenSku::only_close()).to_string(), ..open }).await?;
+        } else {
+            ensure!(!was_upgraded, "I49: a plain opening in the call-off of {sku} gets {answer:?}");
+        }
+        let shown: SkuInfo = answer.expect(200)?;
         ensure!(shown.halt.is_some(), "I49: a stock job ends the call-off of {sku}");
         self.actor.count("a stock job after a call-off");
         Ok(())
@@ -181,4 +191,9 @@ impl Mishaps {
         self.halt(paths::CALL_OFF, sku).await?;
         self.halt(paths::CALL_OFF, sku).await.map(|_| self.actor.count("a call-off"))
     }
+}
+
+/// Whether a plain opening no longer ends a pause or a call-off.
+async fn is_upgraded(actor: &Actor) -> Result<bool> {
+    Ok(actor.must(&Request::get("/v1/cluster").admin()).await?["level"].as_u64() >= Some(OPEN_ENDS_ONLY_A_CLOSE))
 }
