@@ -150,6 +150,13 @@ impl OrderDraft {
         self
     }
 
+    /// When it [replaces](Self::replacing) a confirmed order, the house seats that the buyer gives up go on public sale too.
+    #[must_use]
+    pub fn with_restock(mut self) -> Self {
+        self.order.restock = Some(true);
+        self
+    }
+
     /// Lets the order buy house seats, which are blocked for other buyers. The order must be [`confirmed`](Self::confirmed), and name all
     /// its seats. Not allowed in a batch.
     #[must_use]

@@ -76,6 +76,23 @@ async fn a_stock_is_compared_and_only_a_new_flag_closes_a_sku() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_returned_house_seat_goes_on_public_sale_only_with_restock() -> Result<()> {
+    let cluster = Cluster::shared(crate::options().nodes(1)).await?;
+    let shop = Operator(&cluster, "");
+    fs::write(cluster.dir().join("hall.csv"), "row,seats\nA,1..3\n")?;
+    let plan = id_of(&shop, "plan add hall.csv").await?;
+    shop.run_all(&[&format!("sku create hall --plan {plan}"), "sku block hall --seats A-1,A-2,A-3 --reason press"]).await?;
+    let sell = async |seat: &str| id_of(&shop, &format!("buy hall --seats {seat} --buyer critic --house --confirm")).await;
+
+    shop.run(&format!("order cancel {}", sell("A-1").await?)).await?;
+    shop.is_refused("buy hall --seats A-1 --buyer ann", "seat-taken").await?;
+    shop.run(&format!("order cancel {} --restock", sell("A-1").await?)).await?;
+    shop.run(&format!("buy hall --seats A-3 --buyer critic --house --confirm --replaces {} --restock", sell("A-2").await?)).await?;
+    shop.run_all(&["buy hall --seats A-1 --buyer ann", "buy hall --seats A-2 --buyer bob"]).await?;
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn house_seats_are_sold_and_a_removed_plan_comes_back_from_its_file() -> Result<()> {
     let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     let shop = Operator(&cluster, "");

@@ -19,6 +19,8 @@ pub struct CancelOptions {
     /// `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. Default: `true`, which
     /// blocks only house seats again.
     pub restock: bool,
+    /// With `restock`: put house seats on public sale too.
+    pub restock_house_seats: bool,
 }
 
 impl<'a> Orders<'a> {
@@ -123,13 +125,13 @@ impl<'a> Orders<'a> {
 impl CancelOptions {
     fn body<'a>(&self, lines: Option<Vec<ReturnLine<'a>>>) -> CancelOrder<'a> {
         let mut body = CancelOrder::any_age(lines);
-        (body.any_age, body.restock) = (self.any_age, (!self.restock).then_some(false));
+        (body.any_age, body.restock) = (self.any_age, (!self.restock || self.restock_house_seats).then_some(self.restock));
         body
     }
 }
 
 impl Default for CancelOptions {
     fn default() -> Self {
-        Self { any_age: false, restock: true }
+        Self { any_age: false, restock: true, restock_house_seats: false }
     }
 }

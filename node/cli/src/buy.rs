@@ -99,6 +99,9 @@ struct Replacement {
     /// With --replaces and --confirm: the units that the buyer gives up do not go back on sale.
     #[arg(long, requires = "replaces", requires = "confirm")]
     no_restock: bool,
+    /// With --replaces and --confirm: the house seats that the buyer gives up go on public sale. Default: they are blocked again.
+    #[arg(long, requires = "replaces", requires = "confirm", conflicts_with = "no_restock")]
+    restock: bool,
 }
 
 impl BuyArgs {
@@ -189,6 +192,9 @@ fn draft(args: BuyArgs, lines: Vec<NewLine<'static>>) -> OrderDraft {
     }
     if args.replacement.no_restock {
         draft = draft.without_restock();
+    }
+    if args.replacement.restock {
+        draft = draft.with_restock();
     }
     draft.under(args.key.unwrap_or_else(IdempotencyKey::random))
 }

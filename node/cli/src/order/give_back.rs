@@ -33,6 +33,9 @@ pub(super) struct CancelArgs {
     /// Keep the units off sale, for example damaged ones: take them out of the stock, or block their seats.
     #[arg(long, conflicts_with = "sku")]
     pub(super) no_restock: bool,
+    /// Put house seats on public sale too. Default: they are blocked again.
+    #[arg(long, conflicts_with_all = ["sku", "no_restock"])]
+    pub(super) restock: bool,
     #[command(flatten)]
     pub(super) all: AllOrders,
     #[command(flatten)]
@@ -60,7 +63,7 @@ pub(super) struct Part {
 pub(super) struct Return {
     key: IdempotencyKey,
     lines: Vec<LineInfo>,
-    is_written_off: bool,
+    options: CancelOptions,
 }
 
 impl Part {
@@ -68,7 +71,7 @@ impl Part {
         Ok(Return {
             lines: seats::deal(&self.lines, &self.seats)?,
             key: self.key.unwrap_or_else(IdempotencyKey::random),
-            is_written_off: false,
+            options: CancelOptions::default(),
         })
     }
 }
@@ -76,12 +79,13 @@ impl Part {
 impl Return {
     /// A return of these order lines, with a random idempotency key.
     pub(super) fn of(lines: Vec<LineInfo>) -> Self {
-        Self { key: IdempotencyKey::random(), lines, is_written_off: false }
+        Self { key: IdempotencyKey::random(), lines, options: CancelOptions::default() }
     }
 
-    /// Sets whether a cancel keeps the units off sale.
-    pub(super) fn written_off(self, is_written_off: bool) -> Self {
-        Self { is_written_off, ..self }
+    /// Sets whether a cancel puts the units on sale, and whether it does so with house seats.
+    pub(super) fn restocking(mut self, units: bool, house_seats: bool) -> Self {
+        (self.options.restock, self.options.restock_house_seats) = (units, house_seats);
+        self
     }
 
     pub(super) async fn release(&self, client: &Client, id: &str) -> Result<OrderInfo, ClientError> {
@@ -89,8 +93,8 @@ impl Return {
     }
 
     pub(super) async fn cancel(&self, client: &Client, id: &str, any_age: bool) -> Result<OrderInfo, ClientError> {
-        let (holdfast, mut options) = (Holdfast::from(client.clone()), CancelOptions::default());
-        (options.any_age, options.restock) = (any_age, !self.is_written_off);
+        let (holdfast, mut options) = (Holdfast::from(client.clone()), self.options.clone());
+        options.any_age = any_age;
         let orders = holdfast.orders();
         if self.lines.is_empty() {
             orders.cancel(id, options).await

@@ -130,8 +130,8 @@ pub(crate) async fn run(args: OrderArgs) -> Result<(), Failure> {
         OrderCommand::Honour(args) => args.send().await?,
         OrderCommand::Refunds(args) => return args.run().await,
         OrderCommand::Release(args) => args.part.read()?.release(&client, &args.id).await?,
-        OrderCommand::Cancel(CancelArgs { id: Some(id), part, any_age, no_restock, .. }) => {
-            part.read()?.written_off(no_restock).cancel(&client, &id, any_age).await?
+        OrderCommand::Cancel(CancelArgs { id: Some(id), part, any_age, no_restock, restock, .. }) => {
+            part.read()?.restocking(!no_restock, restock).cancel(&client, &id, any_age).await?
         }
         OrderCommand::Cancel(args) => return args.all.run(&client, json).await,
         OrderCommand::Extend { order, until: Some(until) } => holdfast.orders().extend_until(&order.id, until).await?,
