@@ -153,6 +153,11 @@ async fn a_node_that_alone_serves_a_shop_stays_until_the_shop_calls_another_or_t
     shop.done(1, "member remove 4").await?;
     shop.cluster.left(4, STOPPED_WITHIN).await?;
     refuses(&shop, 5).await?;
+    let successor = shop.cluster.add()?;
+    shop.cluster.join(successor, &["--replace", "5"])?;
+    ensure!(shop.cluster.left(successor, READY_WITHIN).await? != Some(0));
+    let log = fs::read_to_string(shop.cluster.log(successor))?;
+    ensure!(log.contains("key shop calls node 5 and no other"), "{log}");
     shop.cluster.kill(5).await?;
     shop.done(1, "member remove 5").await?;
     shop.cluster.end().await

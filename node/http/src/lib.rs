@@ -68,7 +68,7 @@ pub mod throttle;
 
 pub use app::HttpLimits;
 pub use capacities::capacity_reference;
-pub use cluster::{Acknowledged, params_by_name, run_alarm_log};
+pub use cluster::{Acknowledged, params_by_name, run_alarm_log, why_shops_need};
 pub use cors::Cors;
 pub use fast::FastOrders;
 pub use front::Front;

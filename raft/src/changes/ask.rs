@@ -62,6 +62,13 @@ impl RaftNode {
     async fn admit(&self, node: NodeId, disk: DiskId, request: JoinRequest) -> Result<Admitted, MemberError> {
         let command = match request {
             JoinRequest::Join { addresses, weight, vote, replaces } => {
+                // A node that repeats its request may have been admitted already.
+                let leaving = replaces.filter(|_| self.current_records().get(node).is_none());
+                if let Some(old) = leaving
+                    && let Some(why) = self.0.service.why_needed(old).await
+                {
+                    return Err(MemberError::Needed(why));
+                }
                 MemberCommand::Admit(Admission { node, disk, addresses, weight, vote, replaces })
             }
             JoinRequest::Move(addresses) => {

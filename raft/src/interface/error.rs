@@ -206,6 +206,9 @@ pub enum MemberError {
         /// The member that would leave.
         node: NodeId,
     },
+    /// Callers depend on the member that would be replaced. The text says which, and what to do.
+    #[error("{0}")]
+    Needed(String),
 }
 
 impl From<Objection> for MemberError {
@@ -232,7 +235,7 @@ impl MemberError {
             | Self::NoLeader
             | Self::Unknown => true,
             Self::Refused(refusal) => matches!(refusal, MemberRefusal::VoteChange { .. }),
-            Self::NoSpare { .. } | Self::NotVoter { .. } | Self::LastSeller { .. } | Self::LastHolder { .. } => false,
+            Self::NoSpare { .. } | Self::NotVoter { .. } | Self::LastSeller { .. } | Self::LastHolder { .. } | Self::Needed(_) => false,
         }
     }
 }

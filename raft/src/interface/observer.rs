@@ -41,6 +41,11 @@ impl<T: Observer> Observer for std::sync::Weak<T> {
 pub trait Service: Send + Sync + 'static {
     /// Handles one call from the authenticated node `from`. The future is dropped when the caller disconnects.
     fn handle(&self, from: NodeId, body: Bytes) -> BoxFuture<'static, Bytes>;
+
+    /// Why a joining node must not replace this member now, as sentences.
+    fn why_needed(&self, _member: NodeId) -> BoxFuture<'static, Option<String>> {
+        Box::pin(std::future::ready(None))
+    }
 }
 
 /// The leader's cluster clock.

@@ -10,11 +10,11 @@ use axum::response::Response;
 use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
 use holdfast_api::alarms::of_removal;
 use holdfast_api::{
-    ChangeKind, Leader, MemberChange, MemberChanged, MemberList, MemberSeat, PatchMember, ProblemType, RemovalQuery, Standing,
+    ChangeKind, Leader, MemberChange, MemberChanged, MemberList, MemberSeat, NodeFacts, PatchMember, ProblemType, RemovalQuery, Standing,
     TransferLeader, whole_digits,
 };
 use holdfast_inventory::membership_reconciler::{Change, Pending};
-use holdfast_inventory::{self as core, MAX_MEMBER_WEIGHT, MemberDone, MemberRefusal, NodeId, RecordChange};
+use holdfast_inventory::{self as core, MAX_MEMBER_WEIGHT, MemberDone, MemberRecords, MemberRefusal, NodeId, RecordChange};
 use holdfast_raft::{MemberError, RecordStatus};
 use http::StatusCode;
 
@@ -81,13 +81,21 @@ pub(crate) async fn remove<P: Port>(caller: Caller<P>, node: PathParam, query: Q
 /// Refuses to begin the removal of a member that a shop depends on.
 async fn spare_shops<P: Port>(app: &App<P>, node: NodeId) -> Result<(), Reply> {
     let records = Arc::clone(app.port.inventory().member_records());
-    let stays = |node| !matches!(records.standing(node), Some(core::Standing::Leaving | core::Standing::Gone));
     let facts = app.port.facts(HEALTH_TIMEOUT).await;
-    let facts: BTreeMap<_, _> = facts.iter().filter(|(node, _)| stays(*node)).map(|(node, facts)| (node.0, facts)).collect();
-    let is_drained = records.get(node).is_some_and(|record| record.drained);
     // The last member is refused for a better reason.
-    let why = of_removal(node.0, is_drained, &facts).filter(|_| facts.len() > 1);
+    let has_others = facts.iter().any(|(other, _)| *other != node && stays(&records, *other));
+    let why = why_shops_need(node, &records, &facts).filter(|_| has_others);
     why.map_or(Ok(()), |why| Err(Reply::new(ProblemType::MemberState, why)))
+}
+
+/// Why a shop depends on `node`, if it does and the node is not leaving already. `facts` are those of the members that answer.
+pub fn why_shops_need(node: NodeId, records: &MemberRecords, facts: &[(NodeId, NodeFacts)]) -> Option<String> {
+    let facts: BTreeMap<_, _> = facts.iter().filter(|(node, _)| stays(records, *node)).map(|(node, facts)| (node.0, facts)).collect();
+    of_removal(node.0, records.get(node).is_some_and(|record| record.drained), &facts)
+}
+
+fn stays(records: &MemberRecords, node: NodeId) -> bool {
+    !matches!(records.standing(node), Some(core::Standing::Leaving | core::Standing::Gone))
 }
 
 /// Hands the leadership over.
@@ -137,7 +145,7 @@ fn refused(error: &MemberError) -> Reply {
         MemberError::Refused(MemberRefusal::Unknown { .. }) => ProblemType::UnknownMember,
         MemberError::Refused(MemberRefusal::OutOfBounds) => ProblemType::Malformed,
         MemberError::Refused(MemberRefusal::VoteChange { .. }) | MemberError::Busy(_) => ProblemType::VotesChanging,
-        MemberError::Refused(_) | MemberError::NotVoter { .. } | MemberError::LastSeller { .. } | MemberError::LastHolder { .. } => {
+        MemberError::Refused(_) | MemberError::NotVoter { .. } | MemberError::LastSeller { .. } | MemberError::LastHolder { .. } | MemberError::Needed(_) => {
             ProblemType::MemberState
         }
         MemberError::Blocked(_) => ProblemType::QuorumAtRisk,

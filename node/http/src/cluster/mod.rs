@@ -23,6 +23,7 @@ mod warnings;
 
 pub use acknowledged::Acknowledged;
 pub use alarm_log::run_alarm_log;
+pub use members::why_shops_need;
 pub use settings::params_by_name;
 
 use holdfast_api::{

@@ -13,9 +13,11 @@ use std::sync::Weak;
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
+use holdfast_api::alarms::limits::HEALTH_TIMEOUT;
 use holdfast_inventory::reconcile::AdjustmentWait;
 use holdfast_inventory::{Command, NodeId, SkuId, codec};
 use holdfast_node_http::port::Resource;
+use holdfast_node_http::why_shops_need;
 use holdfast_node_process::locks::{locked, read};
 use holdfast_raft::{ProposeError, RaftNode, Service};
 use tokio::time::{Instant, sleep};
@@ -32,6 +34,17 @@ impl Service for Answers {
     fn handle(&self, from: NodeId, body: Bytes) -> BoxFuture<'static, Bytes> {
         let Some(runtime) = self.0.upgrade() else { return std::future::ready(message::encode(&Reply::NotLeader(None))).boxed() };
         async move { message::encode(&runtime.answer(from, body).await) }.boxed()
+    }
+
+    fn why_needed(&self, member: NodeId) -> BoxFuture<'static, Option<String>> {
+        let runtime = self.0.upgrade();
+        async move {
+            let runtime = runtime?;
+            let raft = runtime.consensus()?;
+            let facts = runtime.facts(raft, HEALTH_TIMEOUT).await;
+            why_shops_need(member, read(raft.inventory()).member_records(), &facts)
+        }
+        .boxed()
     }
 }
 
