@@ -145,9 +145,11 @@ fn refused(error: &MemberError) -> Reply {
         MemberError::Refused(MemberRefusal::Unknown { .. }) => ProblemType::UnknownMember,
         MemberError::Refused(MemberRefusal::OutOfBounds) => ProblemType::Malformed,
         MemberError::Refused(MemberRefusal::VoteChange { .. }) | MemberError::Busy(_) => ProblemType::VotesChanging,
-        MemberError::Refused(_) | MemberError::NotVoter { .. } | MemberError::LastSeller { .. } | MemberError::LastHolder { .. } | MemberError::Needed(_) => {
-            ProblemType::MemberState
-        }
+        MemberError::Refused(_)
+        | MemberError::NotVoter { .. }
+        | MemberError::LastSeller { .. }
+        | MemberError::LastHolder { .. }
+        | MemberError::Needed(_) => ProblemType::MemberState,
         MemberError::Blocked(_) => ProblemType::QuorumAtRisk,
         MemberError::NoSpare { .. } => ProblemType::NoSpareVoter,
         MemberError::OlderMembers(_) | MemberError::SilentMembers(_) => ProblemType::OlderMember,

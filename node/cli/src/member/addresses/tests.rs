@@ -63,8 +63,7 @@ async fn a_named_address_is_used_only_while_it_answers() {
 async fn a_node_that_returns_is_no_better_than_one_that_has_stayed() {
     let (room, all) = (TempDir::new().unwrap(), status(OWN, Some(1), &["a:1", "b:1"]));
     let mut task = task(&["http://x:1", "http://y:1"], &room);
-    for (hosts, first, sound) in
-        [(&["y:1"][..], "y:1", 1), (&["x:1", "y:1"][..], "x:1", 2), (&["x:1"][..], "x:1", 1), (&[][..], "x:1", 2)]
+    for (hosts, first, sound) in [(&["y:1"][..], "y:1", 1), (&["x:1", "y:1"][..], "x:1", 2), (&["x:1"][..], "x:1", 1), (&[][..], "x:1", 2)]
     {
         let urls = answer(&mut task, hosts, &all);
         assert_eq!((authority(&urls[0]), task.count_sound(&urls)), (first, sound), "{hosts:?}");
