@@ -63,6 +63,7 @@ pub enum Cue {
 
 /// What differs between a run of seconds and one of minutes.
 #[derive(Clone, Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Scale {
     /// The length of one sale. Workloads give their times in hundredths of it.
     pub span: Duration,
