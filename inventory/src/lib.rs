@@ -20,6 +20,7 @@
 //! | `options`, `with` | the optional fields of requests, events and SKUs; the wrapper that adds them to a request |
 //! | `outcome`, `refusal`, `event` | the results of applying a log entry |
 //! | `history` | what events mean: why an order began, why it ended, why stock moved |
+//! | `refund`, `books` | the record of a refund; the decisions about an order's payments and refunds |
 //! | `order`, `token` | an order's content and status; its public id |
 //! | `members` | the members: what the cluster knows of them, and what its operators want |
 //! | `gaps` | lost history that an operator has accepted |
@@ -40,6 +41,7 @@
 //! | `fuzz` | properties that must hold for any input bytes, checked by the fuzzer and by tests |
 
 mod access;
+pub mod books;
 mod buyer_name;
 mod call_off;
 pub mod codec;

@@ -113,6 +113,11 @@ impl RefundDue {
         self.id == self.id.unpaid() && self.doubt.is_none()
     }
 
+    /// Whether it refunds from this payment.
+    pub fn names(&self, payment: &str) -> bool {
+        self.payments.iter().any(|paid| *paid.payment == *payment)
+    }
+
     pub(crate) fn is_in_bounds(&self) -> bool {
         are_in_bounds(&self.payments) && self.earlier.len().max(self.lines.len()).max(self.seats.len()) <= MAX_REFUND_ITEMS
     }

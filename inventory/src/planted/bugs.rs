@@ -241,6 +241,10 @@ pub enum Planted {
     DecisionOutlastsCallOff,
     /// Goods that leave a called-off sale take its decision along.
     DecisionMovesAlong,
+    /// A confirm looks for its payment only in its own order, and not in the rest of the chain.
+    NoticeIgnoresChain,
+    /// The shop is not told to refund a payment that arrives after its order was replaced and the last replacement was cancelled.
+    KeepAfterCancel,
 }
 
 #[cfg(feature = "planted-bugs")]

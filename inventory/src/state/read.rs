@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::hashing::order_fingerprint;
 use super::{Hashes, Inventory, Session, Sku, hooks};
+use crate::books::Remembered;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{HoldNotes, Phase};
 use crate::{
@@ -205,6 +206,12 @@ impl Inventory {
     /// Whether `id` is the payment of the order. None if the state remembers no payment of it.
     pub fn is_paid_by(&self, order: OrderRef, id: &str) -> Option<bool> {
         self.payment_of(order).map(|kept| kept == Hashes::new(*self.secret()).payment(id))
+    }
+
+    /// What the books need of the state about an order. None if it is forgotten.
+    pub fn remembered(&self, order: OrderRef) -> Option<Remembered> {
+        let record = self.ledger.orders().get(Packed::try_new(order)?)?;
+        Some(Remembered { payment: self.payment_of(order), is_replaced: record.replaced })
     }
 
     fn payment_of(&self, order: OrderRef) -> Option<Fingerprint> {

@@ -75,8 +75,6 @@ pub const MAX_REFUND_LINKS: usize = 1_000;
 pub const MAX_REFUND_ORDERS: u32 = 200;
 /// Most records on a page of refunds, and most that one page looks at to find them.
 pub const REFUNDS_PAGE: (usize, usize) = (200, 4_000);
-/// Most refused payments that history keeps of one order. A further one has its refund only in the response.
-pub const MAX_REFUSED_PAYMENTS: usize = 16;
 /// How many of a buyer's newest orders are searched for a payment before staff honour an order with it.
 pub const HONOUR_SEARCHED_ORDERS: usize = 1_000;
 /// How long `status` and the console report an outage.

@@ -29,12 +29,8 @@ pub(crate) enum Planted {
     RefusalOnlyInResponse,
     /// Staff can honour a payment whose refund is in history.
     HonourIgnoresHistory,
-    /// A confirm looks for its payment only in its own order, and not in the rest of the chain.
-    NoticeIgnoresChain,
     /// A payment id that arrives after its order was replaced is never recorded.
     ReplacedDropsPayment,
-    /// The shop is not told to refund a payment that arrives after its order was replaced and the last replacement was cancelled.
-    KeepAfterCancel,
     /// An order in dropped history gets `unknown-order`, as if it had never existed.
     DroppedIsUnknown,
 }

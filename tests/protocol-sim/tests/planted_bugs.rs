@@ -100,6 +100,8 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         | Planted::CancelAfterCallOff
         | Planted::DecisionOutlastsCallOff
         | Planted::DecisionMovesAlong
+        | Planted::NoticeIgnoresChain
+        | Planted::KeepAfterCancel
         | Planted::DropLiveChoice
         | Planted::NewChoiceNotQueued => &[],
         Planted::ReturnWithoutRefund | Planted::RefundMissesPayment => &[Invariant::OneRefund],

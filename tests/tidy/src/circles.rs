@@ -1,4 +1,5 @@
-//! No two folders of a crate of the program use each other, directly or through other modules. Tests may use everything.
+//! No two folders of a crate of the program use each other, directly or through other modules. Nor do two modules of the
+//! endpoints for orders, where money is decided. Tests may use everything.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +15,36 @@ fn no_folders_of_the_node_form_a_circle() {
         pages.iter().filter_map(|page| page.path.strip_suffix("lib.rs")).filter(|src| src.starts_with("node/")).collect();
     assert!(crates.contains(&"node/http/src/"), "{crates:?}");
     none(&crates.iter().flat_map(|src| circles(src, &pages)).collect::<Vec<_>>());
+}
+
+#[test]
+fn no_modules_of_orders_form_a_circle() {
+    let (src, pages) = ("node/http/src/orders/", pages_ending(".rs"));
+    assert!(pages.iter().any(|page| page.path.starts_with(src)), "the endpoints have moved");
+    none(&modules_in_circles(src, "crate::orders::", &pages));
+}
+
+/// Each module below `src` that reaches itself through another. `path` names `src` in code. Its `mod.rs` only lists the endpoints.
+fn modules_in_circles(src: &str, path: &str, pages: &[Page]) -> Vec<String> {
+    let mut uses = Uses::new();
+    for (file, text) in pages.iter().filter_map(|page| Some((page.path.strip_prefix(src)?, page.text.as_str()))) {
+        let module = file.split(['/', '.']).next().unwrap_or(file);
+        let way_to_the_top = "super::".repeat(file.trim_end_matches("/mod.rs").split('/').count());
+        let text = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or(text);
+        let names = [path, &way_to_the_top].into_iter().flat_map(|prefix| named(text, prefix));
+        uses.entry(module).or_default().extend(names.filter(|name| *name != module));
+    }
+    let in_circle = uses.keys().filter(|module| reached(&uses, module).contains(*module));
+    in_circle.map(|module| format!("{src}{module} is in a circle")).collect()
+}
+
+#[test]
+fn a_planted_circle_of_modules_is_found() {
+    let found = |back: &str| {
+        let files = [("mod.rs", "use a::A;"), ("a.rs", "use super::{B, b::f};"), ("b/mod.rs", "use self::c::g;"), ("b/c.rs", back)];
+        modules_in_circles("", "crate::x::", &files.map(|(path, text)| Page { path: path.into(), text: text.into() })).len()
+    };
+    assert_eq!(["use crate::x::a::A;", "use super::super::a;", "use super::f;", "use crate::x::b::f;"].map(found), [2, 2, 0, 0]);
 }
 
 /// Each pair of folders below `src` that reach each other.

@@ -37,8 +37,8 @@ use crate::gate::{Caller, Gate, Limited};
 use crate::orders::create::{self, Accepted, Placed};
 use crate::orders::order_json::OrderView;
 use crate::orders::placing::Prepared;
-use crate::orders::transition::{self, Step, StepBody, Stepped};
-use crate::orders::{CREATE_ORDER, reply};
+use crate::orders::step::{Step, StepBody, Stepped};
+use crate::orders::{CREATE_ORDER, reply, step_body, transition};
 use crate::port::Port;
 use crate::readers::Readers;
 use crate::reply::{NO_STORE, Reply, reroute};
@@ -217,7 +217,7 @@ impl<P: Port> FastOrders<P> {
         }
         let Some(content) = bytes.get(head.bytes..end) else { return Parsed::Incomplete };
         self.let_in(step.call(), head.host, head.authorization, head.reroutes, end, |app| {
-            let (deadline, body) = (app.deadline(head.apply_before).ok()?, StepBody::of_confirm(content).ok()?);
+            let (deadline, body) = (app.deadline(head.apply_before).ok()?, step_body::parse_confirm(content).ok()?);
             Some(Call::Step { order: reply::named(app, head.subject).ok()?, step, deadline, body })
         })
     }

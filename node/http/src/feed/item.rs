@@ -198,7 +198,7 @@ fn retired<P: Port>(app: &App<P>, order: &core::Order, update: &OrderUpdate) -> 
     if let OrderUpdate::Reduced(returned) = update {
         lines.extend(returned.iter().copied().filter(|line| order.lines.iter().all(|left| left.sku != line.sku)));
     }
-    orders::reply::retired_skus(&app.port.inventory(), &lines)
+    orders::retired_skus(&app.port.inventory(), &lines)
 }
 
 /// Adds to `change`, a stock adjustment, the seats that it blocked or unblocked. The order log stores them in the following event.

@@ -14,7 +14,7 @@ use super::place::PlaceView;
 use super::{choices, tags};
 use crate::app::App;
 use crate::gate::{Arrival, Caller};
-use crate::orders::create;
+use crate::orders::refusal;
 use crate::port::Port;
 use crate::reply::{Reply, line_problems as problems};
 use crate::request::params::PathParam;
@@ -107,7 +107,7 @@ async fn earlier<P: Port>(app: &App<P>, sku: SkuId, choices: &[SkuId], asked: &N
 }
 
 pub(super) fn refused<P: Port>(app: &App<P>, answer: &Answer, buyer: &str) -> Reply {
-    create::refused(app, answer).with(|problem| {
+    refusal::refused(app, answer).with(|problem| {
         if let Answer::Refused {
             refusal: Refusal::OtherPlace { place } | Refusal::PlaceServed { place } | Refusal::PlaceOver { place } | Refusal::Removed { place, .. },
             ..

@@ -13,13 +13,13 @@ use std::time::Duration;
 use holdfast_api::OrderStatus;
 use holdfast_inventory::{
     Answer, BuyerRequest, Command, LogIndex, MAX_STUCK_ORDERS, NodeId, Obstacle, OperatorCommand, OrderLines, OrderOption, OrderOptions,
-    OrderRef, Part, Refusal, Request, Ruling, SkuId, Status, Stuck, Transition,
+    OrderRef, Part, Refusal, Request, Ruling, SkuId, Status, Stuck,
 };
 use holdfast_storage::Query;
 use tokio::time::sleep;
 
 use super::find::{self, Found};
-use super::{any_age, house, refunds, transition};
+use super::{any_age, house, refunds, refusal};
 use crate::app::MissingHistory;
 use crate::gate::{Caller, Gate};
 use crate::limits::{CALL_OFF_IDLE_PASSES, CALL_OFF_LOOK_EVERY, CALL_OFF_PAGE, CALL_OFF_REST_EACH, CALL_OFF_SCAN_REST, MAX_STEP_TRIES};
@@ -158,7 +158,7 @@ impl Pass {
                 other => failure = Some(other),
             }
         }
-        failure.map_or(Ok(refused), |answer| Err(super::create::refused(caller, &answer)))
+        failure.map_or(Ok(refused), |answer| Err(refusal::refused(caller, &answer)))
     }
 
     fn note(&mut self, order: OrderRef, obstacle: Obstacle) {
@@ -238,10 +238,10 @@ async fn step_for<P: Port>(caller: &Caller<P>, decided: LogIndex, found: &Found,
         _ => return Ok(Next::Nothing),
     }
     if found.order.is_erased() {
-        options = transition::masked(caller, order, &options)?;
+        options = find::masked(caller, order, &options)?;
     }
     options.set_seats(&found.seats);
-    let step = Transition { order, content: Some(transition::content(&found.order)), apply_before: caller.deadline(None)?.apply_before };
+    let step = found.transition(caller.deadline(None)?);
     let request = match found.status {
         // A hold goes whole. Its buyer may be paying for all of it, and after a partial release that payment would be accepted.
         Status::Held { .. } => Request::Release(step),

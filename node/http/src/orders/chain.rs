@@ -1,13 +1,11 @@
 //! A chain of replacements: the orders that have replaced one another. Only the order log has their links.
 
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
-use holdfast_inventory::{OrderRef, Stamp, Status};
+use holdfast_inventory::{OrderRef, Stamp};
 
 use super::find::{self, Found};
-use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::MAX_LOG_READS;
-use crate::planted::{self, Planted};
 use crate::port::Port;
 use crate::reply::Reply;
 
@@ -22,17 +20,8 @@ pub(super) struct Side {
 /// One order with the orders before and after it.
 pub(super) struct Chain {
     pub(super) own: Found,
-    earlier: Side,
-    later: Side,
-}
-
-/// Whether an order, or a chain of replacements, has a given payment id.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum HasPayment {
-    No,
-    /// Unknown, because an order's payment id was erased, or an order could not be read.
-    Perhaps,
-    Yes,
+    pub(super) earlier: Side,
+    pub(super) later: Side,
 }
 
 impl Side {
@@ -86,6 +75,12 @@ impl Chain {
         Err(find::behind())
     }
 
+    /// An order whose links cannot be read.
+    pub(super) fn alone(own: Found) -> Self {
+        let none = || Side { orders: Vec::new(), is_whole: true };
+        Self { own, earlier: none(), later: none() }
+    }
+
     /// The last order of the chain. `None` if the chain could not be read to its end.
     pub(super) fn newest(&self) -> Option<&Found> {
         self.later.is_whole.then(|| self.later.orders.last().unwrap_or(&self.own))
@@ -94,34 +89,5 @@ impl Chain {
     /// The orders that could be read, oldest first.
     pub(super) fn orders(&self) -> impl Iterator<Item = &Found> {
         self.earlier.orders.iter().rev().chain([&self.own]).chain(&self.later.orders)
-    }
-
-    /// Whether any order of the chain has this payment.
-    pub(super) fn has<P: Port>(&self, app: &App<P>, payment: &str) -> bool {
-        self.orders().any(|order| has(app, order, payment) == HasPayment::Yes)
-    }
-
-    /// Whether any order of the chain is known to have a payment.
-    pub(super) fn has_any_payment<P: Port>(&self, app: &App<P>) -> bool {
-        self.orders().any(|found| found.options().payment().is_some() || app.port.inventory().has_payment(found.order.at))
-    }
-
-    /// Whether any order of the chain other than `own` has this payment.
-    pub(super) fn others_have<P: Port>(&self, app: &App<P>, payment: &str) -> HasPayment {
-        let others = self.earlier.orders.iter().chain(&self.later.orders).filter(|_| !planted::is(Planted::NoticeIgnoresChain));
-        let unread = if self.earlier.is_whole && self.later.is_whole { HasPayment::No } else { HasPayment::Perhaps };
-        others.map(|order| has(app, order, payment)).fold(unread, HasPayment::max)
-    }
-}
-
-/// Whether the order has this payment. Asks the state first, which keeps the payment's fingerprint even if the order is erased or its
-/// history lost.
-fn has<P: Port>(app: &App<P>, found: &Found, payment: &str) -> HasPayment {
-    let inventory = app.port.inventory();
-    let (at, was_paid) = (found.order.at, matches!(found.status, Status::Confirmed | Status::Cancelled));
-    match inventory.is_paid_by(at, payment).unwrap_or_else(|| found.options().payment() == Some(payment)) {
-        true => HasPayment::Yes,
-        false if was_paid && found.order.is_erased() && inventory.order(at).is_none() => HasPayment::Perhaps,
-        false => HasPayment::No,
     }
 }

@@ -1,28 +1,26 @@
 //! `POST /v1/orders/confirms`: many independent confirms in one request.
 //!
 //! Nearly all confirms are for orders that are still held, and those go to the Desk together. The others are handled concurrently as single
-//! confirms. If a held order changes before its confirm is applied, that confirm is also repeated singly, by [`transition::take`].
+//! confirms. If a held order changes before its confirm is applied, that confirm is also repeated singly.
 
 use axum::extract::Request;
 use axum::response::Response;
 use futures_util::future::{join, join_all};
 use holdfast_api::KeyedConfirm;
-use holdfast_inventory::{Answer, OrderRef, Refusal, Status};
+use holdfast_inventory::{Answer, BuyerRequest, OrderRef};
 
-use super::confirm::{conclude, has_other_units};
-use super::find::{self, Found};
+use super::confirm::{Confirm, Proposal, Tried};
 use super::results::Results;
-use super::transition::{self, Step, StepBody, Stepped};
-use super::{confirms_body, payment, reply};
+use super::step::{StepBody, Stepped};
+use super::{confirms_body, find, reply, step_body, transition};
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;
 use crate::reply::reroute::NotSelling;
 use crate::request::body;
-use crate::request::deadline::Deadline;
 
 /// One confirm of the batch, with a well-formed order id and payment id.
-struct Confirm {
+struct Listed {
     index: usize,
     order: OrderRef,
     body: StepBody,
@@ -44,20 +42,25 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let id_codec = caller.id_codec()?;
     let (mut confirms, mut faulty) = (Vec::with_capacity(listed.len()), Vec::new());
     for (index, KeyedConfirm { id, payment, if_units, reseat, .. }) in listed.into_iter().enumerate() {
-        match payment::step_body(payment.as_deref(), if_units, reseat).and_then(|body| Ok((body, id_codec.parse_order_id(&id)?))) {
-            Ok((body, order)) => confirms.push(Confirm { index, order, body }),
+        match step_body::of_confirm(payment.as_deref(), if_units, reseat).and_then(|body| Ok((body, id_codec.parse_order_id(&id)?))) {
+            Ok((body, order)) => confirms.push(Listed { index, order, body }),
             Err(reply) => faulty.push((index, Err(reply))),
         }
     }
     let orders: Vec<OrderRef> = confirms.iter().map(|confirm| confirm.order).collect();
-    let (mut holds, mut others) = (Vec::with_capacity(confirms.len()), Vec::new());
-    for (confirm, hold) in confirms.iter().zip(find::find_holds(caller, &orders).await) {
-        match hold {
-            Some(hold) if !has_other_units(&hold, &confirm.body) => holds.push((confirm, hold)),
-            _ => others.push(confirm),
+    let (mut holds, mut requests, mut others) = (Vec::with_capacity(orders.len()), Vec::with_capacity(orders.len()), Vec::new());
+    for (Listed { index, order, body }, hold) in confirms.iter().zip(find::find_holds(caller, &orders).await) {
+        let confirm = Confirm { order: *order, deadline, body };
+        let proposal = hold.and_then(|hold| confirm.plain(find::if_visible(caller, hold).ok()?));
+        match proposal.and_then(|proposal| Some((proposal.request(caller, deadline).ok()?, proposal))) {
+            Some((request, proposal)) => {
+                requests.push(request);
+                holds.push((*index, confirm, proposal));
+            }
+            None => others.push((*index, confirm)),
         }
     }
-    let (mut outcomes, others) = join(together(caller, holds, deadline), singly(caller, others, deadline)).await;
+    let (mut outcomes, others) = join(together(caller, holds, requests), singly(caller, others)).await;
     outcomes.extend(others);
     let is_not_selling =
         !outcomes.is_empty() && outcomes.iter().all(|(_, outcome)| outcome.as_ref().is_err_and(|reply| reply.is_not_selling));
@@ -79,42 +82,27 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     Ok(response)
 }
 
-async fn together<P: Port>(caller: &Caller<P>, holds: Vec<(&Confirm, Found)>, deadline: Deadline) -> Vec<Outcome> {
-    let count = holds.len();
-    let (mut requests, mut asked, mut left) = (Vec::with_capacity(count), Vec::with_capacity(count), Vec::new());
-    for (confirm, hold) in holds {
-        match transition::prepare(caller, (confirm.order, Some(hold)), deadline, Step::Confirm, &confirm.body).await {
-            Ok((submitted, found, _, body)) => {
-                requests.push(submitted);
-                asked.push((confirm, found, body));
-            }
-            Err(_) => left.push(confirm),
+async fn together<P: Port>(caller: &Caller<P>, holds: Vec<(usize, Confirm<'_>, Proposal)>, requests: Vec<BuyerRequest>) -> Vec<Outcome> {
+    let (mut answers, mut outcomes) = (caller.port.submit_many(requests).await.into_iter(), Vec::with_capacity(holds.len()));
+    let (mut unchanged, mut left) = (Vec::new(), Vec::new());
+    for (index, confirm, proposal) in holds {
+        let answer = answers.next().map_or(Answer::OutcomeUnknown, |answered| answered.answer);
+        match confirm.hear(caller, proposal, answer).await {
+            Ok(Some(Tried::Accepted(stepped))) if stepped.changed => outcomes.push((index, Ok(stepped))),
+            Ok(Some(tried)) => unchanged.push(Box::pin(async move { (index, confirm.conclude(caller, tried).await) })),
+            Ok(None) => left.push((index, confirm)),
+            Err(reply) => outcomes.push((index, Err(reply))),
         }
     }
-    let (mut answers, mut outcomes) = (caller.port.submit_many(requests).await.into_iter(), Vec::with_capacity(count));
-    let mut unchanged = Vec::new();
-    for (confirm, found, body) in asked {
-        match answers.next().map_or(Answer::OutcomeUnknown, |answered| answered.answer) {
-            Answer::Refused { refusal: Refusal::OrderChanged | Refusal::OrderState { status: Status::Cancelled }, .. } => {
-                left.push(confirm);
-            }
-            answer => match transition::settled(caller, found, answer, deadline, Step::Confirm, None, body).await {
-                Ok(stepped) if stepped.changed => outcomes.push((confirm.index, Ok(stepped))),
-                outcome => unchanged.push(Box::pin(async move {
-                    (confirm.index, conclude(caller, confirm.order, deadline, &confirm.body, outcome).await)
-                })),
-            },
-        }
-    }
-    let (unchanged, left) = join(join_all(unchanged), singly(caller, left, deadline)).await;
+    let (unchanged, left) = join(join_all(unchanged), singly(caller, left)).await;
     outcomes.extend(unchanged.into_iter().chain(left));
     outcomes
 }
 
-async fn singly<P: Port>(caller: &Caller<P>, confirms: Vec<&Confirm>, deadline: Deadline) -> Vec<Outcome> {
+async fn singly<P: Port>(caller: &Caller<P>, confirms: Vec<(usize, Confirm<'_>)>) -> Vec<Outcome> {
     let mut taken = Vec::with_capacity(confirms.len());
-    for Confirm { index, order, body } in confirms {
-        taken.push(Box::pin(async move { (*index, transition::take(caller, *order, deadline, Step::Confirm, body).await) }));
+    for (index, confirm) in confirms {
+        taken.push(Box::pin(async move { (index, confirm.take(caller).await) }));
     }
     join_all(taken).await
 }

@@ -7,7 +7,7 @@ use http::HeaderMap;
 
 use super::chain::Side;
 use super::find::Found;
-use super::transition::StepBody;
+use super::step::StepBody;
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;

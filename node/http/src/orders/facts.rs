@@ -6,10 +6,9 @@ use std::io;
 
 use holdfast_api::{OrderFacts, PartialReturn, Time};
 use holdfast_inventory::history::Ending;
-use holdfast_inventory::{LogIndex, Order, Status, StatusAt};
+use holdfast_inventory::{Inventory, LogIndex, Order, OrderLine, Status, StatusAt};
 use holdfast_storage::{OrderChange, StoredOrder};
 
-use super::called_off::covers;
 use super::order_json::lines_to_api;
 use crate::app::App;
 use crate::port::Port;
@@ -46,7 +45,7 @@ pub(super) fn of<P: Port>(
                 note(&mut facts, status, Time(event.stamp.0));
                 last = status;
                 facts.in_call_off = match Ending::of(status, &event.options) {
-                    Some(Ending::Cancelled) => covers(&app.port.inventory(), &order.lines, event.log_position.0),
+                    Some(Ending::Cancelled) => is_in_call_off(&app.port.inventory(), &order.lines, event.log_position.0),
                     Some(Ending::Replaced(_) | Ending::TakenBack | Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_))
                     | None => false,
                 };
@@ -56,7 +55,7 @@ pub(super) fn of<P: Port>(
                     lines_to_api(&event.lines, &event.seats, &app.names.covering(&event.lines, &event.seats, || app.port.inventory()));
                 let how = if matches!(last, Status::Held { .. }) { Status::Released } else { Status::Cancelled };
                 let mut part = PartialReturn::new(Time(event.stamp.0), status_word(how), lines);
-                part.in_call_off = how == Status::Cancelled && covers(&app.port.inventory(), &event.lines, event.log_position.0);
+                part.in_call_off = how == Status::Cancelled && is_in_call_off(&app.port.inventory(), &event.lines, event.log_position.0);
                 facts.returns.push(part);
             }
             OrderChange::Amended => {}
@@ -72,4 +71,9 @@ fn note(facts: &mut OrderFacts, status: Status, at: Time) {
         Status::Confirmed => (facts.paid_at, facts.ended_at) = (Some(at), None),
         Status::Released | Status::Expired | Status::Cancelled => facts.ended_at = Some(at),
     }
+}
+
+/// Whether the refund of `lines`, which were cancelled at `index`, belongs to any call-off.
+pub(super) fn is_in_call_off(inventory: &Inventory, lines: &[OrderLine], index: LogIndex) -> bool {
+    lines.iter().any(|line| inventory.is_in_call_off(line.sku, line.sku, index))
 }

@@ -8,88 +8,17 @@ use std::sync::Arc;
 
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{
-    HoldNotes, Inventory, LiveHold, LogIndex, Millis, MissingNotes, Order, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef,
-    Seated, Seats, SkuId, Stamp, Status,
+    HoldNotes, Inventory, LiveHold, LogIndex, MissingNotes, Order, OrderLine, OrderOptions, OrderRef, Seated, SkuId, Stamp, Status,
 };
 use holdfast_storage::{LogPosition, Missing, StoredOrder};
 
-use super::order_json::NO_OPTIONS;
-use super::reply::retired_skus;
+pub(crate) use super::found::Found;
 use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
 use crate::limits::MAX_LOG_READS;
 use crate::planted::{self, Planted};
 use crate::port::Port;
 use crate::reply::Reply;
-
-/// An order, as it was at `index`.
-pub(crate) struct Found {
-    pub(crate) order: Arc<Order>,
-    /// The seats of the order's lines.
-    pub(crate) seats: Vec<Seated>,
-    /// Those of the order's SKUs that were retired or removed.
-    pub(crate) retired: Vec<SkuId>,
-    pub(crate) status: Status,
-    pub(crate) index: LogIndex,
-    pub(crate) stamp: Stamp,
-    /// The details that only the order log stores. `None` if the order came from the state, which [`find`] tries first.
-    history: Option<Box<History>>,
-    /// The options that the state keeps for a held order, such as its reference.
-    hold_notes: Option<HoldNotes>,
-}
-
-struct History {
-    accepted_lines: OrderLines,
-    accepted_seats: Seats,
-    accepted_hold: Millis,
-    options: OrderOptions,
-}
-
-impl Found {
-    /// The lines before any unit was returned.
-    pub(crate) fn accepted_lines(&self) -> &[OrderLine] {
-        self.history.as_ref().map_or(&self.order.lines, |history| &history.accepted_lines)
-    }
-
-    /// The order's seats before any unit was returned.
-    pub(crate) fn accepted_seats(&self) -> &[Seated] {
-        self.history.as_ref().map_or(self.seats.as_slice(), |history| &*history.accepted_seats)
-    }
-
-    /// The hold time with which the order was accepted, or zero if it was confirmed at once. `None` if the order log was not read.
-    pub(crate) fn accepted_hold(&self) -> Option<Millis> {
-        self.history.as_ref().map(|history| history.accepted_hold)
-    }
-
-    /// The order's stored options. They are certain to be complete only if the order came from [`find_whole`].
-    pub(crate) fn options(&self) -> &OrderOptions {
-        self.history.as_ref().map_or(&NO_OPTIONS, |history| &history.options)
-    }
-
-    /// The order's notes: its reference, payment id and links to replacements. Empty if they were not read: see [`find_noted`].
-    pub(crate) fn notes(&self) -> impl Iterator<Item = OrderOption> {
-        use OrderOption::{Payment, Reference, ReplacedBy, Replaces, TakenBack};
-        let logged =
-            self.options().iter().filter(|option| matches!(option, Reference(_) | Payment(_) | Replaces(_) | ReplacedBy(_) | TakenBack));
-        logged.cloned().chain(self.hold_notes.iter().flat_map(HoldNotes::options))
-    }
-
-    /// The order that this order replaced. `None` if there is no such order, or if the link was not read.
-    pub(super) fn replaces(&self) -> Option<OrderRef> {
-        self.notes().find_map(|note| if let OrderOption::Replaces(order) = note { Some(order) } else { None })
-    }
-
-    fn of(stored: StoredOrder, retired: Vec<SkuId>, status: Status, index: LogIndex, stamp: Stamp) -> Self {
-        let accepted_hold = match stored.accepted_status {
-            Status::Held { until, .. } => Millis(until.0.saturating_sub(stored.order.created.0)),
-            _ => Millis(0),
-        };
-        let StoredOrder { order, accepted_lines, accepted_seats, options, .. } = stored;
-        let seats = options.seats().to_vec();
-        let history = Some(Box::new(History { accepted_lines, accepted_seats, accepted_hold, options }));
-        Self { order: Arc::new(order), seats, retired, status, index, stamp, history, hold_notes: None }
-    }
-}
 
 /// What the replicated state knows of an order.
 struct Known {
@@ -105,7 +34,7 @@ struct Known {
 ///
 /// Every endpoint that acts on one order looks it up with this function.
 pub(crate) async fn find<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
-    if_visible(caller, any(caller, order).await?)
+    if_visible(caller, any(caller, order).await?.ok_or_else(|| unknown(caller))?)
 }
 
 pub(super) fn if_visible<P: Port>(caller: &Caller<P>, found: Found) -> Result<Found, Reply> {
@@ -113,14 +42,20 @@ pub(super) fn if_visible<P: Port>(caller: &Caller<P>, found: Found) -> Result<Fo
     Ok(found)
 }
 
-async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
+/// The problem for an order that does not exist.
+pub(super) fn unknown<P: Port>(app: &App<P>) -> Reply {
+    let inventory = app.port.inventory();
+    Reply::unknown_order().at(inventory.last_index(), inventory.clock())
+}
+
+async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Option<Found>, Reply> {
     if !caller.port.await_applied(order.index).await && !planted::is(Planted::ReadBeforeApply) {
         return Err(behind());
     }
     let known = known(&caller.port.inventory(), order);
     match (known.status, known.content) {
         // The state has an order's content only during its hold. A SKU with holds cannot be retired, so `retired` is empty.
-        (Some(status), Some((order, seats))) => Ok(Found {
+        (Some(status), Some((order, seats))) => Ok(Some(Found {
             order,
             seats,
             retired: Vec::new(),
@@ -129,21 +64,27 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Repl
             stamp: known.stamp,
             history: None,
             hold_notes: known.hold_notes,
-        }),
+        })),
         // Boxed, because the future that reads the order log would otherwise enlarge the future of every confirm request.
-        (status, _) => Box::pin(in_log(caller, order, status)).await?.ok_or_else(|| Reply::unknown_order().at(known.index, known.stamp)),
+        (status, _) => Box::pin(in_log(caller, order, status)).await,
     }
 }
 
 /// Finds an order with its [notes](Found::notes). Reads the order log only if the state lacks the notes. If that read fails, the order is
 /// returned without notes, because a hold must be payable even while this node lacks its history.
 pub(super) async fn find_noted<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Found, Reply> {
-    let found = find(caller, order).await?;
+    noted_if_any(caller, order).await?.ok_or_else(|| unknown(caller))
+}
+
+/// Like [`find_noted`]. `None` if the order does not exist.
+pub(super) async fn noted_if_any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Option<Found>, Reply> {
+    let Some(found) = any(caller, order).await? else { return Ok(None) };
+    let found = if_visible(caller, found)?;
     if found.hold_notes.is_some() || found.history.is_some() {
-        return Ok(found);
+        return Ok(Some(found));
     }
     // Boxed, because the future that reads the order log would otherwise enlarge the future of every confirm request.
-    Ok(Box::pin(find_whole(caller, order)).await.unwrap_or(found))
+    Ok(Some(Box::pin(find_whole(caller, order)).await.unwrap_or(found)))
 }
 
 /// Finds many held orders like [`find_noted`], but with at most one read of the order log. Returns `None` for each order that is not held.
@@ -343,4 +284,16 @@ pub(crate) async fn blocking<T: Send + 'static>(read: impl FnOnce() -> std::io::
 /// The problem `stale`, for a node that must apply more entries or fetch more history before it can answer.
 pub(crate) fn behind() -> Reply {
     Reply::new(ProblemType::Stale, "This node is still catching up with the cluster. Repeat the request, or ask another node.")
+}
+
+/// The SKUs of these lines that were retired or removed.
+pub(crate) fn retired_skus(inventory: &Inventory, lines: &[OrderLine]) -> Vec<SkuId> {
+    lines.iter().map(|line| line.sku).filter(|sku| inventory.sku_or_removed(*sku).is_some_and(|sku| sku.removed)).collect()
+}
+
+/// Removes the payment id from the options of a step on an erased order. Fails with `stale` if this node has not applied the erasure yet.
+/// The order can look erased before that, if this node fetched its history from a peer that is further ahead.
+pub(super) fn masked<P: Port>(app: &App<P>, order: OrderRef, options: &OrderOptions) -> Result<OrderOptions, Reply> {
+    let inventory = app.port.inventory();
+    inventory.erased().contains(order).then(|| inventory.masked_options(order, options)).ok_or_else(behind)
 }

@@ -10,14 +10,13 @@ use axum::response::Response;
 use holdfast_api::{HonourOrder, ProblemKind, ProblemType, Rule};
 use holdfast_inventory::history::Ending;
 use holdfast_inventory::{
-    Answer, BuyerRequest, Entered, OrderOption, OrderOptions, OrderRef, Passes, Refusal, Request, SeatRefusal, Status, Transition,
+    Answer, BuyerRequest, Entered, OrderOption, OrderOptions, OrderRef, Passes, Refusal, Request, SeatRefusal, Status,
 };
 use holdfast_storage::{OrderEvent, StoredOrderHistory};
 
 use super::find::{self, Found};
-use super::refunds::Books;
-use super::transition::content;
-use super::{create, entered, list, payment, reply};
+use super::refunds::Reading;
+use super::{entered, list, refusal, reply, step_body};
 use crate::gate::Caller;
 use crate::limits::{HONOUR_SEARCHED_ORDERS, MAX_ANY_AGE_TRIES};
 use crate::planted::{self, Planted};
@@ -55,34 +54,34 @@ async fn run<P: Port>(caller: &Caller<P>, listener: Listener, id: &PathParam, re
         return Err(Reply::malformed_at("/pass", "Name each rule at most once."));
     }
     let (order, passes) = (reply::named(caller, id.text()?)?, entered::passes(&asked.pass));
-    let mut options = payment::step_body(Some(&asked.payment), None, asked.reseat)?.options;
+    let mut options = step_body::of_confirm(Some(&asked.payment), None, asked.reseat)?.options;
     options.extend([OrderOption::Honour(passes)].into_iter().chain(caller.author().map(OrderOption::Audited)));
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
     for _ in 0..MAX_ANY_AGE_TRIES {
-        let books = Books::read(caller, order).await?;
-        let found = &books.chain.own;
+        let reading = Reading::of(caller, order).await?;
+        let found = &reading.chain.own;
         if found.status == Status::Confirmed && found.options().payment() == Some(&asked.payment) {
             return reply::found(caller, found);
         }
-        check(caller, &books, &asked, passes)?;
+        check(caller, &reading, &asked, passes)?;
         Box::pin(check_other_orders(caller, found, &asked.payment)).await?;
-        if submit(caller, &books, deadline, options.clone()).await? {
+        if submit(caller, &reading, deadline, options.clone()).await? {
             return honoured(caller, order).await;
         }
     }
     Err(find::behind())
 }
 
-fn check<P: Port>(caller: &Caller<P>, books: &Books, asked: &HonourOrder, passes: Passes) -> Result<(), Reply> {
-    let found = &books.chain.own;
+fn check<P: Port>(caller: &Caller<P>, reading: &Reading, asked: &HonourOrder, passes: Passes) -> Result<(), Reply> {
+    let found = &reading.chain.own;
     caller.may_sell(&OrderOption::from(Entered { passes, ..Entered::default() }).into(), &found.order.lines)?;
     if found.status != Status::Expired {
         return Err(not_honoured(found, format!("Only an expired order can be honoured, and this one is {}.", found.status.word())));
     }
-    if books.may_have_refused(caller, &asked.payment)? && !planted::is(Planted::HonourIgnoresHistory) {
+    if reading.books.may_have_refused(&asked.payment) && !planted::is(Planted::HonourIgnoresHistory) {
         return Err(refused_before(found));
     }
-    if !asked.not_refunded && (books.predates_records(caller) || find::is_lost(caller, found.order.at)) {
+    if !asked.not_refunded && (reading.books.predates_records || find::is_lost(caller, found.order.at)) {
         let detail = "Holdfast has no record of the payments that it refused for this order. Check at your provider that this one was not \
                       refunded, and say so with not_refunded.";
         return Err(not_honoured(found, detail.to_owned()).with(|problem| problem.pointer = Some("/not_refunded".to_owned())));
@@ -124,17 +123,17 @@ fn use_of(history: &StoredOrderHistory, payment: &str) -> Option<&'static str> {
 }
 
 /// Returns false if the order has changed since the read.
-async fn submit<P: Port>(caller: &Caller<P>, books: &Books, deadline: Deadline, mut options: OrderOptions) -> Result<bool, Reply> {
-    let found = &books.chain.own;
-    let instead = |refusal| create::refused(caller, &Answer::Refused { refusal, index: found.index, stamp: found.stamp });
+async fn submit<P: Port>(caller: &Caller<P>, reading: &Reading, deadline: Deadline, mut options: OrderOptions) -> Result<bool, Reply> {
+    let found = &reading.chain.own;
+    let instead = |refusal| refusal::refused(caller, &Answer::Refused { refusal, index: found.index, stamp: found.stamp });
     if found.order.is_erased() {
         return Err(
             instead(Refusal::Erased).with(|problem| problem.detail = "The buyer of this order was erased. Enter a new order.".into())
         );
     }
-    options.set(books.as_option());
+    options.set(reading.as_option());
     options.set_seats(&found.seats);
-    let step = Transition { order: found.order.at, content: Some(content(&found.order)), apply_before: deadline.apply_before };
+    let step = found.transition(deadline);
     match caller.port.submit(BuyerRequest::new(Request::Confirm(step).with(options), &caller.id_codec()?.hashes)).await.answer {
         Answer::Transitioned { .. } => Ok(true),
         Answer::Refused { refusal: Refusal::OrderChanged, .. } => Ok(false),
@@ -143,7 +142,7 @@ async fn submit<P: Port>(caller: &Caller<P>, books: &Books, deadline: Deadline, 
             let detail = "A seat of this order is taken by now. Ask for other seats with reseat.";
             Err(Reply::new(ProblemKind::SeatTaken, detail).at(index, stamp).with(|problem| problem.pointer = Some("/reseat".into())))
         }
-        answer => Err(deadline.explain(create::refused(caller, &answer))),
+        answer => Err(deadline.explain(refusal::refused(caller, &answer))),
     }
 }
 

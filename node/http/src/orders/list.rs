@@ -129,7 +129,7 @@ pub(crate) async fn live_orders<P: Port>(
     let query = Query { skus: with_goods(caller, sku), statuses, limit, ..Query::default() };
     let (page, _) = current_page(caller, turn.as_ref(), (query, None), Some(buyer), None).await?;
     let live = page.orders.iter().filter(|row| row.status.is_live());
-    let retired = |row: &Row| reply::retired_skus(&caller.port.inventory(), &row.order.lines);
+    let retired = |row: &Row| find::retired_skus(&caller.port.inventory(), &row.order.lines);
     let orders = live.map(|row| reply::to_api(caller, (&row.order, &retired(row)), &row.options, row.status, row.index));
     Ok((orders.collect::<Result<_, _>>()?, page.next.is_some() || !page.gaps.is_empty()))
 }

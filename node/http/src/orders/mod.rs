@@ -1,8 +1,8 @@
 //! The endpoints for orders.
 //!
 //! A purchase is a new order and its confirm. Busy SDKs join these calls, so start reading at `batch` and `confirms`. Single calls arrive
-//! at `create` and `transition`, usually through the fast path. Either way, `placing` has the rules of a new order, and `transition` those
-//! of a confirm.
+//! at `create` and `transition`, usually through the fast path. Either way, `placing` has the rules of a new order, and `confirm` those
+//! of a confirm. No modules here use each other, which `cargo tidy` checks.
 //!
 //! | modules | job |
 //! |---|---|
@@ -13,26 +13,27 @@
 //! | `terms`, `presale`, `entered`, `replace` | the optional fields of a new order |
 //! | `seat_preferences`, `assigned_seats` | the seats that an order asks for, and those that it gets |
 //! | `purchase` | recognizes a retry whose body is written differently |
-//! | `transition`, `step`, `confirms` | the handlers for one confirm, release, cancel or extension, and for many confirms |
-//! | `confirm`, `payment`, `refunds` | what a confirm adds to a step; its payment; the records of refunds |
+//! | `transition`, `confirms` | the handlers for one confirm, release, cancel or extension, and for many confirms |
+//! | `step`, `step_body`, `attempt` | what those steps share; their bodies; the request and the answer of one attempt |
+//! | `confirm`, `payment`, `findings`, `refunds` | a confirm; its payment; the words of its refusals; the books and the records of refunds |
 //! | `part`, `any_age`, `extension`, `honour` | partial returns; cancels of old orders; an extension until a time; staff confirm an expired order |
-//! | `find`, `chain` | look up an order, and its chain of replacements |
+//! | `find`, `found`, `chain` | look up an order, and its chain of replacements |
 //! | `read`, `history`, `imports` | the handlers that read an order, its events, and the ids of imported orders |
 //! | `list`, `search`, `facts` | lists of orders and of refunds |
-//! | `call_off`, `called_off` | the leader cancels the orders of a call-off; a payment that arrives afterwards |
+//! | `call_off` | the leader cancels the orders of a call-off |
 //! | `erase`, `take_back` | erase a buyer; undo the import of an order |
-//! | `reply`, `order_json` | write the response with one order |
+//! | `reply`, `order_json`, `refusal` | write the response with one order, or with the Desk's refusal |
 //! | `results`, `postponed` | write the response to a batch |
 //! | `fuzz` | fuzz targets for the parsers |
 
 mod any_age;
 mod assigned_seats;
+mod attempt;
 pub(crate) mod batch;
 mod batch_body;
 mod batch_pieces;
 mod buyer_request;
 pub(crate) mod call_off;
-mod called_off;
 mod chain;
 mod confirm;
 mod confirms;
@@ -43,6 +44,8 @@ mod erase;
 mod extension;
 mod facts;
 mod find;
+mod findings;
+mod found;
 #[cfg(any(test, feature = "fuzzing"))]
 pub(crate) mod fuzz;
 mod history;
@@ -62,17 +65,19 @@ mod purchase;
 mod read;
 mod received;
 pub(crate) mod refunds;
+pub(crate) mod refusal;
 mod replace;
 pub(crate) mod reply;
 mod results;
 mod search;
 mod seat_preferences;
-mod step;
+pub(crate) mod step;
+pub(crate) mod step_body;
 mod take_back;
 mod terms;
 pub(crate) mod transition;
 
-pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_lost};
+pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_lost, retired_skus};
 pub(crate) use reply::to_api;
 
 use holdfast_api::{

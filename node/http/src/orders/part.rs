@@ -1,22 +1,20 @@
-//! The body of `release` and `cancel`: `{"lines":[…]}` returns a part of the order.
+//! A partial return: `{"lines":[…]}` in the body of `release` or `cancel`.
 //!
 //! The handler checks only that a named seat was once assigned to the order line. It must not require that the line still has the seat,
 //! because the request may be a retry of a return that has succeeded. That check is left to apply, which recognizes retries.
 
-use axum::body::Body;
-use holdfast_api::{CancelOrder, NewLine, ProblemType, ReleaseOrder, ReturnLine};
+use holdfast_api::{NewLine, ProblemType, ReturnLine};
 use holdfast_inventory::{Hashes, KeyHash, Order, OrderLine, OrderLines, OrderOption, Part, Request, SeatPreference, Seated, Transition};
 use http::HeaderMap;
 
 use super::buyer_request::ANONYMOUS;
 use super::find::Found;
-use super::transition::{Step, StepBody};
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::{Reply, seat_problems};
 use crate::request::seats::NamedSeats;
 use crate::request::text::{normal, normalized};
-use crate::request::{asked, body, json, order_body};
+use crate::request::{body, order_body};
 
 /// A partial return as it was requested: its idempotency key and order lines.
 pub(crate) struct Returned {
@@ -32,21 +30,8 @@ pub(super) struct PartLines {
     pub(super) named: NamedSeats,
 }
 
-/// Reads the body of a release or a cancel. If the body has no `lines`, the step applies to the whole order.
-pub(super) async fn read<P: Port>(app: &App<P>, step: Step, headers: &HeaderMap, content: Body) -> Result<StepBody, Reply> {
-    let bytes = body::read(content, app.limits.max_body_bytes).await?;
-    if asked::is_absent(&bytes) {
-        return Ok(StepBody::default());
-    }
-    body::require_json(headers)?;
-    let parsed: CancelOrder<'_> = if step == Step::Cancel { json::parse(&bytes)? } else { json::parse::<ReleaseOrder<'_>>(&bytes)?.into() };
-    let part = parsed.lines.map(|lines| Returned::new(app, headers, lines)).transpose()?;
-    let options = (parsed.restock == Some(false)).then_some(OrderOption::WriteOff).into_iter().collect();
-    Ok(StepBody { part, any_age: parsed.any_age, names_restock: parsed.restock.is_some(), options, ..StepBody::default() })
-}
-
 impl Returned {
-    fn new<P: Port>(app: &App<P>, headers: &HeaderMap, lines: Vec<ReturnLine<'_>>) -> Result<Self, Reply> {
+    pub(super) fn new<P: Port>(app: &App<P>, headers: &HeaderMap, lines: Vec<ReturnLine<'_>>) -> Result<Self, Reply> {
         let key = body::require_key(headers)?.into_owned();
         let owned = |ReturnLine { sku, quantity, seats, .. }: ReturnLine<'_>| {
             let mut line = NewLine::new(sku.into_owned(), quantity);
@@ -95,9 +80,9 @@ impl Returned {
     }
 
     /// Builds the Desk's request for this partial release or cancel.
-    pub(super) fn request(&self, step: Step, transition: Transition<'static>, lines: OrderLines) -> Request<'static> {
+    pub(super) fn request(&self, is_cancel: bool, transition: Transition<'static>, lines: OrderLines) -> Request<'static> {
         let part = Part { step: transition, caller: ANONYMOUS.into(), key: self.key.clone().into(), lines };
-        if step == Step::Cancel { Request::CancelPart(Box::new(part)) } else { Request::ReleasePart(Box::new(part)) }
+        if is_cancel { Request::CancelPart(Box::new(part)) } else { Request::ReleasePart(Box::new(part)) }
     }
 }
 

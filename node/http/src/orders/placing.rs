@@ -13,7 +13,7 @@ use super::find::{Found, find_whole};
 use super::order_json::OrderView;
 use super::purchase::Purchase;
 use super::terms::Terms;
-use super::{assigned_seats, create, seat_preferences};
+use super::{assigned_seats, refusal, seat_preferences};
 use crate::app::App;
 use crate::gate::{Admitted, Caller, Limited};
 use crate::port::{Answered, Port};
@@ -139,7 +139,7 @@ impl Content {
 
     fn refused<P: Port>(&self, app: &App<P>, answer: &Answer) -> Reply {
         match &self.purchase.named {
-            Ok(named) => seat_preferences::explain(named, answer, create::refused(app, answer)),
+            Ok(named) => seat_preferences::explain(named, answer, refusal::refused(app, answer)),
             Err(unfit) => Reply::clone(unfit),
         }
     }

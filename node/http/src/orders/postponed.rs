@@ -9,12 +9,11 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use axum::body::Body;
-use bytes::{Buf, Bytes, BytesMut};
+use bytes::{Buf, BufMut, Bytes, BytesMut};
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::SkuId;
 
 use super::batch_pieces::{self, Form};
-use super::results::put_problem;
 use crate::app::{App, ReachedReadIndex};
 use crate::limits::BATCH_CHUNK_BYTES;
 use crate::port::Port;
@@ -99,4 +98,15 @@ impl Postponed {
         let checked = batch_pieces::check(self.form, refusal.index, &self.body[refusal.piece.clone()], self.bounds, |_| skus.next());
         self.with_read_index(checked.err().unwrap_or_else(Reply::internal))
     }
+}
+
+/// Appends the result of a refused item.
+pub(super) fn put_problem<P: Port>(app: &App<P>, reply: Reply, out: &mut BytesMut) {
+    let mut reply = app.finish(reply);
+    reply.problem.stamp_ms = reply.stamp.map(|stamp| stamp.0);
+    out.put_slice(b"{\"problem\":");
+    let mut body = Vec::new();
+    reply.write_body(&mut body);
+    out.put_slice(&body);
+    out.put_u8(b'}');
 }

@@ -16,7 +16,7 @@ use super::chain::Side;
 use super::find::{self, Found};
 use super::received::ReceivedOrder;
 use super::terms::Terms;
-use super::{any_age, create, honour, house};
+use super::{any_age, honour, house, refusal};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::{MAX_ANY_AGE_TRIES, MAX_STEP_TRIES};
@@ -86,16 +86,16 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
                 return Err(explain(caller, old, at_any_age, answered.answer).await);
             }
             Answer::Refused { refusal: Refusal::HoldExpired { .. }, .. } if terms.confirm => {
-                return Err(honour::pointed_to(create::refused(caller, &answered.answer)));
+                return Err(honour::pointed_to(refusal::refused(caller, &answered.answer)));
             }
             Answer::Refused { refusal: Refusal::HoldTooLong { most, .. }, .. } if most.0 > 0 && terms.hold_ttl().is_some() => {
                 let detail = format!("The longest hold counts from the first order that was replaced, so {most} are left. Ask for less.");
-                return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
+                return Err(refusal::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
             }
             Answer::Refused { refusal: Refusal::InLine { .. }, .. } if is_offer => {
                 let detail =
                     "A buyer who is earlier in the line waits for that. The offer is unchanged: keep it, or choose something else.";
-                return Err(create::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
+                return Err(refusal::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
             }
             _ => return Ok(Changed { answered, is_offer }),
         }
@@ -112,7 +112,7 @@ async fn about_old<P: Port>(caller: &Caller<P>, order: OrderRef, lines: &[OrderL
     }
     // `if_units` is how many units the caller saw in the old order. Orders only lose units, so if this node sees more, it may have missed a
     // partial return. Catch up and read again.
-    if terms.if_units.is_some_and(|seen| units(&old.0) > seen.into()) {
+    if terms.if_units.is_some_and(|seen| old.0.units() > seen.into()) {
         caller.port.linearize().await.map_err(problem::of_unavailable)?;
         old = read_old(caller, order, terms.any_age).await?;
     }
@@ -150,12 +150,8 @@ async fn read_old<P: Port>(caller: &Caller<P>, order: OrderRef, at_any_age: bool
     read.map_err(pointed)
 }
 
-pub(super) fn units(found: &Found) -> u64 {
-    found.order.lines.iter().map(|line| u64::from(line.units)).sum()
-}
-
 fn check_units(old: &Found, if_units: Option<u64>) -> Result<(), Reply> {
-    let now = units(old);
+    let now = old.units();
     let Some(seen) = if_units.filter(|seen| *seen != now && !planted::is(Planted::IgnoreIfUnits)) else { return Ok(()) };
     let detail = format!("The number of units in the order to replace is {now}, not {seen}. Read it again: a part may have been refunded.");
     Err(Reply::new(ProblemKind::OrderStale, detail).with(|problem| problem.pointer = Some("/if_units".into())))
@@ -174,11 +170,11 @@ fn check_names<P: Port>(app: &App<P>, old: &Found, lines: &[OrderLine]) -> Resul
 /// Builds the problem for a refusal that the old order's status caused. Reads the order log, because the state may have forgotten the old
 /// order, and does not store which order replaced it.
 async fn explain<P: Port>(caller: &Caller<P>, old: OrderRef, at_any_age: bool, answer: Answer) -> Reply {
-    let refusal = create::refused(caller, &answer);
+    let refusal = refusal::refused(caller, &answer);
     let (Ok(found), Answer::Refused { refusal: why, index, stamp }) = (find::find_whole(caller, old).await, answer) else {
         return if caller.is_dropped(old.index) { find::dropped(caller) } else { refusal };
     };
-    let instead = |refusal| create::refused(caller, &Answer::Refused { refusal, index, stamp });
+    let instead = |refusal| refusal::refused(caller, &Answer::Refused { refusal, index, stamp });
     let advised =
         |detail: &'static str| instead(why).with(|problem| (problem.detail, problem.pointer) = (detail.into(), Some("/confirm".into())));
     if let Some(replaced) = of_replaced(caller, &found) {

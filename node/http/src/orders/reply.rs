@@ -3,13 +3,13 @@
 use axum::response::Response;
 use bytes::BytesMut;
 use holdfast_api::headers::{HOLDFAST_STAMP, IDEMPOTENCY_REPLAYED};
-use holdfast_inventory::{Inventory, LogIndex, Order, OrderLine, OrderOptions, OrderRef, Seated, SkuId, Stamp, Status};
+use holdfast_inventory::{LogIndex, Order, OrderOptions, OrderRef, Seated, SkuId, Stamp, Status};
 use http::header::LOCATION;
 use http::{HeaderName, HeaderValue, StatusCode};
 
 use super::find::Found;
 use super::order_json::{NO_OPTIONS, OrderView};
-use super::transition::Stepped;
+use super::step::Stepped;
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::{Reply, json_bytes};
@@ -100,11 +100,6 @@ pub(crate) fn view_whole<'a, P: Port>(app: &'a App<P>, id: &'a str, found: &'a F
 pub(crate) fn view_stepped<'a, P: Port>(app: &'a App<P>, id: &'a str, stepped: &'a Stepped) -> OrderView<'a> {
     let Stepped { order, seats, retired, options, status, index, .. } = stepped;
     OrderView { options, retired, refund: stepped.refund.as_deref(), ..view(app, id, order, seats, *status, *index) }
-}
-
-/// The SKUs of these lines that were retired or removed.
-pub(crate) fn retired_skus(inventory: &Inventory, lines: &[OrderLine]) -> Vec<SkuId> {
-    lines.iter().map(|line| line.sku).filter(|sku| inventory.sku_or_removed(*sku).is_some_and(|sku| sku.removed)).collect()
 }
 
 /// Converts an order to its API type. Its seats are taken from `options`.

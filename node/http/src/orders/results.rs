@@ -8,7 +8,7 @@ use holdfast_inventory::Stamp;
 use http::{HeaderValue, StatusCode};
 
 use super::order_json::OrderView;
-use super::postponed::Postponed;
+use super::postponed::{Postponed, put_problem};
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::{Reply, direct, json_bytes};
@@ -72,15 +72,4 @@ impl Results {
         }
         response
     }
-}
-
-/// Appends the result of a refused item.
-pub(super) fn put_problem<P: Port>(app: &App<P>, reply: Reply, out: &mut BytesMut) {
-    let mut reply = app.finish(reply);
-    reply.problem.stamp_ms = reply.stamp.map(|stamp| stamp.0);
-    out.put_slice(b"{\"problem\":");
-    let mut body = Vec::new();
-    reply.write_body(&mut body);
-    out.put_slice(&body);
-    out.put_u8(b'}');
 }

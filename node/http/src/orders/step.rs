@@ -1,10 +1,12 @@
-//! The four steps of an order, what differs between them, and their bodies.
+//! The four steps of an order, what differs between them, their bodies and their result.
 
-use holdfast_inventory::{OrderOptions, Refusal, Request, Stamp, Status, Transition};
+use std::sync::Arc;
+
+use holdfast_api::RefundRecord;
+use holdfast_inventory::{LogIndex, Order, OrderOptions, Refusal, Request, Seated, SkuId, Stamp, Status, Transition};
 
 use super::part::Returned;
-use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER, payment};
-use crate::reply::Reply;
+use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER};
 use crate::spec::Call;
 
 /// A step in the life of an order.
@@ -70,29 +72,26 @@ pub(crate) struct StepBody {
     /// Whether a cancel says what happens to all its units. Otherwise house seats are blocked again.
     pub(super) names_restock: bool,
     pub(super) options: OrderOptions,
-    /// Whether to omit the order's payment id from the response. It is set if a confirm names the payment of another order in the chain,
-    /// because clients reject a response whose payment id differs from the id that they sent.
-    pub(super) hides_payment: bool,
     /// The units that the payment of a confirm was made for.
     pub(super) if_units: Option<u32>,
     /// The time until which an extension is to last.
     pub(super) until: Option<Stamp>,
 }
 
-/// A body without a payment. It is used instead of a confirm's own body if another order of the chain already has that payment.
-pub(super) static REPEATED: StepBody = StepBody {
-    part: None,
-    any_age: false,
-    names_restock: false,
-    options: OrderOptions::NONE,
-    hides_payment: true,
-    if_units: None,
-    until: None,
-};
-
-impl StepBody {
-    /// Parses the body of a confirm. An empty body gives `StepBody::default()`, which is also valid for a release, cancel or extension.
-    pub(crate) fn of_confirm(body: &[u8]) -> Result<Self, Reply> {
-        payment::parse(body)
-    }
+/// An order after a step.
+pub(crate) struct Stepped {
+    pub(crate) order: Arc<Order>,
+    pub(crate) seats: Vec<Seated>,
+    pub(super) retired: Vec<SkuId>,
+    pub(crate) status: Status,
+    /// Whether the step changed anything.
+    pub(crate) changed: bool,
+    /// Whether this is the retry of a partial return that was already applied under the same idempotency key.
+    pub(super) replayed: bool,
+    /// The order's options that the response repeats, such as its reference, and the request's payment.
+    pub(super) options: OrderOptions,
+    pub(crate) index: LogIndex,
+    pub(crate) stamp: Stamp,
+    /// The refund that the step has made due.
+    pub(super) refund: Option<Box<RefundRecord>>,
 }

@@ -12,14 +12,14 @@ use holdfast_api::{self as api, ProblemType, TakenBack};
 use holdfast_inventory::history::{Beginning, Ending, Origin, StockMove};
 use holdfast_inventory::{
     Answer, BuyerRequest, EventKind, Journey, KeyHash, OrderLine, OrderOption, OrderOptions, OrderRef, Refusal, Request, SeatList, Seated,
-    SkuId, Status, TakeBack, Transition,
+    SkuId, Status, TakeBack,
 };
 use http::StatusCode;
 
 use super::find::{self, Found};
 use super::history::write_off_of;
 use super::order_json::lines_to_api;
-use super::{any_age, create, replace, reply, transition};
+use super::{any_age, refusal, replace, reply};
 use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
 use crate::limits::MAX_ANY_AGE_TRIES;
@@ -57,7 +57,7 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam, request: HttpRequest) 
         let mut options: OrderOptions = [forgotten, OrderOption::TakeBack(back.into())].into_iter().collect();
         options.set_seats(&found.seats);
         options.extend(caller.author().map(OrderOption::Audited));
-        let step = Transition { order, content: Some(transition::content(&found.order)), apply_before: deadline.apply_before };
+        let step = found.transition(deadline);
         let submitted = BuyerRequest::new(caller.signed(Request::Cancel(step).with(options)), &caller.id_codec()?.hashes);
         match caller.port.submit(submitted).await.answer {
             Answer::Refused { refusal: Refusal::OrderChanged | Refusal::Replaced, .. } => {}
@@ -67,7 +67,7 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam, request: HttpRequest) 
                 taken.order.index = index.0;
                 return Ok(taken);
             }
-            other => return Err(deadline.explain(create::refused(caller, &other))),
+            other => return Err(deadline.explain(refusal::refused(caller, &other))),
         }
     }
     Err(find::behind())

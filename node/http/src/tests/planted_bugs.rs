@@ -8,7 +8,7 @@ use crate::planted::{Planted, plant};
 #[test]
 #[ignore = "plants bugs"]
 fn every_planted_bug_is_caught_by_the_test_of_what_it_breaks() {
-    let tests: [Catch<Planted>; 15] = [
+    let tests: [Catch<Planted>; 13] = [
         (Planted::RefundIgnoresChain, refund_records::responses_the_list_and_the_feed_have_the_same_records, "payments of the chain"),
         (Planted::RefusalOnlyInResponse, refund_records::responses_the_list_and_the_feed_have_the_same_records, "history"),
         (Planted::HonourIgnoresHistory, paying::a_refused_payment_is_never_honoured, "goods and money"),
@@ -21,9 +21,7 @@ fn every_planted_bug_is_caught_by_the_test_of_what_it_breaks() {
         (Planted::IndexAfterRead, any_age::a_cancel_that_the_order_log_lacks_yet_is_neither_repeated_nor_hidden, "returned twice"),
         (Planted::AnswerFromRequest, seats::ordering::every_answer_to_a_key_has_the_seats_that_the_order_got, "not the order's seats"),
         (Planted::IgnoreIfUnits, money::every_buyer_has_paid_for_exactly_what_she_gets, "keeps refunded units"),
-        (Planted::NoticeIgnoresChain, money::every_buyer_has_paid_for_exactly_what_she_gets, "a known payment"),
         (Planted::ReplacedDropsPayment, money::every_buyer_has_paid_for_exactly_what_she_gets, "no order lists"),
-        (Planted::KeepAfterCancel, money::every_buyer_has_paid_for_exactly_what_she_gets, "her balance"),
     ];
     assert_eq!(not_caught(plant, &tests), []);
 }
@@ -48,5 +46,15 @@ fn harmful_remedies_are_caught_by_random_sequences() {
         (Planted::RetireUnrefunded, test, lost),
         (Planted::PostponePast, test, "sells again"),
     ];
+    assert_eq!(not_caught(plant, &tests), []);
+}
+
+#[test]
+#[ignore = "plants bugs"]
+fn wrong_verdicts_are_caught_by_the_balance_of_a_buyer() {
+    use holdfast_inventory::planted::{Planted, plant};
+    let test = money::every_buyer_has_paid_for_exactly_what_she_gets;
+    let tests: [Catch<Planted>; 2] =
+        [(Planted::NoticeIgnoresChain, test, "a known payment"), (Planted::KeepAfterCancel, test, "her balance")];
     assert_eq!(not_caught(plant, &tests), []);
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::Level;
+use holdfast_inventory::books::MAX_REFUSED_PAYMENTS;
 use http_body_util::BodyExt as _;
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -15,7 +16,6 @@ use super::chains::pay;
 use super::paying::{MINUTE, hold, post, shop, with_cap};
 use super::sales::{basket, fields, rows};
 use super::{Shop, get};
-use crate::limits::MAX_REFUSED_PAYMENTS;
 
 const ONE_CAP: &str = r#"{"any_age":true,"lines":[{"sku":"cap","quantity":1}]}"#;
 

@@ -10,8 +10,8 @@ use http::{HeaderValue, StatusCode};
 use super::{CurrentPage, Row};
 use crate::app::App;
 use crate::orders::order_json::OrderView;
-use crate::orders::reply;
 use crate::orders::search::Searched;
+use crate::orders::{find, reply};
 use crate::port::Port;
 use crate::reply::{Reply, json_bytes};
 
@@ -22,7 +22,7 @@ pub(super) fn answer<P: Port>(app: &App<P>, asked: &OrderSearch, page: &CurrentP
     body.put_slice(b"{\"orders\":[");
     let retired: Vec<Vec<SkuId>> = {
         let inventory = app.port.inventory();
-        page.orders.iter().map(|row| reply::retired_skus(&inventory, &row.order.lines)).collect()
+        page.orders.iter().map(|row| find::retired_skus(&inventory, &row.order.lines)).collect()
     };
     for (place, (Row { order, options, status, index, .. }, retired)) in page.orders.iter().zip(&retired).enumerate() {
         body.put_slice(if place == 0 { b"" } else { b"," });

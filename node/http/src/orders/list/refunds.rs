@@ -22,8 +22,8 @@ use crate::gate::Caller;
 use crate::limits::{MAX_REFUND_LINKS, MAX_REFUND_ORDERS};
 use crate::orders::chain::Side;
 use crate::orders::order_json::{NO_OPTIONS, lines_to_api};
-use crate::orders::refunds::Books;
-use crate::orders::{called_off, find, reply};
+use crate::orders::refunds::Reading;
+use crate::orders::{facts, find};
 use crate::port::Port;
 use crate::reply::{Reply, json_answer, problem};
 use crate::request::params::{PathParam, QueryOf};
@@ -77,7 +77,7 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
         let order = of_order(caller, &row, &earlier)?;
         // A payment that came after a cancel has a record of its own, maybe under another order of the chain.
         let has_unpaid = cancels.iter().any(|(_, id)| id.is_some_and(|id| id == id.unpaid()));
-        let books = if has_unpaid { Some(Books::read(caller, row.order.at).await?) } else { None };
+        let books = if has_unpaid { Some(Reading::of(caller, row.order.at).await?.books) } else { None };
         for (cancel, id) in cancels {
             let mut refund = complete(cancel, &order, page.call_off.as_ref());
             refund.id = id.map(|id| books.as_ref().map_or(id, |books| books.paying(id)).to_string());
@@ -128,7 +128,7 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: 
         let was_in_sale = |goods| inventory.path_at(goods, row.order.at.index).any(|sku| sku == sale);
         let is_listed = lines.iter().any(|line| skus.binary_search(&line.sku).is_ok() || was_in_sale(line.sku));
         let in_call_off = index.is_some_and(|index| lines.iter().any(|line| inventory.is_in_call_off(sale, line.sku, index)));
-        let is_of_part = !in_call_off && index.is_some_and(|index| called_off::covers(&inventory, lines, index));
+        let is_of_part = !in_call_off && index.is_some_and(|index| facts::is_in_call_off(&inventory, lines, index));
         drop(inventory);
         if is_listed {
             let mut refund = of_cancel(app, lines, seats, event);
@@ -166,7 +166,7 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: 
 }
 
 fn of_cancel<P: Port>(app: &App<P>, lines: &[OrderLine], seats: &[Seated], event: Option<&OrderEvent>) -> Refund {
-    let (mut refund, retired) = (Refund::default(), reply::retired_skus(&app.port.inventory(), lines));
+    let (mut refund, retired) = (Refund::default(), find::retired_skus(&app.port.inventory(), lines));
     let names = app.names.covering(lines, seats, || app.port.inventory());
     refund.lines = lines_to_api(lines, seats, &names);
     refund.retired = retired.into_iter().map(|sku| names.name(sku).to_owned()).collect();

@@ -1,31 +1,33 @@
-//! The *books* of an order: its chain of replacements, with every record of a refund that the chain has.
+//! Reads the [books](Books) of an order from history and the state.
 
 use std::io;
+use std::sync::Arc;
 
-use holdfast_inventory::{LogIndex, OrderOption, OrderRef, RefundId, Status};
-use holdfast_storage::{OrderChange, StoredRefund};
+use holdfast_inventory::books::Books;
+use holdfast_inventory::history::Ending;
+use holdfast_inventory::{LogIndex, OrderOption, OrderRef, Status};
+use holdfast_storage::{OrderChange, OrderEvent, StoredOrderHistory, StoredRefund};
 
-use crate::app::MissingHistory;
+use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
-use crate::limits::MAX_REFUSED_PAYMENTS;
 use crate::orders::chain::Chain;
-use crate::orders::find;
+use crate::orders::{facts, find};
 use crate::port::Port;
 use crate::reply::Reply;
 
-pub(in crate::orders) struct Books {
+/// The books of an order, with what a node needs to act on their verdict.
+pub(in crate::orders) struct Reading {
+    pub(in crate::orders) books: Books,
     pub(in crate::orders) chain: Chain,
-    /// Oldest first.
-    pub(super) records: Vec<StoredRefund>,
-    /// The entry at which the order's own hold first ended, or at which it was sold without one. No payment was refused before that.
-    unheld_at: Option<LogIndex>,
+    /// The records of the books, in the same sequence.
+    pub(in crate::orders) records: Vec<StoredRefund>,
     /// They have everything up to this index.
-    read_at: LogIndex,
+    pub(in crate::orders) read_at: LogIndex,
 }
 
-impl Books {
+impl Reading {
     /// Fails while this node is still fetching history that may have a record.
-    pub(in crate::orders) async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Self, Reply> {
+    pub(in crate::orders) async fn of<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Self, Reply> {
         // The index is noted before the read, as for a cancel at any age.
         let read_at = caller.port.inventory().last_index().max(order.index);
         if !caller.port.await_applied(read_at).await {
@@ -37,54 +39,59 @@ impl Books {
             return Err(find::behind());
         }
         let log = caller.port.orders().clone();
-        let read = move || orders.into_iter().map(|at| Ok((at, log.order_history(at)?))).collect::<io::Result<Vec<_>>>();
-        let (mut records, mut unheld_at) = (Vec::new(), None);
-        for (at, history) in find::blocking(read).await?.into_iter().filter_map(|(at, history)| Some((at, history?))) {
-            if at == order {
-                let is_unheld = |change| matches!(change, OrderChange::Status(status) if !matches!(status, Status::Held { .. }));
-                unheld_at = history.events.iter().find(|event| is_unheld(event.change)).map(|event| event.log_position.0);
-            }
-            records.extend(history.refunds);
-        }
-        records.sort_unstable_by_key(|stored| stored.log_position);
-        Ok(Self { chain, records, unheld_at, read_at })
+        let histories = find::blocking(move || orders.into_iter().map(|at| log.order_history(at)).collect::<io::Result<Vec<_>>>()).await?;
+        Self::new(caller, chain, &histories, read_at)
     }
 
-    /// The option by which apply checks that the order has not changed since this read.
+    /// Like [`of`](Self::of), but also for a hold whose history is lost for good. Its payment needs an answer nevertheless.
+    pub(in crate::orders) async fn for_payment<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Self, Reply> {
+        match Self::of(caller, order).await {
+            Err(_) if find::is_lost(caller, order) => {
+                let found = find::find_noted(caller, order).await?;
+                let read_at = found.index;
+                Self::new(caller, Chain::alone(found), &[], read_at)
+            }
+            read => read,
+        }
+    }
+
+    /// `histories` are those of the chain's orders, in the same sequence.
+    fn new<P: Port>(app: &App<P>, chain: Chain, histories: &[Option<StoredOrderHistory>], read_at: LogIndex) -> Result<Self, Reply> {
+        let mut records: Vec<StoredRefund> = histories.iter().flatten().flat_map(|history| history.refunds.iter().cloned()).collect();
+        records.sort_unstable_by_key(|stored| stored.log_position);
+        let (own, hashes) = (chain.earlier.orders.len(), app.id_codec()?.hashes);
+        let events = |at: usize| histories.get(at).and_then(Option::as_ref).into_iter().flat_map(|history| &history.events);
+        // No payment was refused before the order's hold first ended, or before it was sold without one.
+        let unheld =
+            events(own).find(|event| matches!(event.change, OrderChange::Status(status) if !matches!(status, Status::Held { .. })));
+        let cancel = events(own + chain.later.orders.len()).find(|event| is_plain_cancel(event));
+        let inventory = app.port.inventory();
+        let books = Books {
+            orders: chain.orders().map(|found| found.link(&inventory)).collect(),
+            own,
+            has_first: chain.earlier.is_whole,
+            has_last: chain.later.is_whole,
+            records: records.iter().map(|stored| Arc::clone(&stored.refund)).collect(),
+            has_history: !histories.is_empty(),
+            ends_in_call_off: chain.newest().zip(cancel).is_some_and(|(last, cancel)| {
+                last.status == Status::Cancelled && facts::is_in_call_off(&inventory, &last.order.lines, cancel.log_position.0)
+            }),
+            is_called_off: chain.own.order.lines.iter().any(|line| inventory.is_under_call_off(line.sku)),
+            predates_records: unheld.is_some_and(|event| Some(event.log_position.0) <= inventory.refunds_begin()),
+            hashes,
+        };
+        Ok(Self { books, chain, records, read_at })
+    }
+
+    /// The option by which apply checks that the own order has not changed since this read.
     pub(in crate::orders) fn as_option(&self) -> OrderOption {
         OrderOption::HistoryRead { read_at: self.read_at, status: self.chain.own.status }
     }
+}
 
-    pub(in crate::orders) fn find(&self, id: RefundId) -> Option<&StoredRefund> {
-        self.records.iter().find(|stored| stored.refund.id == id)
-    }
-
-    /// The id of the record that pays for the one with this id: a later one that names it, or else itself.
-    pub(in crate::orders) fn paying(&self, id: RefundId) -> RefundId {
-        self.records.iter().find(|stored| stored.refund.earlier.contains(&id)).map_or(id, |stored| stored.refund.id)
-    }
-
-    /// Whether a confirm of any order of the chain has refused this payment, or may have: it named none, or got no record.
-    pub(in crate::orders) fn may_have_refused<P: Port>(&self, caller: &Caller<P>, payment: &str) -> Result<bool, Reply> {
-        let hashes = &caller.id_codec()?.hashes;
-        let id_for = |order| hashes.refund_of_payment(order, Some(hashes.payment(payment)));
-        let is_unnamed = self.unpaid().any(|stored| stored.refund.is_whole);
-        Ok(is_unnamed || self.is_full() || self.chain.orders().any(|found| self.find(id_for(found.order.at)).is_some()))
-    }
-
-    /// Whether a payment for the order may have been refused before history had records of refunds.
-    pub(in crate::orders) fn predates_records<P: Port>(&self, caller: &Caller<P>) -> bool {
-        self.unheld_at.is_some_and(|at| Some(at) <= caller.port.inventory().refunds_begin())
-    }
-
-    /// The records that still wait for a payment.
-    pub(super) fn unpaid(&self) -> impl Iterator<Item = &StoredRefund> {
-        self.records.iter().filter(|stored| stored.refund.awaits_payment() && self.paying(stored.refund.id) == stored.refund.id)
-    }
-
-    /// Whether the order can gather no further refused payment.
-    pub(super) fn is_full(&self) -> bool {
-        let own = self.records.iter().filter(|stored| stored.refund.is_whole && stored.refund.order == self.chain.own.order.at);
-        own.count() >= MAX_REFUSED_PAYMENTS
+fn is_plain_cancel(event: &OrderEvent) -> bool {
+    match Ending::of(Status::Cancelled, &event.options) {
+        Some(Ending::Cancelled) => event.change == OrderChange::Status(Status::Cancelled),
+        Some(Ending::Replaced(_) | Ending::TakenBack | Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_)) | None => false,
     }
 }

@@ -10,7 +10,7 @@ use crate::app::MissingHistory;
 use crate::gate::Caller;
 use crate::orders::chain::Side;
 use crate::orders::find::{self, Found};
-use crate::orders::transition::{StepBody, Stepped};
+use crate::orders::step::{StepBody, Stepped};
 use crate::planted::{self, Planted};
 use crate::port::{Port, Unavailable};
 use crate::reply::{Reply, problem};

@@ -9,7 +9,7 @@ use holdfast_inventory::{LogIndex, SkuId};
 use holdfast_storage::{LogPosition, StoredRefund};
 use http::StatusCode;
 
-use super::{Books, to_api};
+use super::{Reading, to_api};
 use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
 use crate::limits::REFUNDS_PAGE;
@@ -73,7 +73,7 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, asked: RefundSearch) -> Re
     let to = cursor.map_or((LogIndex(page.next_index), 0), |cursor| (LogIndex(cursor.index), cursor.position));
     let (filter, lacks) = (Filter { range: (from, to), since: asked.since, until: asked.until, sku }, MissingHistory::of(caller));
     let scan = if let Some(order) = order {
-        let found = Books::read(caller, order).await?.records.into_iter().rev().filter(|stored| filter.has(caller, stored)).collect();
+        let found = Reading::of(caller, order).await?.records.into_iter().rev().filter(|stored| filter.has(caller, stored)).collect();
         Scan { found, back_to: from.max((order.index, 0)), is_last: true }
     } else {
         let app = Arc::clone(caller);

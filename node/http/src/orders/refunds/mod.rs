@@ -10,7 +10,7 @@
 //! |---|---|
 //! | `cancel` | the payments that a cancel brings for its record, and the record in its response |
 //! | `payment` | the record that the payment of a confirm makes due |
-//! | `books` | a chain of orders with all its records |
+//! | `books` | reads a chain of orders with all its records |
 //! | `list` | `GET /v1/refunds` |
 
 mod books;
@@ -18,16 +18,16 @@ mod cancel;
 pub(crate) mod list;
 mod payment;
 
-pub(super) use books::Books;
+pub(super) use books::Reading;
 pub(super) use cancel::{of_cancel, payments_for_cancel};
-pub(super) use payment::{Settled, of_payment};
+pub(super) use payment::only_here;
 
 use holdfast_api::{self as api, RefundRecord, Time};
 use holdfast_inventory::{Doubt, RefundReason};
 use holdfast_storage::StoredRefund;
 
+use super::find::retired_skus;
 use super::order_json::lines_to_api;
-use super::reply::retired_skus;
 use crate::app::App;
 use crate::port::Port;
 use crate::reply::Reply;

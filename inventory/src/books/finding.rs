@@ -1,0 +1,117 @@
+//! Why the payment of a refused confirm has bought nothing now.
+//!
+//! A shop that reads no records refunds only if the refusal tells it to. So every finding that proves that the payment has no goods and no
+//! other refund must [require one](Finding::requires_refund), at each notice.
+
+use super::{Books, Has};
+use crate::Status;
+use crate::history::Ending;
+use crate::planted::planted;
+
+/// What the books say about the payment of a refused confirm.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Finding {
+    /// The order does not exist.
+    UnknownOrder,
+    /// Its hold has run out.
+    Expired,
+    /// The payment was made for other goods than the order has.
+    Mismatch,
+    /// Another payment has bought the order.
+    Second,
+    /// Another payment had bought the order, which was replaced since.
+    SecondOfReplaced,
+    /// The order was released.
+    Released,
+    /// The order was replaced while it was held.
+    ReplacedUnpaid,
+    /// The order was cancelled without this payment.
+    Cancelled,
+    /// The order was replaced, and the last order of its chain was cancelled without this payment.
+    ChainEnded,
+    /// The order's import was taken back, and its payment belongs to the corrected one.
+    TakenBack,
+    /// The payment had bought the order, and counts for its replacement.
+    PassedOn,
+    /// The payment had bought the order, whose cancel refunds it.
+    OfCancel,
+    /// Another order of the chain has the payment.
+    InChain,
+    /// The list of a call-off refunds the order, although it names no payment.
+    InCallOffList,
+    /// The order may have had the payment, but was erased.
+    PaymentErased,
+    /// Another order of the chain may have the payment, but is erased or unreadable.
+    ChainUnknown,
+}
+
+impl Finding {
+    /// Whether the whole payment is due because of this refusal.
+    pub fn requires_refund(self) -> bool {
+        match self {
+            Self::UnknownOrder
+            | Self::Expired
+            | Self::Mismatch
+            | Self::Second
+            | Self::SecondOfReplaced
+            | Self::Released
+            | Self::ReplacedUnpaid
+            | Self::Cancelled
+            | Self::ChainEnded => true,
+            Self::TakenBack
+            | Self::PassedOn
+            | Self::OfCancel
+            | Self::InChain
+            | Self::InCallOffList
+            | Self::PaymentErased
+            | Self::ChainUnknown => false,
+        }
+    }
+
+    /// Whether it requires no refund only because nobody can know whose payment it is.
+    pub(super) fn is_undecided(self) -> bool {
+        matches!(self, Self::PaymentErased | Self::ChainUnknown)
+    }
+}
+
+impl Books {
+    /// The finding for a confirm that `apply` has refused because of the own order's status or payment.
+    pub(super) fn finding(&self, payment: Option<&str>) -> Finding {
+        let own = self.own();
+        if own.status == Status::Cancelled && self.ends_in_call_off && (payment.is_none() || !self.has_any_payment()) {
+            return Finding::InCallOffList;
+        }
+        let is_other = payment.zip(own.options.payment()).is_some_and(|(named, kept)| named != kept);
+        let alone = match own.ending() {
+            Some(Ending::Expired) => return Finding::Expired,
+            Some(Ending::TakenBack) if !is_other => return Finding::TakenBack,
+            None => Finding::Second,
+            Some(Ending::Released) if !own.is_replaced() => Finding::Released,
+            Some(Ending::Released | Ending::ReplacedUnpaid(_)) => Finding::ReplacedUnpaid,
+            Some(Ending::Cancelled | Ending::Replaced(_) | Ending::TakenBack) => self.of_cancelled(payment),
+        };
+        let Some(payment) = payment.filter(|payment| own.has(&self.hashes, payment) != Has::Yes) else { return alone };
+        let has_none = own.options.payment().is_none() && !own.is_erased || own.takes_late_payment();
+        let is_too_late = own.status == Status::Cancelled && own.options.replaced_by().is_some() && self.has_ended();
+        planted!(KeepAfterCancel => let is_too_late = false);
+        match self.others_have(payment) {
+            Has::Yes => Finding::InChain,
+            Has::Perhaps => Finding::ChainUnknown,
+            Has::No if has_none && is_too_late => Finding::ChainEnded,
+            Has::No => alone,
+        }
+    }
+
+    /// What a cancelled order says by itself.
+    fn of_cancelled(&self, payment: Option<&str>) -> Finding {
+        let own = self.own();
+        let (is_replaced, is_unknown) = (own.is_replaced(), own.is_erased && own.remembered.is_none());
+        match own.is_paid_by(&self.hashes, payment) {
+            Some(false) if is_replaced && payment.is_some() => Finding::SecondOfReplaced,
+            _ if is_replaced && !is_unknown => Finding::PassedOn,
+            Some(true) => Finding::OfCancel,
+            _ if is_unknown && (payment.is_some() || is_replaced) => Finding::PaymentErased,
+            _ => Finding::Cancelled,
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! The words for what the books have found about the payment of a refused confirm.
+
+use holdfast_api::ProblemKind;
+use holdfast_inventory::books::Finding;
+
+use super::find::Found;
+use crate::reply::{Reply, status_word};
+
+/// The refusal of a payment that was made for other goods than the order has.
+pub(super) fn mismatch(found: &Found) -> Reply {
+    let units = found.units();
+    let detail =
+        format!("The payment was made for other units than the order had. It has {units} now. Refund it, and let the buyer pay again.");
+    Reply::new(ProblemKind::OrderStale, detail)
+        .at(found.index, found.stamp)
+        .with(|problem| (problem.pointer, problem.order_status) = (Some("/if_units".to_owned()), Some(status_word(found.status))))
+}
+
+/// Says in the refusal of a confirm whether to refund, and why.
+pub(super) fn added_to(refusal: Reply, finding: Finding) -> Reply {
+    refusal.with(|problem| {
+        problem.refund_required = Some(finding.requires_refund());
+        if let Some(sentence) = sentence(finding) {
+            problem.detail = sentence.into();
+        }
+    })
+}
+
+/// `None` if the refusal has its own.
+fn sentence(finding: Finding) -> Option<&'static str> {
+    Some(match finding {
+        Finding::Expired | Finding::Mismatch | Finding::Second => return None,
+        Finding::UnknownOrder => "This order does not exist. Refund the buyer if you took a payment.",
+        Finding::SecondOfReplaced => "Another payment confirmed the order, which was replaced since. Refund this one.",
+        Finding::Released => "The order was released. Refund the buyer if you took a payment.",
+        Finding::ReplacedUnpaid => {
+            "The order was replaced before it was paid. Refund the buyer if you took a payment, and let her pay for the new order."
+        }
+        Finding::Cancelled => "The order was cancelled. Refund the buyer if you took a payment and have not refunded it.",
+        Finding::ChainEnded => "The order was replaced, and the last order of its chain was cancelled before this payment came. Refund it.",
+        Finding::TakenBack => "The import of this order was taken back. Its payment belongs to the order of the corrected import.",
+        Finding::PassedOn => "The order was confirmed, and replaced since. Its payment counts for the new order.",
+        Finding::OfCancel => "This payment confirmed the order, which was cancelled since. Its refund belongs to that cancel.",
+        Finding::InChain => "Another order of this chain of replacements has the payment. Do not refund it for this notice.",
+        Finding::InCallOffList => {
+            "The list of a call-off has the refund of this order. If your records show a second payment, refund that too."
+        }
+        Finding::PaymentErased => {
+            "The order was cancelled, and its payment was erased with its buyer. Check whether this one was refunded."
+        }
+        Finding::ChainUnknown => "An order of this chain is erased or unreadable, and may have the payment. Check your own records.",
+    })
+}
