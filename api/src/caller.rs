@@ -46,6 +46,9 @@ pub struct Holdings {
     /// The buyer's latest place in the line of the SKU, or of the sale above it. An offer is its `order`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<LinePlace>,
+    /// The buyer's latest place in the line of `presale`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub presale_place: Option<LinePlace>,
     /// Log index at which `units` and the place's status were true. The orders are at least as new.
     pub index: u64,
 }

@@ -19,7 +19,7 @@
 //! | `sale`, `report` | sales over several SKUs, and presales; how a sale went |
 //! | `plan`, `seat_map` | seating plans, and which of their seats are free |
 //! | `order`, `order_line`, `batch`, `order_list`, `order_history`, `event`, `feed_query` | orders |
-//! | `line`, `line_notice`, `line_tag`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
+//! | `line`, `line_notice`, `line_tag`, `phase`, `place`, `place_list`, `hex` | lines, and the places of buyers in them |
 //! | `beacon_format`, `drand`, `line_record` | the one spelling of a draw's number; the rounds of drand; what became of each ticket |
 //! | `time`, `idempotency_key`, `whole`, `names` | text formats of times, of the key header, of whole numbers and of lists of names |
 //! | `overview`, `sku_table` | what the console shows |
@@ -92,6 +92,7 @@ mod order_list;
 mod outage;
 mod overview;
 pub mod paths;
+mod phase;
 mod place;
 mod place_list;
 mod plan;
@@ -153,6 +154,7 @@ pub use order_line::*;
 pub use order_list::*;
 pub use outage::*;
 pub use overview::*;
+pub use phase::*;
 pub use place::*;
 pub use place_list::*;
 pub use plan::*;

@@ -32,8 +32,6 @@ pub const MAX_CHOICES: usize = 4;
 pub const MAX_PATH: usize = 3;
 /// Most SKUs under a topmost sale.
 pub const MAX_SALE_SKUS: usize = 256;
-/// Most SKUs under a sale that has a line.
-pub const MAX_LINE_SKUS: usize = 64;
 /// Most presales of one SKU.
 pub const MAX_PRESALES: usize = 8;
 /// Longest name of a presale, in bytes; the shortest is 1.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{BeaconFormat, Halt, LineNotice, SaleState, Time, whole};
+use crate::{BeaconFormat, Halt, LineNotice, SaleState, Time, WaitingList, WaitingListSettings, whole};
 
 /// How a line decides whose turn it is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -59,6 +59,17 @@ pub struct LineSettings {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     #[schema(minimum = 1, maximum = 50_000_000)]
     pub max_places: Option<u32>,
+    /// Buyers can join from this time on, which must be before `draw_at`. Until then nobody orders past the line. Default: at once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub joins_at: Option<Time>,
+    /// For the buyers who choose a sale, and so wait for the best that is left under it: goods or sales, best first. They get no other
+    /// goods. Default: all goods, in order of creation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 256)]
+    pub ranking: Vec<String>,
+    /// Lets the line end as a waiting list. Not for the line of a presale. A list that has begun cannot be removed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting_list: Option<WaitingListSettings>,
     /// Allows a new draw outside mode `keys`, where one person can join under many names.
     #[serde(default, skip_serializing_if = "is_false")]
     pub any_name: bool,
@@ -82,9 +93,9 @@ pub struct Board {
     pub sku: String,
     /// How the line decides whose turn it is.
     pub order: LineOrder,
-    /// Whether the SKU is on sale. Only then are places served.
+    /// Whether the SKU is on sale, or for the line of a presale whether that runs. Only then are places served.
     pub state: SaleState,
-    /// When the sale starts or started.
+    /// When the sale or the presale starts or started.
     pub opens_at: Option<Time>,
     /// Tickets given out.
     pub joined: u32,
@@ -161,12 +172,39 @@ pub struct LineBoard {
     /// With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub together: Option<u64>,
-    /// In the line of a sale: all its goods, in order of creation.
+    /// In the line of a sale: all goods that it sells, in order of creation.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub choices: Vec<ChoiceBoard>,
+    /// In the line of a sale: the best that is left of it, and of each sale under it that a place has chosen.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub best: Vec<ChoiceBoard>,
+    /// The presale whose line this is. Absent for the SKU's own line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub presale: Option<String>,
+    /// Differs for each line that the SKU has or had. Absent if it is 0.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub number: u32,
+    /// From when buyers can join; absent if they could at once.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub joins_at: Option<Time>,
+    /// When the presale ends or ended. Its line serves nobody after that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub closes_at: Option<Time>,
+    /// What counts as the best, best first; absent if all goods do, in order of creation.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ranking: Vec<String>,
+    /// The waiting list as which the line ends, if it has one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting_list: Option<WaitingList>,
+    /// In the SKU's own line: the presales that have not ended and have no line. Their orders wait for nobody.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub presales_without_line: Vec<String>,
+    /// For a SKU that is no sale: like the `cutoff` of a choice.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cutoff: Option<u32>,
 }
 
-/// Goods that the places in the line of a sale can choose.
+/// What the places in the line of a sale can choose: goods, or the best that is left of a sale.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct ChoiceBoard {
@@ -193,6 +231,13 @@ pub struct ChoiceBoard {
     /// The highest rank that got it; absent before the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub served_to: Option<u32>,
+    /// Whether the line does not serve it because it is paused, or goods that compete with it are.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub held_back: bool,
+    /// After a draw: the first rank that will miss it if everybody ahead takes her offer, or `joined` if none will. It counts units, not
+    /// seats side by side, and is up to ten seconds old. Absent while another presale can sell first, and above a million places.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cutoff: Option<u32>,
 }
 
 /// What is public of a draw. A field that is not `null` never changes once somebody has joined.
@@ -220,11 +265,15 @@ pub struct Draw {
 }
 
 /// Query of `GET /v1/skus/{sku}/line/roll`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 #[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct RollQuery {
+    /// The presale whose line is meant. Default: the SKU's own line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(pattern = "^[a-zA-Z0-9._-]{1,64}$")]
+    pub presale: Option<String>,
     /// The first ticket of the page. Default: 0.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::parameter")]
     pub from: Option<u32>,
@@ -267,6 +316,9 @@ impl LineBoard {
             per_second: board.per_second,
             max_quantity: Some(board.max_quantity),
             max_places: Some(board.max_places),
+            joins_at: self.joins_at,
+            ranking: self.ranking.clone(),
+            waiting_list: self.waiting_list.map(WaitingListSettings::from),
             any_name: false,
         }
     }
@@ -287,8 +339,22 @@ impl From<Board> for LineBoard {
             unlimited: false,
             together: None,
             choices: Vec::new(),
+            best: Vec::new(),
+            presale: None,
+            number: 0,
+            joins_at: None,
+            closes_at: None,
+            ranking: Vec::new(),
+            waiting_list: None,
+            presales_without_line: Vec::new(),
+            cutoff: None,
         }
     }
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+pub(crate) fn is_zero(number: &u32) -> bool {
+    *number == 0
 }
 
 impl fmt::Display for LineOrder {

@@ -66,6 +66,8 @@ pub enum TicketFate {
     Refused,
     /// It was passed over, because its order would have exceeded a limit of its buyer.
     OverLimit,
+    /// The waiting list began, and its buyer had not asked to stay. She gets her rank back by joining again.
+    Lapsed,
     /// A value of a later release. No node sends it.
     #[serde(other)]
     Unknown,

@@ -5,6 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
+use crate::line::is_zero;
 use crate::order::is_false;
 use crate::{OrderInfo, Party, TicketFate, Time, whole};
 
@@ -25,6 +26,7 @@ pub struct NewPlace {
     #[serde(default, skip_serializing_if = "is_false")]
     pub confirm: bool,
     /// Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units.
+    /// A sale, also the line's own, stands for the best goods that are left under it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 4)]
     pub choices: Vec<String>,
@@ -33,6 +35,27 @@ pub struct NewPlace {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(pattern = "^[!-~]{1,64}$")]
     pub tag: Option<String>,
+    /// The presale whose line the buyer joins. A token may name only its own. Default: that of the token, if its line still runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(pattern = "^[a-zA-Z0-9._-]{1,64}$")]
+    pub presale: Option<String>,
+    /// Join the SKU's own line, although the token's presale has one.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub public: bool,
+    /// Stay for the waiting list. To ask for that later, repeat the join with it: the place keeps its rank, even if it has lapsed.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub stay: bool,
+}
+
+/// Query of `DELETE /v1/places/{place}`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct LeaveQuery {
+    /// Required to leave a place with `confirm` that has got its order. The order stays, and the buyer can join again.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub keep_order: bool,
 }
 
 /// Query of `GET /v1/places/{place}`.
@@ -81,6 +104,7 @@ pub struct Place {
 /// A place: the fields of a [`Place`], and what the public record says of it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "each is a field of the JSON")]
 pub struct LinePlace {
     /// The place.
     #[serde(flatten)]
@@ -100,7 +124,7 @@ pub struct LinePlace {
     /// Whether it waits, and would get nothing even if all holds came back: only cancellations or new stock can help.
     #[serde(rename = "final", default, skip_serializing_if = "is_false")]
     pub is_final: bool,
-    /// In the line of a sale: the choice that a served place got.
+    /// In the line of a sale: the goods that a served place got.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub goods: Option<String>,
     /// Whether the buyer was erased. Then `buyer` is empty.
@@ -112,6 +136,18 @@ pub struct LinePlace {
     /// In a list: when it got its ticket, in whole seconds. Absent if that was below level 14.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub joined_at: Option<Time>,
+    /// The presale whose line it is in. Absent in the SKU's own line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub presale: Option<String>,
+    /// The `number` of that line's board. Absent if it is 0.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub line_number: u32,
+    /// Whether its buyer has asked to stay for the waiting list.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub stays: bool,
+    /// Whether its buyer has paid and left it. Her next join gets a new place.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub finished: bool,
 }
 
 /// Body of `PATCH /v1/places/{place}`.
@@ -152,7 +188,7 @@ pub enum PlaceStatus {
     /// It got an order.
     Served,
     /// It ended without an order. If the buyer left, joining again before the turn has passed gives the same ticket. `fate` says whether it
-    /// was removed or refused instead.
+    /// was removed or refused, or has lapsed instead.
     Left,
     /// It was passed over: when its turn came, its order would have exceeded the limit per buyer.
     OverLimit,
@@ -161,7 +197,16 @@ pub enum PlaceStatus {
 impl NewPlace {
     /// One unit, to be held.
     pub fn new(buyer: impl Into<String>) -> Self {
-        Self { buyer: buyer.into(), quantity: one(), confirm: false, choices: Vec::new(), tag: None }
+        Self {
+            buyer: buyer.into(),
+            quantity: one(),
+            confirm: false,
+            choices: Vec::new(),
+            tag: None,
+            presale: None,
+            public: false,
+            stay: false,
+        }
     }
 }
 
@@ -185,6 +230,10 @@ impl From<Place> for LinePlace {
             erased: false,
             tag: None,
             joined_at: None,
+            presale: None,
+            line_number: 0,
+            stays: false,
+            finished: false,
         }
     }
 }

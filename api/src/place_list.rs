@@ -11,6 +11,10 @@ use crate::{LinePlace, PlaceStatus, whole};
 #[into_params(parameter_in = Query)]
 #[non_exhaustive]
 pub struct PlacesQuery {
+    /// The presale whose line is meant. Default: the SKU's own line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(pattern = "^[a-zA-Z0-9._-]{1,64}$")]
+    pub presale: Option<String>,
     /// Only this buyer's latest place.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(pattern = "^[!-~]{1,255}$")]
@@ -48,6 +52,10 @@ pub struct PlacePage {
 #[into_params(parameter_in = Query)]
 #[non_exhaustive]
 pub struct RemovePlaceQuery {
+    /// The presale whose line is meant. Default: the SKU's own line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(pattern = "^[a-zA-Z0-9._-]{1,64}$")]
+    pub presale: Option<String>,
     /// The buyer whose latest place is removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(required = true, value_type = String, pattern = "^[!-~]{1,255}$")]

@@ -41,6 +41,11 @@ pub struct Presale {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     #[schema(minimum = 1, maximum = 4_294_967_295_u64)]
     pub per_buyer_limit: Option<u32>,
+    /// The only goods, or sales with their goods, that the presale sells. An empty list means all. Default: what the presale of this name
+    /// sells now, or all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(max_items = 256)]
+    pub goods: Option<Vec<String>>,
 }
 
 /// A presale as it was set.
@@ -60,6 +65,9 @@ pub struct PresaleInfo {
     /// Most units that a buyer has of the SKU after an order of this presale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub per_buyer_limit: Option<u32>,
+    /// The only goods, or sales with their goods, that it sells. Absent if it sells all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub goods: Vec<String>,
 }
 
 /// What an entitled buyer can get in a presale.
@@ -79,6 +87,12 @@ pub struct PresaleAvailability {
     pub per_buyer_limit: Option<u32>,
     /// Units that can be sold in it.
     pub available: u64,
+    /// The only goods, or sales with their goods, that it sells. Absent if it sells all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub goods: Vec<String>,
+    /// Places that wait in its line; absent if it has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<u32>,
 }
 
 /// Whether a presale can have this name.
@@ -96,26 +110,26 @@ impl SkuKind {
 impl Presale {
     /// A presale without bounds of its own, which lasts until the SKU opens.
     pub fn new(name: impl Into<String>, opens_at: Time) -> Self {
-        Self { name: name.into(), opens_at, closes_at: None, up_to: None, per_buyer_limit: None }
+        Self { name: name.into(), opens_at, closes_at: None, up_to: None, per_buyer_limit: None, goods: None }
     }
 }
 
 impl PresaleAvailability {
     /// A presale without a limit per buyer.
     pub fn new(name: String, state: SaleState, opens_at: Time, closes_at: Time, available: u64) -> Self {
-        Self { name, state, opens_at, closes_at, per_buyer_limit: None, available }
+        Self { name, state, opens_at, closes_at, per_buyer_limit: None, available, goods: Vec::new(), waiting: None }
     }
 }
 
 impl From<PresaleInfo> for Presale {
-    fn from(PresaleInfo { name, opens_at, closes_at, up_to, per_buyer_limit }: PresaleInfo) -> Self {
-        Self { name, opens_at, closes_at, up_to, per_buyer_limit }
+    fn from(PresaleInfo { name, opens_at, closes_at, up_to, per_buyer_limit, .. }: PresaleInfo) -> Self {
+        Self { name, opens_at, closes_at, up_to, per_buyer_limit, goods: None }
     }
 }
 
 impl From<Presale> for PresaleInfo {
-    fn from(Presale { name, opens_at, closes_at, up_to, per_buyer_limit }: Presale) -> Self {
-        Self { name, opens_at, closes_at, up_to, per_buyer_limit }
+    fn from(Presale { name, opens_at, closes_at, up_to, per_buyer_limit, goods }: Presale) -> Self {
+        Self { name, opens_at, closes_at, up_to, per_buyer_limit, goods: goods.unwrap_or_default() }
     }
 }
 

@@ -167,7 +167,7 @@ pub(super) fn reported<P: Port>(
         EventKind::SoldOut { sku } => (sku, FeedChange::sold_out(name(app, sku))),
         EventKind::BackInStock { sku } => (sku, FeedChange::back_in_stock(name(app, sku), None)),
         EventKind::Restocked { sku, state } => (sku, FeedChange::back_in_stock(name(app, sku), Some(state_word(state)))),
-        EventKind::Drawn { sku, count, seed } => (sku, FeedChange::line_drawn(name(app, sku), count, hex::encode(&seed))),
+        EventKind::Drawn { sku, count, seed } => (sku, FeedChange::line_drawn(name(app, sku), None, count, hex::encode(&seed))),
         EventKind::Served { place: at, order, buyer } => {
             let Ok(id_codec) = app.id_codec() else { return Ok(Reported::ContentMissing) };
             (at.sku, FeedChange::place_served(name(app, at.sku), id_codec.place_id(at, &buyer), at.ticket.0, id_codec.order_id(order)))

@@ -1,7 +1,7 @@
 //! The goods that a buyer chooses when joining the waiting line of a sale, and how the board shows them.
 
 use holdfast_api::ChoiceBoard;
-use holdfast_api::limits::{MAX_CHOICES, MAX_LINE_SKUS};
+use holdfast_api::limits::MAX_CHOICES;
 use holdfast_inventory::{self as core, Choices, Inventory};
 
 use crate::app::App;
@@ -9,7 +9,7 @@ use crate::port::Port;
 use crate::reply::Reply;
 use crate::skus::{is_unlimited, known_sku};
 
-const _: () = assert!(MAX_CHOICES == core::MAX_CHOICES && MAX_LINE_SKUS == core::MAX_LINE_SKUS as usize);
+const _: () = assert!(MAX_CHOICES == core::MAX_CHOICES);
 
 pub(super) fn check_count(names: &[String]) -> Result<(), Reply> {
     if names.len() <= MAX_CHOICES {

@@ -1,6 +1,6 @@
 //! The texts of the problems that only sales and presales have.
 
-use holdfast_api::limits::{MAX_CHOICES, MAX_LINE_SKUS, MAX_PRESALE_NAME_BYTES, MAX_SALE_SKUS, MAX_STOCK};
+use holdfast_api::limits::{MAX_CHOICES, MAX_PRESALE_NAME_BYTES, MAX_SALE_SKUS, MAX_STOCK};
 use holdfast_api::{ProblemKind, ProblemType, Time};
 use holdfast_inventory::{Halt, MAX_PAUSES, SaleRefusal, SkuId, Stamp};
 
@@ -159,7 +159,8 @@ pub(crate) fn of_settings(refusal: SaleRefusal, name: &str, name_of: impl Fn(Sku
             broken("too-deep", name, format!("{name} would be a sale under two others. At most two sales are above goods."))
         }
         SaleRefusal::TooManySkus { most } => {
-            let detail = format!("A topmost sale can have {MAX_SALE_SKUS} SKUs under it, and {MAX_LINE_SKUS} with a line. Split the sale.");
+            let way = if usize::from(most) < MAX_SALE_SKUS { " with a line, until the upgrade has finished" } else { ". Split the sale" };
+            let detail = format!("A topmost sale can have {most} SKUs under it{way}.");
             broken("too-many-skus", name, detail).with(|problem| problem.limit = Some(most.into()))
         }
         SaleRefusal::HoldOfSale => hold_of_sale("", name),

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use anyhow::{Context, Result, ensure};
 use holdfast_client::api::limits::{
-    MAX_LINE_SKUS, MAX_METADATA_BYTES, MAX_NAME_BYTES, MAX_PAGE, MAX_PLAN_SEATS, MAX_ROW_SEATS, MAX_SALE_SKUS, MAX_STOPS, MAX_TITLE_CHARS,
+    MAX_METADATA_BYTES, MAX_NAME_BYTES, MAX_PAGE, MAX_PLAN_SEATS, MAX_ROW_SEATS, MAX_SALE_SKUS, MAX_STOPS, MAX_TITLE_CHARS,
 };
 use holdfast_harness::http::{self, Call};
 use holdfast_harness::keys::token;
@@ -137,16 +137,18 @@ async fn trains(admin: SocketAddr) -> Result<()> {
 
 /// The sale `drop`, whose line awaits its draw. Returns the places of the readers.
 async fn line(admin: SocketAddr) -> Result<Vec<String>> {
+    /// The most that the previous release allows with a line.
+    const SIZES: usize = 64;
     let draw_at = "2099-01-01T00:00:00Z";
     create_sku_with(admin, &json!({ "sku": "drop", "kind": "sale", "per_buyer_limit": 1, "opens_at": draw_at })).await?;
-    for size in 0..MAX_LINE_SKUS {
+    for size in 0..SIZES {
         let title = "票".repeat(MAX_TITLE_CHARS);
         create_sku_with(admin, &json!({ "sku": format!("size-{size}"), "sale": "drop", "stock": 1, "title": title })).await?;
     }
     let terms = json!({ "order": "draw", "draw_at": draw_at, "any_name": true });
     http::call(admin, &Call::new(Method::PUT, LINE).json(&terms)).await?.expect(200)?;
     let join = |buyer: usize| {
-        let choices = [0, 1, 2, 3].map(|rank| format!("size-{}", (buyer + rank) % MAX_LINE_SKUS));
+        let choices = [0, 1, 2, 3].map(|rank| format!("size-{}", (buyer + rank) % SIZES));
         json!({ "buyer": reader(buyer), "choices": choices })
     };
     let mut places = Vec::new();
