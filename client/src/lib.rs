@@ -171,6 +171,7 @@ pub use draft::{BadKey, IdempotencyKey, OrderDraft};
 pub use error::{ClientError, ConfirmError};
 pub use events::EventStream;
 pub use holdfast::{CancelOptions, Feed, FeedError, Holdfast, Lines, List, Orders, Places, Plans, Refunds, Skus, WaitOptions};
+pub use line::LineName;
 pub use place::PlacedInfo;
 pub use trust::Trust;
 

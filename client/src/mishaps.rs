@@ -5,7 +5,7 @@ use holdfast_api::{CallOff, CallOffInfo, Postpone, Removals, RemoveBuyers, SkuIn
 use crate::call::Call;
 use crate::endpoints::Listener;
 use crate::fate::Effect;
-use crate::{Client, ClientError};
+use crate::{Client, ClientError, LineName};
 
 impl Client {
     /// Pauses a SKU and everything under it. It takes no order and makes no offer, and its holds do not expire, but can be paid.
@@ -39,8 +39,8 @@ impl Client {
 
     /// Removes buyers from a line for good, or undoes their removal. If a response was lost, the retry may report those buyers as
     /// unchanged.
-    pub async fn remove_buyers(&self, sku: &str, removal: &RemoveBuyers) -> Result<Removals, ClientError> {
+    pub async fn remove_buyers(&self, line: impl Into<LineName<'_>>, removal: &RemoveBuyers) -> Result<Removals, ClientError> {
         let effect = if removal.dry_run { Effect::None } else { Effect::Unbounded };
-        self.answer(&Call::write(Listener::Admin, effect, paths::fill(paths::REMOVALS, sku)).with_body(removal)?).await
+        self.answer(&Call::write(Listener::Admin, effect, line.into().target(paths::REMOVALS)).with_body(removal)?).await
     }
 }

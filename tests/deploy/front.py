@@ -165,6 +165,10 @@ def no_private_answer_is_cached(checks: Checks, name: str, public: httpx.Client,
     for path, headers in 2 * calls:
         public.get(path, headers=headers)
     checks.that(len(nodes.lines()) == 2 * len(calls), f"{name} caches no private answer")
+    boards = [f"/v1/skus/tour/line{rest}" for rest in ("", "?presale=a", "?presale=b", "/roll?presale=a&from=1000")]
+    for path in boards:
+        public.get(path)
+    checks.that({f"GET {path}" for path in boards} <= set(nodes.lines()), f"{name} keeps the boards of a sale's lines apart")
 
 
 def no_write_is_repeated(checks: Checks, front: httpx.Client, writes: list[str], nodes: StandIns) -> None:

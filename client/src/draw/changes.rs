@@ -8,11 +8,10 @@ use holdfast_api::LineBoard;
 
 /// The counts of `now`, raised to what the `saved` board proves.
 pub(super) fn since(saved: &LineBoard, now: &LineBoard) -> BTreeMap<String, u64> {
-    let limits = |LineBoard { board, .. }: &LineBoard| (board.offer_ttl_ms, board.per_second, board.max_quantity, board.max_places);
     let differences = [
-        ("hours", saved.board.opens_at != now.board.opens_at),
+        ("hours", (saved.board.opens_at, saved.closes_at) != (now.board.opens_at, now.closes_at)),
         ("items", saved.choices.iter().map(|choice| &choice.sku).ne(now.choices.iter().map(|choice| &choice.sku))),
-        ("limits", limits(saved) != limits(now)),
+        ("limits", saved.settings() != now.settings()),
         ("halts", saved.halt.as_ref().map(|halt| &halt.kind) != now.halt.as_ref().map(|halt| &halt.kind)),
         ("removals", saved.removed != now.removed),
     ];

@@ -9,9 +9,12 @@ use tokio::time::{Instant, sleep};
 
 use super::List;
 use crate::limits::POLL_PAUSE;
-use crate::{Client, ClientError, line};
+use crate::line::ending;
+use crate::{Client, ClientError, LineName};
 
 /// The calls of lines and draws. All but [`join`](Self::join), [`board`](Self::board) and [`roll`](Self::roll) need the admin listener.
+///
+/// Name a line by its SKU, or the line of a presale by a [`LineName`].
 #[derive(Clone, Copy, Debug)]
 pub struct Lines<'a>(pub(super) &'a Client);
 
@@ -38,44 +41,44 @@ impl Lines<'_> {
     }
 
     /// The public board.
-    pub async fn board(self, sku: &str) -> Result<LineBoard, ClientError> {
-        self.0.line_board(sku).await
+    pub async fn board(self, line: impl Into<LineName<'_>>) -> Result<LineBoard, ClientError> {
+        self.0.line_board(line).await
     }
 
     /// One page of the public roll. Begin at 0, and go on from its `next`.
-    pub async fn roll(self, sku: &str, from: u32) -> Result<RollPage, ClientError> {
-        self.0.roll_page(sku, from).await
+    pub async fn roll(self, line: impl Into<LineName<'_>>, from: u32) -> Result<RollPage, ClientError> {
+        self.0.roll_page(line, from).await
     }
 
-    /// Gives a SKU a line, or replaces the settings of its line. The beacon `drand` becomes the round that is due ten minutes after
-    /// `draw_at`, and the draw then takes only that round's signature.
-    pub async fn set(self, sku: &str, settings: &LineSettings) -> Result<LineBoard, ClientError> {
-        self.0.put_line(sku, settings).await
+    /// Gives a SKU or a presale a line, or replaces the settings of its line. The beacon `drand` becomes the round that is due ten
+    /// minutes after `draw_at`, and the draw then takes only that round's signature.
+    pub async fn set(self, line: impl Into<LineName<'_>>, settings: &LineSettings) -> Result<LineBoard, ClientError> {
+        self.0.put_line(line, settings).await
     }
 
     /// Runs the draw of a line. `beacon` is the public number that the line's beacon has published.
-    pub async fn draw(self, sku: &str, beacon: &str) -> Result<LineBoard, ClientError> {
-        self.0.enter_number(sku, beacon).await
+    pub async fn draw(self, line: impl Into<LineName<'_>>, beacon: &str) -> Result<LineBoard, ClientError> {
+        self.0.enter_number(line, beacon).await
     }
 
     /// Posts a notice on the board, in place of any earlier one.
-    pub async fn set_notice(self, sku: &str, notice: &SetNotice) -> Result<LineBoard, ClientError> {
-        self.0.set_notice(sku, notice).await
+    pub async fn set_notice(self, line: impl Into<LineName<'_>>, notice: &SetNotice) -> Result<LineBoard, ClientError> {
+        self.0.set_notice(line, notice).await
     }
 
     /// Takes the notice off the board.
-    pub async fn clear_notice(self, sku: &str) -> Result<LineBoard, ClientError> {
-        self.0.clear_notice(sku).await
+    pub async fn clear_notice(self, line: impl Into<LineName<'_>>) -> Result<LineBoard, ClientError> {
+        self.0.clear_notice(line).await
     }
 
     /// The largest groups of places that share a tag.
-    pub async fn tags(self, sku: &str) -> Result<TagGroups, ClientError> {
-        self.0.line_tags(sku).await
+    pub async fn tags(self, line: impl Into<LineName<'_>>) -> Result<TagGroups, ClientError> {
+        self.0.line_tags(line).await
     }
 
-    /// Ends a line for ever, and forgets its places. Its orders stay.
-    pub async fn end(self, sku: &str) -> Result<LineBoard, ClientError> {
-        self.0.answer(&line::ending(sku)).await
+    /// Ends a line, and forgets its places. Its orders stay.
+    pub async fn end(self, line: impl Into<LineName<'_>>) -> Result<LineBoard, ClientError> {
+        self.0.answer(&ending(line.into())).await
     }
 }
 
@@ -99,9 +102,15 @@ impl<'a> Places<'a> {
         Ok(shown)
     }
 
-    /// Leaves the line. If the place has already got an order, the call is refused with `place-state`: release that order instead.
+    /// Leaves the line. A paid order stays, and its buyer can join again. If the place has a held offer, the call is refused with
+    /// `place-state`: release that order instead.
     pub async fn leave(self, id: &str) -> Result<LinePlace, ClientError> {
         self.0.leave_place(id).await
+    }
+
+    /// Like [`leave`](Self::leave), but also leaves a place with `confirm` that has got its order.
+    pub async fn finish(self, id: &str) -> Result<LinePlace, ClientError> {
+        self.0.finish_place(id).await
     }
 
     /// Lowers the quantity of a waiting place, which keeps its turn.
@@ -114,14 +123,14 @@ impl<'a> Places<'a> {
         self.0.change_choices(id, change).await
     }
 
-    /// A buyer's latest place in the line of a SKU, if there is one.
-    pub async fn find(self, sku: &str, buyer: &str) -> Result<Option<LinePlace>, ClientError> {
-        self.0.place_of(sku, buyer).await
+    /// A buyer's latest place in a line, if there is one.
+    pub async fn find(self, line: impl Into<LineName<'_>>, buyer: &str) -> Result<Option<LinePlace>, ClientError> {
+        self.0.place_of(line, buyer).await
     }
 
     /// Removes a buyer's place for good. The line's public record shows the removal.
-    pub async fn remove(self, sku: &str, buyer: &str) -> Result<LinePlace, ClientError> {
-        self.0.remove_place(sku, buyer).await
+    pub async fn remove(self, line: impl Into<LineName<'_>>, buyer: &str) -> Result<LinePlace, ClientError> {
+        self.0.remove_place(line, buyer).await
     }
 
     /// One page of the places of a line, by ticket. Without a buyer it needs the admin listener.

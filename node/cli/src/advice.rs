@@ -22,6 +22,8 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::SaleRule, Some("presale-without-opening")) => {
             format!("Set a later opening with `holdfast sku set {sku} --opens-at TIME`, or use `holdfast presale remove`.")
         }
+        (ProblemKind::SaleRule, Some("presale-has-line")) => format!("`holdfast line end {sku} --presale NAME` ends that line."),
+        (ProblemKind::SaleRule, Some("unknown-presale")) => format!("`holdfast presale list {sku}` shows its presales."),
         (ProblemKind::SaleRule, Some("presale-before-line")) => format!("`holdfast presale list {sku}` shows when they end."),
         (ProblemKind::SkuActive, Some("not-closed")) | (ProblemKind::SaleRule, Some("line-runs" | "leaves-rules")) => {
             format!("`holdfast sku close {sku}` closes it.")

@@ -9,8 +9,8 @@ use holdfast_client::api::{AvailabilityInfo, Consistency, Presale, PresaleInfo, 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, or_dash, word};
-use crate::sku;
 use crate::values::{OrNone, or_none, read_limit, read_stock, read_time};
+use crate::{line, sku};
 
 /// Let entitled buyers order before the opening.
 ///
@@ -55,6 +55,12 @@ struct SetArgs {
     /// Most units that one buyer may have when ordering in this presale. Default: `none`, only the sale's limit applies.
     #[arg(long, value_name = "UNITS", value_parser = read_limit)]
     per_buyer_limit: Option<OrNone<u32>>,
+    /// Sell only these goods, or the goods of these inner sales.
+    #[arg(long, value_name = "SKU", num_args = 1..)]
+    goods: Vec<String>,
+    /// Sell all goods, which is the default.
+    #[arg(long, conflicts_with = "goods")]
+    all_goods: bool,
     /// Allow a new presale outside mode `keys`, although everybody who knows its name can then order in it.
     #[arg(long)]
     any_name: bool,
@@ -91,6 +97,7 @@ pub(crate) async fn run(args: PresaleArgs) -> Result<(), Failure> {
         PresaleCommand::Remove(which) => sku::patch_by(&client, &which.sale, |sale| which.removal(sale)).await?,
         PresaleCommand::List(args) => return list(&client, args.sale.as_deref(), json).await,
     };
+    line::warn_of_presales(&client, &sale.sku).await;
     if json {
         return output::json(&sale);
     }
@@ -115,8 +122,8 @@ async fn list(client: &Client, name: Option<&str>, json: bool) -> Result<(), Fai
     output::lines(&table(&sales.iter().zip(availabilities.iter().map(Some)).collect::<Vec<_>>()))
 }
 
-/// Formats these SKUs' presales as a table. The columns `STATE` and `AVAILABLE` are filled only for SKUs that come with an
-/// `AvailabilityInfo`.
+/// Formats these SKUs' presales as a table. The columns `STATE`, `AVAILABLE` and `IN LINE` are filled only for SKUs that come with
+/// an `AvailabilityInfo`.
 pub(crate) fn table(sales: &[(&SkuInfo, Option<&AvailabilityInfo>)]) -> Vec<String> {
     let row = |sale: &SkuInfo, availability: Option<&AvailabilityInfo>, presale: &PresaleInfo| {
         let now = availability.and_then(|availability| availability.presales.iter().find(|now| now.name == presale.name));
@@ -130,10 +137,12 @@ pub(crate) fn table(sales: &[(&SkuInfo, Option<&AvailabilityInfo>)]) -> Vec<Stri
             or_dash(presale.up_to),
             or_dash(presale.per_buyer_limit),
             or_dash(now.map(|now| output::units(now.available, is_unlimited))),
+            or_dash(now.and_then(|now| now.waiting)),
+            if presale.goods.is_empty() { "all".to_owned() } else { presale.goods.join(", ") },
         ]
     };
     let rows: Vec<_> = sales.iter().flat_map(|(sale, now)| sale.presales.iter().map(|presale| row(sale, *now, presale))).collect();
-    output::table_lines(["PRESALE", "OF", "STATE", "OPENS", "CLOSES", "UP TO", "PER BUYER", "AVAILABLE"], &rows)
+    output::table_lines(["PRESALE", "OF", "STATE", "OPENS", "CLOSES", "UP TO", "PER BUYER", "AVAILABLE", "IN LINE", "GOODS"], &rows)
 }
 
 impl SetArgs {
@@ -148,6 +157,7 @@ impl SetArgs {
             presale.closes_at = self.closes_at.map_or(presale.closes_at, |time| time.0);
             presale.up_to = self.up_to.map_or(presale.up_to, |units| units.0);
             presale.per_buyer_limit = self.per_buyer_limit.map_or(presale.per_buyer_limit, |limit| limit.0);
+            presale.goods = (self.all_goods || !self.goods.is_empty()).then(|| self.goods.clone());
         }
         let mut patch = SkuPatch::default();
         (patch.presales, patch.any_name) = (Some(presales), self.any_name);

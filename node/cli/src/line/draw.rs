@@ -15,6 +15,7 @@ use http::header::USER_AGENT;
 use http_body_util::{BodyExt as _, Full, Limited};
 use serde::Deserialize;
 
+use super::which::WhichLine;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::RELAY_WITHIN;
@@ -22,8 +23,8 @@ use crate::outbound::{self, Connections, proxy};
 
 #[derive(Debug, Args)]
 pub(super) struct DrawArgs {
-    /// Name of the SKU.
-    sku: String,
+    #[command(flatten)]
+    line: WhichLine,
     /// The public number that decides the draw, in exactly the format announced with `line set --beacon`. A draw by drand needs none.
     #[arg(long, value_name = "NUMBER", allow_negative_numbers = true, conflicts_with_all = ["round_file", "relay"])]
     beacon: Option<String>,
@@ -49,11 +50,11 @@ impl DrawArgs {
             Some(number) => number.clone(),
             None => self.signature().await?,
         };
-        Ok(client.enter_number(&self.sku, &number).await?)
+        Ok(client.enter_number(self.line.name(), &number).await?)
     }
 
     async fn signature(&self) -> Result<String, Failure> {
-        let board = self.endpoints.admin_client()?.line_board(&self.sku).await?;
+        let board = self.endpoints.admin_client()?.line_board(self.line.name()).await?;
         let round = Round::of(&board).ok_or_else(|| Failure::usage("drand does not decide this line: give its number with --beacon"))?;
         let (source, bytes) = if let Some(file) = &self.round_file {
             let bytes = bounded_file::read(file, MAX_SMALL_FILE_BYTES);

@@ -19,6 +19,7 @@ pub(super) fn words(fate: TicketFate, by: Option<Party>, has_choices: bool) -> S
         TicketFate::Returned | TicketFate::Left if by == Some(Party::Buyer) => format!("given back by {who}"),
         TicketFate::Returned | TicketFate::Left => format!("ended by {who}"),
         TicketFate::Removed => format!("removed by {who}"),
+        TicketFate::Lapsed => "lapsed when the waiting list began".into(),
         TicketFate::Refused => "refused by an operator".into(),
         TicketFate::Aside if has_choices => "waiting for chosen units".into(),
         TicketFate::Aside => "waiting for several units".into(),

@@ -9,6 +9,7 @@ use holdfast_client::api::{LinePlace, PlacePage, PlaceStatus, PlacesQuery, TagGr
 use holdfast_node_export::places;
 
 use super::show::{choices, status};
+use super::which::WhichLine;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::limits::MAX_LISTED_PLACES;
@@ -18,8 +19,8 @@ use crate::values::read_word;
 
 #[derive(Debug, Args)]
 struct PlaceFilter {
-    /// Name of the SKU.
-    sku: String,
+    #[command(flatten)]
+    line: WhichLine,
     /// Only places with this status: waiting, served, left or over_limit.
     #[arg(long, value_parser = read_word::<PlaceStatus>)]
     #[allow(clippy::doc_markdown, reason = "clap shows it as help")]
@@ -58,15 +59,15 @@ pub(super) struct ExportArgs {
 
 #[derive(Debug, Args)]
 pub(super) struct TagsArgs {
-    /// Name of the SKU.
-    sku: String,
+    #[command(flatten)]
+    line: WhichLine,
     #[command(flatten)]
     pub(super) endpoints: Endpoints,
 }
 
 /// Each buyer who has a place with this tag.
-pub(super) async fn buyers_with(client: &Client, sku: &str, tag: &str) -> Result<Vec<String>, Failure> {
-    let which = PlaceFilter { sku: sku.to_owned(), status: None, tag: Some(tag.to_owned()) };
+pub(super) async fn buyers_with(client: &Client, line: &WhichLine, tag: &str) -> Result<Vec<String>, Failure> {
+    let which = PlaceFilter { line: line.clone(), status: None, tag: Some(tag.to_owned()) };
     let (mut query, mut buyers) = (PlacesQuery::default(), BTreeSet::new());
     loop {
         buyers.extend(which.page(client, &mut query, MAX_PAGE).await?.into_iter().map(|shown| shown.place.buyer));
@@ -78,7 +79,7 @@ pub(super) async fn buyers_with(client: &Client, sku: &str, tag: &str) -> Result
 
 impl TagsArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let found = client.line_tags(&self.sku).await?;
+        let found = client.line_tags(self.line.name()).await?;
         if self.endpoints.json {
             return output::json(&found);
         }
@@ -92,7 +93,8 @@ impl PlaceFilter {
     /// Reads the page that `query` asks for, and moves the query to the next one.
     async fn page(&self, client: &Client, query: &mut PlacesQuery, limit: u32) -> Result<Vec<LinePlace>, Failure> {
         (query.status, query.tag, query.limit) = (self.status, self.tag.clone(), Some(limit.min(MAX_PAGE)));
-        let page = client.places(&self.sku, query).await?;
+        query.presale.clone_from(&self.line.presale);
+        let page = client.places(&self.line.sku, query).await?;
         query.from = page.next;
         Ok(page.places)
     }

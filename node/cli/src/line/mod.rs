@@ -1,4 +1,4 @@
-//! `holdfast line`: manages the waiting line or draw of a SKU or a sale.
+//! `holdfast line`: manages the waiting line or draw of a SKU, a sale or a presale.
 
 mod buyers_file;
 mod draw;
@@ -8,12 +8,16 @@ mod remove;
 mod set;
 mod show;
 mod verify;
+mod which;
 
 use clap::{Args, Subcommand};
-use holdfast_client::Client;
-use holdfast_client::api::{Board, LinePlace, NewPlace, PlaceStatus, SetNotice};
+use holdfast_client::api::{LineBoard, LinePlace, NewPlace, PlaceStatus, SetNotice};
 use holdfast_client::limits::LONGEST_POLL;
+use holdfast_client::{Client, Holdfast, LineName};
 
+pub(crate) use self::set::warn_of_presales;
+use self::which::{WhichLine, arguments};
+pub(crate) use self::which::running;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 
@@ -26,13 +30,13 @@ pub(crate) struct LineArgs {
 
 #[derive(Debug, Subcommand)]
 enum LineCommand {
-    /// Give a SKU or a sale a line, or change its line. Settings that you leave out stay as they are.
+    /// Give a SKU, a sale or a presale a line, or change its line. Settings that you leave out stay as they are.
     Set(set::SetArgs),
     /// Show the board of a line, or one place.
     Show(ShowArgs),
     /// Join a line. A buyer who has a place gets that place again.
     Join(JoinArgs),
-    /// Leave a line.
+    /// Leave a line. A paid order stays, and its buyer can then join again.
     Leave(LeaveArgs),
     /// Lower the quantity of a waiting place. It keeps its turn.
     Lower(LowerArgs),
@@ -50,7 +54,7 @@ enum LineCommand {
     Draw(draw::DrawArgs),
     /// Recompute a draw from public data, check who was served, and show how each turn ended. Needs only --api, and no key.
     Verify(verify::VerifyArgs),
-    /// End a line for ever: frees the memory of its places, and the SKU takes direct orders again. Orders stay; `verify` works no more.
+    /// End a line: deletes its places, and direct orders are accepted again. Orders stay; `verify` works no more.
     End(EndArgs),
 }
 
@@ -59,6 +63,9 @@ struct ShowArgs {
     /// Name of the SKU.
     #[arg(required_unless_present = "place")]
     sku: Option<String>,
+    /// The line of this presale, instead of the SKU's own.
+    #[arg(long, value_name = "NAME", conflicts_with = "place")]
+    presale: Option<String>,
     /// Id of a place to show instead.
     #[arg(long, value_name = "ID", conflicts_with = "sku")]
     place: Option<String>,
@@ -67,13 +74,15 @@ struct ShowArgs {
 }
 
 #[derive(Debug, Args)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 struct JoinArgs {
-    /// Name of the SKU.
-    sku: String,
+    #[command(flatten)]
+    line: WhichLine,
     /// Id of the buyer.
     #[arg(long)]
     buyer: String,
-    /// In the line of a sale: a SKU that the buyer would take. Give it up to four times, best first.
+    /// In the line of a sale: a SKU that the buyer would take, or a sale for the best that is left of it. Give it up to four times, best
+    /// first.
     #[arg(long = "choice", value_name = "SKU")]
     choices: Vec<String>,
     /// Number of units, which are served together.
@@ -85,6 +94,12 @@ struct JoinArgs {
     /// Groups places so that you can find bots, such as a hash of the buyer's network.
     #[arg(long)]
     tag: Option<String>,
+    /// With a token that names a presale: join the line of the public sale.
+    #[arg(long, conflicts_with = "presale")]
+    public: bool,
+    /// Stay for the waiting list. A buyer who has a place keeps its rank.
+    #[arg(long)]
+    stay: bool,
     /// Wait until the place is served or ends, or until all its choices are sold out. Ctrl-C keeps the place.
     #[arg(long)]
     wait: bool,
@@ -94,8 +109,8 @@ struct JoinArgs {
 
 #[derive(Debug, Args)]
 struct NoticeArgs {
-    /// Name of the SKU.
-    sku: String,
+    #[command(flatten)]
+    line: WhichLine,
     /// One paragraph of plain text, with up to 500 characters. Anybody can read it.
     #[arg(required_unless_present = "clear")]
     text: Option<String>,
@@ -110,6 +125,9 @@ struct NoticeArgs {
 struct LeaveArgs {
     /// Id of the place.
     place: String,
+    /// Also leave a place that joined with --confirm and has got its order.
+    #[arg(long)]
+    keep_order: bool,
     #[command(flatten)]
     endpoints: Endpoints,
 }
@@ -127,8 +145,8 @@ struct LowerArgs {
 
 #[derive(Debug, Args)]
 struct EndArgs {
-    /// Name of the SKU.
-    sku: String,
+    #[command(flatten)]
+    line: WhichLine,
     /// End it although buyers wait. They lose their places.
     #[arg(long)]
     drop_waiting: bool,
@@ -166,37 +184,42 @@ pub(crate) async fn run(args: LineArgs) -> Result<(), Failure> {
     match args.command {
         LineCommand::Set(args) => show::board(&args.send().await?, json),
         LineCommand::Show(ShowArgs { place: Some(id), .. }) => show::place(&client.read_place(&id, std::time::Duration::ZERO).await?, json),
-        LineCommand::Show(args) => show::board(&client.line_board(&args.sku.unwrap_or_default()).await?, json),
+        LineCommand::Show(ShowArgs { sku, presale, .. }) => {
+            show::board(&client.line_board(LineName::new(sku.as_deref().unwrap_or_default(), presale.as_deref())).await?, json)
+        }
         LineCommand::Join(args) => show::place(&join(&client, args).await?, json),
+        LineCommand::Leave(args) if args.keep_order => show::place(&client.finish_place(&args.place).await?, json),
         LineCommand::Leave(args) => show::place(&client.leave_place(&args.place).await?, json),
         LineCommand::Lower(args) => show::place(&client.lower_place(&args.place, args.quantity).await?, json),
         LineCommand::List(args) => args.run(&client).await,
         LineCommand::Tags(args) => args.run(&client).await,
-        LineCommand::Notice(NoticeArgs { sku, text: Some(text), clear: false, .. }) => {
-            show::board(&client.set_notice(&sku, &SetNotice::new(text)).await?, json)
+        LineCommand::Notice(NoticeArgs { line, text: Some(text), clear: false, .. }) => {
+            show::board(&client.set_notice(line.name(), &SetNotice::new(text)).await?, json)
         }
-        LineCommand::Notice(args) => show::board(&client.clear_notice(&args.sku).await?, json),
+        LineCommand::Notice(args) => show::board(&client.clear_notice(args.line.name()).await?, json),
         LineCommand::Export(args) => args.run(&client).await,
         LineCommand::Remove(args) => args.run(&client).await,
         LineCommand::Draw(args) => show::board(&args.send(&client).await?, json),
         LineCommand::Verify(args) => args.run(&client).await,
-        LineCommand::End(args) => show::board(&end(&client, &args).await?.into(), json),
+        LineCommand::End(args) => show::board(&end(&client, &args).await?, json),
     }
 }
 
-async fn end(client: &Client, args: &EndArgs) -> Result<Board, Failure> {
+async fn end(client: &Client, args: &EndArgs) -> Result<LineBoard, Failure> {
     if !args.drop_waiting
-        && let waiting @ 1.. = client.line_board(&args.sku).await?.board.waiting
+        && let waiting @ 1.. = client.line_board(args.line.name()).await?.board.waiting
     {
         return Err(Failure::would_drop(waiting, "ends the line"));
     }
-    Ok(client.end_line(&args.sku).await?)
+    Ok(Holdfast::from(client.clone()).lines().end(args.line.name()).await?)
 }
 
-async fn join(client: &Client, JoinArgs { sku, buyer, choices, quantity, confirm, tag, wait, .. }: JoinArgs) -> Result<LinePlace, Failure> {
+async fn join(client: &Client, args: JoinArgs) -> Result<LinePlace, Failure> {
+    let JoinArgs { line, buyer, choices, quantity, confirm, tag, public, stay, wait, .. } = args;
     let mut wanted = NewPlace::new(buyer);
     (wanted.choices, wanted.quantity, wanted.confirm, wanted.tag) = (choices, quantity, confirm, tag);
-    let mut shown = client.take_place(&sku, &wanted).await?;
+    (wanted.presale, wanted.public, wanted.stay) = (line.presale, public, stay);
+    let mut shown = client.take_place(&line.sku, &wanted).await?;
     // With `--wait`, poll while the place is waiting. If everything that it wants is sold (`is_final`), stop only in the line of a sale,
     // where places have choices. In the line of a single SKU, users' scripts rely on waiting on, because a cancel may still free units.
     while wait && shown.place.status == PlaceStatus::Waiting && (!shown.is_final || shown.choices.is_empty()) {

@@ -10,6 +10,7 @@ use holdfast_client::api::{RemovalResult, RemoveBuyers};
 use serde::Serialize;
 
 use super::buyers_file::{Buyers, Reading};
+use super::which::WhichLine;
 use super::{list, show};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
@@ -19,8 +20,8 @@ use crate::progress::Progress;
 
 #[derive(Debug, Args)]
 pub(super) struct RemoveArgs {
-    /// Name of the SKU.
-    sku: String,
+    #[command(flatten)]
+    line: WhichLine,
     /// Id of one buyer to remove. The buyer can join again at the end of the line. In a line with a draw, that is possible only after the
     /// draw has closed.
     #[arg(long, required_unless_present_any = ["file", "tag"], conflicts_with_all = ["file", "tag", "undo", "apply"])]
@@ -57,9 +58,9 @@ impl RemoveArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
         let buyers = match (&self.file, &self.tag) {
             (Some(file), _) => self.read(file)?,
-            (None, Some(tag)) => list::buyers_with(client, &self.sku, tag).await?,
+            (None, Some(tag)) => list::buyers_with(client, &self.line, tag).await?,
             (None, None) => {
-                return show::place(&client.remove_place(&self.sku, &self.buyer.unwrap_or_default()).await?, self.endpoints.json);
+                return show::place(&client.remove_place(self.line.name(), &self.buyer.unwrap_or_default()).await?, self.endpoints.json);
             }
         };
         if buyers.is_empty() && self.tag.is_some() {
@@ -70,7 +71,7 @@ impl RemoveArgs {
         for (number, piece) in buyers.chunks(MAX_LISTED_NAMES).enumerate() {
             let mut request = RemoveBuyers::new(piece.to_vec());
             (request.undo, request.dry_run) = (self.undo, !self.apply);
-            let answer = client.remove_buyers(&self.sku, &request).await.map_err(Failure::from);
+            let answer = client.remove_buyers(self.line.name(), &request).await.map_err(Failure::from);
             let answer = answer.map_err(|failure| if self.apply && number > 0 { broken_off(&failure, number) } else { failure })?;
             report.keeps_served_out &= answer.keeps_served_out;
             request.buyers.into_iter().zip(answer.results).for_each(|(buyer, result)| report.buyers.entry(result).or_default().push(buyer));

@@ -12,14 +12,15 @@ use holdfast_node_process::limits::MAX_SMALL_FILE_BYTES;
 use serde::Serialize;
 
 use super::fates;
+use super::which::WhichLine;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, counted};
 
 #[derive(Debug, Args)]
 pub(super) struct VerifyArgs {
-    /// Name of the SKU.
-    sku: String,
+    #[command(flatten)]
+    line: WhichLine,
     /// A board that you saved with `line show --json` after the draw closed and before its public number was known. It proves that the
     /// participants have not changed since.
     #[arg(long, value_name = "FILE")]
@@ -53,7 +54,7 @@ struct Report {
 
 impl VerifyArgs {
     pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
-        let board = client.line_board(&self.sku).await?;
+        let board = client.line_board(self.line.name()).await?;
         let mut examiner = Examiner::new(&board)?;
         let (round, saved) = (checked_round(&board)?, self.frozen.as_deref().map(saved).transpose()?);
         if let Some(saved) = &saved {
@@ -61,7 +62,7 @@ impl VerifyArgs {
         }
         let (mut next, mut receipt) = (Some(0), None);
         while let Some(from) = next {
-            let page = client.roll_page(&self.sku, from).await?;
+            let page = client.roll_page(self.line.name(), from).await?;
             examiner.read(&page)?;
             let page = page.roll;
             receipt = receipt.or_else(|| page.receipts.get(self.ticket?.checked_sub(page.from)? as usize).cloned());

@@ -2,12 +2,13 @@
 
 use clap::Args;
 use holdfast_client::Client;
-use holdfast_client::api::{LineOrder, Postpone, SaleState, SkuInfo, Time};
+use holdfast_client::api::{Postpone, SaleState, SkuInfo, Time};
 use jiff::tz::TimeZone;
 
 use super::{daylight, hours, open, show};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
+use crate::line;
 use crate::output::{self, word};
 use crate::values::{read_time, read_zone};
 
@@ -84,7 +85,7 @@ impl PostponeArgs {
         let sku = daylight::postpone(client, &self.sku, &asked, self.time_zone.as_ref()).await?;
         show(&sku, self.endpoints.json)?;
         hours::note(if self.dry_run { "would move" } else { "moved" }, &sku.moved);
-        note_line(client, &sku).await;
+        note_lines(client, &sku).await;
         if sku.stopped {
             output::warning(&format!("warning: {} is {}. To let it open then: {}", word(&sku.sku), super::state(&sku), open::way(&sku)));
         }
@@ -92,12 +93,16 @@ impl PostponeArgs {
     }
 }
 
-/// Warns of the times in the line of a postponed sale that do not move. A failure to read the line is ignored, because the sale is already
+/// Warns of the times in the lines of a postponed sale that do not move. A failure to read them is ignored, because the sale is already
 /// postponed.
-async fn note_line(client: &Client, sku: &SkuInfo) {
-    let board =
-        client.line_board(&sku.sku).await.ok().map(|shown| shown.board).filter(|board| !board.ended && board.order == LineOrder::Draw);
-    if let Some(draw) = board.and_then(|board| board.draw).filter(|draw| draw.drawn.is_none()) {
-        output::warning(&format!("note: the draw still closes at {}", draw.draw_at));
+async fn note_lines(client: &Client, sku: &SkuInfo) {
+    for shown in line::running(client, sku).await.unwrap_or_default() {
+        let of = shown.presale.as_ref().map_or_default(|name| format!(" of the presale {name}"));
+        if let Some(at) = shown.joins_at.filter(|at| at.0 > shown.board.as_of_ms) {
+            output::warning(&format!("note: buyers can still join the line{of} from {at}"));
+        }
+        if let Some(draw) = shown.board.draw.filter(|draw| draw.drawn.is_none()) {
+            output::warning(&format!("note: the draw{of} still closes at {}", draw.draw_at));
+        }
     }
 }

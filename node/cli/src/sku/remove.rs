@@ -1,12 +1,12 @@
 //! `holdfast sku remove`: removes a SKU. If buyers wait in its line, that requires `--drop-waiting`.
 
 use clap::Args;
-use holdfast_client::Client;
 use holdfast_client::api::ProblemType;
+use holdfast_client::{Client, LineName};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::{output, seats};
+use crate::{line, output, seats};
 
 #[derive(Debug, Args)]
 pub(super) struct RemoveSkuArgs {
@@ -31,7 +31,9 @@ impl RemoveSkuArgs {
                 None => return Err(error.into()),
                 Some(waiting) if !self.drop_waiting => return Err(Failure::would_drop(waiting, "removes the SKU")),
                 Some(_) => {
-                    client.end_line(&self.sku).await?;
+                    for board in line::running(client, &client.sku_info(&self.sku).await?).await? {
+                        client.end_line(LineName::of(&board)).await?;
+                    }
                     client.remove_sku(&self.sku).await?;
                 }
             }

@@ -4,11 +4,12 @@
 //! repeated run retires whatever the sale still contains.
 
 use clap::Args;
-use holdfast_client::api::{HaltKind, Problem, ProblemType, RetireSku, Retirement, SkuInfo, SkuKind};
-use holdfast_client::{Client, ClientError};
+use holdfast_client::api::{HaltKind, ProblemType, RetireSku, Retirement, SkuInfo, SkuKind};
+use holdfast_client::{Client, ClientError, LineName};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
+use crate::line;
 use crate::output::{self, counted, units, word};
 use crate::progress::Progress;
 use crate::seats::left_plans;
@@ -39,15 +40,15 @@ impl RetireArgs {
         // always newer than its parent. Age alone would not do, because goods may be older than their sale.
         under.reverse();
         under.sort_by_key(|sku| sku.kind == SkuKind::Sale);
-        let waiting = running_line(client, &sale).await?;
+        let lines = line::running(client, &sale).await?;
         under.push(sale);
-        let plan = plan(client, &under, waiting.is_some()).await?;
-        if self.apply && waiting.is_some() {
-            client.end_line(&self.name).await?;
+        let plan = plan(client, &under, !lines.is_empty()).await?;
+        for board in lines.iter().filter(|_| self.apply) {
+            client.end_line(LineName::of(board)).await?;
         }
         let (mut retired, outcome) = if self.apply { carry_out(client, &under).await } else { (plan, Ok(())) };
         if let Some(sale) = retired.last_mut().filter(|_| outcome.is_ok()) {
-            sale.waiting = waiting.unwrap_or(0);
+            sale.waiting = lines.iter().map(|shown| shown.board.waiting).sum();
         }
         if self.endpoints.json { output::json(&retired) } else { self.show(&retired, &under, outcome.is_ok()) }.and(outcome)
     }
@@ -80,17 +81,6 @@ pub(super) fn warn_of_refunds(sku: &SkuInfo) {
     if sku.halt.as_ref().is_some_and(|halt| halt.kind == HaltKind::CalledOff && halt.sku == sku.sku) {
         let way = format!("holdfast sku call-off {} --out refunds.csv", word(&sku.sku));
         output::warning(&format!("warning: a new SKU of this name would hide the refunds of its call-off. Save them: {way}"));
-    }
-}
-
-/// The number of places that wait in a sale's line. `None` if the sale has no line of its own, or the line has ended.
-async fn running_line(client: &Client, sale: &SkuInfo) -> Result<Option<u32>, Failure> {
-    if sale.sale.is_some() {
-        return Ok(None);
-    }
-    match client.line_board(&sale.sku).await {
-        Err(error) if error.problem().and_then(Problem::kind) == Some(ProblemType::NoLine) => Ok(None),
-        board => Ok(Some(board?.board).filter(|board| !board.ended).map(|board| board.waiting)),
     }
 }
 
@@ -153,6 +143,8 @@ pub(crate) fn maybe_retired(mut failure: Failure) -> Failure {
 
 #[cfg(test)]
 mod tests {
+    use holdfast_client::api::Problem;
+
     use super::*;
 
     #[test]
