@@ -5,10 +5,8 @@ use holdfast_client::api::Time;
 use holdfast_tests::cluster::Cluster;
 use holdfast_tests::command_line::ask;
 use holdfast_tests::http::{self, Call};
-use holdfast_tests::limits::AGREED_WITHIN;
 use holdfast_tests::operator::{self, Audit};
 use holdfast_tests::sale::{Sale, SalePlan};
-use holdfast_tests::wait;
 use serde_json::{Value, json};
 
 use crate::sales::Operator;
@@ -194,14 +192,15 @@ async fn resuming_moves_only_the_named_hours_and_a_settled_place_passes_the_chec
     let shop = Operator(&cluster, "");
     shop.run_all(&["sale create tour", "sku create mon --sale tour --stock 1", "sku create tue --sale tour --stock 1"]).await?;
     shop.run("sku create cap --stock 1").await?;
-    let since: Time = serde_json::from_value(shop.run("sku pause tour").await?["halt"]["since"].take())?;
-    let soon = Time(since.0 + 5_000);
-    shop.run_all(&[&format!("line set cap --any-name --draw-at {soon}"), "line join cap --buyer ann"]).await?;
-    shop.run("buy cap --buyer ann --confirm --pass line").await?;
-    shop.run_all(&[&format!("sku set mon --closes-at {soon}"), &format!("sku set tue --closes-at {soon}")]).await?;
-    wait::until("the draw", AGREED_WITHIN, async || shop.run("line verify cap").await.ok()).await?;
+    crate::line::set_draw(&shop, "cap").await?;
+    shop.run_all(&["line join cap --buyer ann", "buy cap --buyer ann --confirm --pass line"]).await?;
+    crate::line::draw(&shop, "cap").await?;
+    shop.run("line verify cap").await?;
     ensure!(shop.enter("line export cap").await?.stdout.contains("won"));
 
+    let since: Time = serde_json::from_value(shop.run("sku pause tour").await?["halt"]["since"].take())?;
+    let soon = Time(since.0 + 1);
+    shop.run_all(&[&format!("sku set mon --closes-at {soon}"), &format!("sku set tue --closes-at {soon}")]).await?;
     let said = shop.enter("sku resume tour --extend tue").await?;
     ensure!(said.stderr.contains("moved: tue closes at") && said.stderr.contains("holdfast sku set mon --closes-at"), "{said:?}");
     assert_eq!(shop.run("sku show mon").await?["closes_at"], json!(soon));
