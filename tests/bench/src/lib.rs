@@ -8,7 +8,7 @@
 //! | `cancels` | forgotten orders, each cancelled at all nodes at once while leaders are killed |
 //! | `changes` | what changes of members cost while the cluster sells |
 //! | `drop` | a million buyers for few pairs in twelve sizes, with the leader killed at the opening |
-//! | `seats` | a stadium and a hundred trains sell out, with the leader killed |
+//! | `seats` | a stadium and a hundred trains sell out, and a stadium through all phases of its on-sale, with the leader killed |
 //! | `crowd`, `generator`, `start` | many buyers; load from `holdfast bench`; what the programs share |
 
 pub mod cancels;

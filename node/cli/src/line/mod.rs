@@ -16,8 +16,8 @@ use holdfast_client::limits::LONGEST_POLL;
 use holdfast_client::{Client, Holdfast, LineName};
 
 pub(crate) use self::set::warn_of_presales;
-use self::which::{WhichLine, arguments};
 pub(crate) use self::which::running;
+use self::which::{WhichLine, arguments};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 

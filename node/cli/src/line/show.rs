@@ -22,14 +22,7 @@ pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
     fields.extend(shown.presale.clone().map(|name| ("presale", name)));
     fields.extend([
         ("order", board.order.to_string()),
-        (
-            "now",
-            shown
-                .halt
-                .as_ref()
-                .filter(|_| !board.ended)
-                .map_or_else(|| moment(shown), |halt| format!("the sale is {}", halt.kind)),
-        ),
+        ("now", shown.halt.as_ref().filter(|_| !board.ended).map_or_else(|| moment(shown), |halt| format!("the sale is {}", halt.kind))),
         ("places", format!("{} waiting, {} served; {} of at most {} joined", board.waiting, board.served, board.joined, board.max_places)),
         ("front", board.front.to_string()),
         ("units", format!("{} available, {} held", units(board.available, shown.unlimited), board.held)),

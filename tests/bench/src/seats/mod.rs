@@ -5,8 +5,10 @@
 //! | `plans` | their seating plans |
 //! | `demand` | their buyers |
 //! | `sale` | one sale, and the oracle's check that no seat is sold twice and that every party sits together |
+//! | `on_sale` | a stadium that sells through a line for each phase |
 
 mod demand;
+mod on_sale;
 pub(crate) mod plans;
 mod sale;
 
@@ -15,6 +17,7 @@ use holdfast_client::api::OrderInfo;
 use holdfast_harness::turn::Turn;
 
 use self::demand::{Demand, LEGS};
+pub use self::on_sale::{Scale, on_sale};
 use self::plans::{STADIUM, TRAIN};
 use self::sale::Sale;
 

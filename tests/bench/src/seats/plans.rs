@@ -1,6 +1,7 @@
 //! The seating plans of the benchmarks.
 
 use std::net::SocketAddr;
+use std::ops::Range;
 
 use anyhow::{Context, Result};
 use holdfast_client::api::{NewPlan, PlanRow, paths};
@@ -11,23 +12,30 @@ use serde_json::json;
 /// Rows of equal length.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Shape {
+    first_row: u32,
     rows: u32,
     length: u32,
 }
 
 /// 60,000 seats.
-pub(crate) const STADIUM: Shape = Shape { rows: 2_000, length: 30 };
+pub(crate) const STADIUM: Shape = Shape::block(1..2_001, 30);
 
 /// 1,200 seats. The largest party fills a row.
-pub(crate) const TRAIN: Shape = Shape { rows: 200, length: 6 };
+pub(crate) const TRAIN: Shape = Shape::block(1..201, 6);
 
 impl Shape {
+    /// The rows with these numbers.
+    pub(crate) const fn block(rows: Range<u32>, length: u32) -> Self {
+        Self { first_row: rows.start, rows: rows.end - rows.start, length }
+    }
+
     pub(crate) fn seats(self) -> u32 {
         self.rows * self.length
     }
 
     pub(crate) fn plan(self) -> Vec<PlanRow> {
-        (1..=self.rows).map(|row| PlanRow::new(row.to_string(), (1..=self.length).map(|seat| seat.to_string()).collect())).collect()
+        let rows = self.first_row..self.first_row + self.rows;
+        rows.map(|row| PlanRow::new(row.to_string(), (1..=self.length).map(|seat| seat.to_string()).collect())).collect()
     }
 
     /// Adds its plan to a cluster, and returns the id.

@@ -147,14 +147,18 @@ impl Sale {
     }
 }
 
+/// All events so far.
+pub(super) async fn whole_feed(admin: SocketAddr) -> Result<Vec<ChangeEvent>> {
+    let (end, mut events) = (checks::end_of_feed(admin).await?, Vec::new());
+    let reading = feed::read_until(admin, &end, |event| events.push(event.clone()));
+    tokio::time::timeout(SALE_WITHIN, reading).await.context("the feed does not end")??;
+    Ok(events)
+}
+
 impl Sold {
     /// Reads the feed of a node that has survived, and the counts of all those. The leader died before the seats got scarce.
     async fn judge(&mut self, book: &SeatBook, survivors: &[(u64, SocketAddr)]) -> Result<()> {
-        let (admin, mut events) = (survivors[0].1, Vec::new());
-        let end = checks::end_of_feed(admin).await?;
-        let reading = feed::read_with_text(admin, &end, |_, text| events.push(serde_json::from_slice::<ChangeEvent>(text)));
-        tokio::time::timeout(SALE_WITHIN, reading).await.context("the feed does not end")??;
-        let events = events.into_iter().collect::<Result<Vec<_>, _>>()?;
+        let events = whole_feed(survivors[0].1).await?;
         let judgement = book.judge(&events);
         ensure!(judgement.holds(), "{judgement}");
         self.orders = events.iter().filter_map(|event| Some((event.index, event.change.order()?.clone()))).collect();
