@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::order::is_false;
-use crate::{NewKeyedOrder, OrderInfo, Problem};
+use crate::{NewKeyedOrder, OrderInfo, Paid, Problem};
 
 /// Body of `POST /v1/orders/batch`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -66,6 +66,9 @@ pub struct KeyedConfirm<'a> {
     /// The number of units that were paid for, as in a single confirm.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::whole::optional")]
     pub if_units: Option<u32>,
+    /// What was paid, as in a single confirm.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paid: Option<Paid>,
     /// Accept other seats after an expiry, as in a single confirm.
     #[serde(default, skip_serializing_if = "is_false")]
     pub reseat: bool,
@@ -74,7 +77,7 @@ pub struct KeyedConfirm<'a> {
 impl<'a> KeyedConfirm<'a> {
     /// A confirm of this order.
     pub fn new(id: &'a str, payment: Option<&'a str>) -> Self {
-        Self { id: id.into(), payment: payment.map(Cow::Borrowed), if_units: None, reseat: false }
+        Self { id: id.into(), payment: payment.map(Cow::Borrowed), if_units: None, paid: None, reseat: false }
     }
 }
 

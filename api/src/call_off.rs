@@ -27,6 +27,10 @@ pub struct CallOff {
     /// otherwise. Holds are always released whole.
     #[serde(default, skip_serializing_if = "is_false")]
     pub whole_orders: bool,
+    /// With `refund` as `orders`: the money has left already, by refunds at the provider, so the records have nothing to pay. Default: what
+    /// an earlier call has said, or else `false`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settled: Option<bool>,
     /// Change nothing, and only show in `call_off.items` what would happen.
     #[serde(default, skip_serializing_if = "is_false")]
     pub dry_run: bool,

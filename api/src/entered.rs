@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::order::is_false;
-use crate::{LineInfo, OrderInfo, Time};
+use crate::{LineInfo, OrderInfo, PaymentMethod, Time};
 
 /// The field `entered` of a confirmed order, for staff. Such an order never passes stock, capacity, a taken seat, a
 /// pause or a call-off. It counts towards its buyer's limit, and the audit log has it.
@@ -18,10 +18,14 @@ pub struct Entered {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 4)]
     pub pass: Vec<Rule>,
-    /// The id of its payment: 1–255 visible ASCII characters.
+    /// The id of its payment: 1–255 visible ASCII characters. Except in an import, it is refused if another order of the buyer has it,
+    /// or has a refund of it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(pattern = "^[!-~]{1,255}$")]
     pub payment: Option<String>,
+    /// How it was paid. Its refund records show that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paid_with: Option<PaymentMethod>,
     /// When it was first placed, which must be in the past. It is only shown: lists and retention go by `created_at`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub placed_at: Option<Time>,

@@ -23,7 +23,7 @@
 //! | `beacon_format`, `drand`, `line_record` | the one spelling of a draw's number; the rounds of drand; what became of each ticket |
 //! | `time`, `idempotency_key`, `whole`, `names` | text formats of times, of the key header, of whole numbers and of lists of names |
 //! | `overview`, `sku_table` | what the console shows |
-//! | `refund_record`, `refund` | the record of a refund; the cancels of a sale |
+//! | `amounts`, `refund_record`, `refund` | what was paid; the record of a refund; the cancels of a sale |
 //! | `outage` | the latest outage |
 //! | `upload`, `export` | the files that it reads and writes |
 //! | `cluster`, `members`, `health`, `cluster_health` | cluster status, changes of members, and health, for operators |
@@ -48,6 +48,7 @@ pub mod address;
 mod adjustment;
 #[doc(hidden)]
 pub mod alarms;
+mod amounts;
 mod audit;
 mod availability;
 mod backup;
@@ -120,6 +121,7 @@ mod whole;
 pub use access::*;
 pub use acts::*;
 pub use adjustment::*;
+pub use amounts::*;
 pub use audit::*;
 pub use availability::*;
 pub use backup::*;

@@ -75,6 +75,8 @@ pub const MAX_TITLE_CHARS: usize = 500;
 pub const MAX_TEXT_CHARS: usize = 200;
 /// Longest id of a payment, in bytes; the shortest is 1.
 pub const MAX_PAYMENT_BYTES: usize = 255;
+/// Largest amount of money, in the shop's smallest unit.
+pub const MAX_AMOUNT: u64 = 9_999_999_999_999;
 /// Longest metadata of an order, in bytes of JSON without spaces.
 pub const MAX_METADATA_BYTES: usize = 1 << 10;
 /// Most levels of objects and lists in the metadata of a new order, which is the first itself. A list of orders then has 127 levels, the

@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 pub use self::metadata::parse_metadata;
 pub use self::request::{NewKeyedOrder, NewOrder};
 pub use crate::whole::optional_whole;
-use crate::{Channel, LineInfo, RefundRecord, ReturnLine, Rule, Time};
+use crate::{AmountPaid, Channel, LineAmount, LineInfo, Paid, PaymentMethod, RefundRecord, ReturnLine, Rule, Time};
 
 /// What a shop notes on an order: the fields of a JSON object.
 pub type Metadata = serde_json::Map<String, serde_json::Value>;
@@ -26,9 +26,12 @@ pub struct ConfirmOrder {
     #[schema(example = "pay-7731", pattern = "^[!-~]{1,255}$")]
     pub payment: Option<String>,
     /// The number of units that were paid for. If a held or expired order has another number, the confirm asks for a refund, and the
-    /// order stays as it is.
+    /// order stays as it is. If the hold was reduced, a confirm with `payment` needs this field or `paid`.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::whole::optional")]
     pub if_units: Option<u32>,
+    /// What was paid, and for which lines. An order keeps the first amounts that it gets.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paid: Option<Paid>,
     /// If the hold has expired and its seats are taken, accept the best other seats side by side. Not for a buyer who named her seats.
     #[serde(default, skip_serializing_if = "is_false")]
     pub reseat: bool,
@@ -53,6 +56,9 @@ pub struct HonourOrder {
     /// The id of the payment, exactly as the shop would send it: 1–255 visible ASCII characters.
     #[schema(example = "pay-7731", pattern = "^[!-~]{1,255}$")]
     pub payment: String,
+    /// What was paid, and for which lines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paid: Option<Paid>,
     /// The rules of the sale that it may override. A closed sale needs none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 4)]
@@ -60,8 +66,8 @@ pub struct HonourOrder {
     /// If the order's seats are taken, give it the best other seats side by side.
     #[serde(default, skip_serializing_if = "is_false")]
     pub reseat: bool,
-    /// You have checked at the provider that this payment was not refunded. Needed if Holdfast cannot know that: the order has expired
-    /// before level 15, or a part of its history is lost.
+    /// You have checked at the provider that this payment was not refunded. Needed if the order has any refund, which the refusal
+    /// shows, if it has expired before level 15, or if a part of its history is lost.
     #[serde(default, skip_serializing_if = "is_false")]
     pub not_refunded: bool,
 }
@@ -76,7 +82,7 @@ impl ExtendOrder {
 impl HonourOrder {
     /// Honours an order for this payment.
     pub fn paid_by(payment: &str) -> Self {
-        Self { payment: payment.to_owned(), pass: Vec::new(), reseat: false, not_refunded: false }
+        Self { payment: payment.to_owned(), paid: None, pass: Vec::new(), reseat: false, not_refunded: false }
     }
 }
 
@@ -115,6 +121,14 @@ pub struct CancelOrder<'a> {
     /// By default they go on sale, but house seats are blocked again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restock: Option<bool>,
+    /// The money has left already, by a chargeback or a refund at the provider. The record then has nothing to pay.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub settled: bool,
+    /// With `settled`: the payment whose money has left. What other payments of the chain have is still due. If the order is unpaid, its
+    /// hold ends, and the notice of this payment buys nothing and is not refunded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(example = "pay-7731", pattern = "^[!-~]{1,255}$")]
+    pub payment: Option<String>,
 }
 
 impl<'a> ReleaseOrder<'a> {
@@ -127,13 +141,13 @@ impl<'a> ReleaseOrder<'a> {
 impl<'a> CancelOrder<'a> {
     /// A cancel of these units, or of all, however old the order is.
     pub fn any_age(lines: Option<Vec<ReturnLine<'a>>>) -> Self {
-        Self { lines, any_age: true, restock: None }
+        Self { lines, any_age: true, ..Self::default() }
     }
 }
 
 impl<'a> From<ReleaseOrder<'a>> for CancelOrder<'a> {
     fn from(units: ReleaseOrder<'a>) -> Self {
-        Self { lines: units.lines, any_age: false, restock: None }
+        Self { lines: units.lines, ..Self::default() }
     }
 }
 
@@ -181,13 +195,25 @@ pub struct OrderInfo {
     /// The id of the order that has replaced this one, which is released or cancelled since.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaced_by: Option<String>,
+    /// What was paid for this order, if the shop has said so. For an exchange it is the surcharge.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paid: Option<Box<AmountPaid>>,
+    /// What the lines of an exchange cost, if it has said so.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub value: Vec<LineAmount>,
+    /// How staff were paid for the order, or for the first one of its chain.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paid_with: Option<PaymentMethod>,
+    /// Whether it is an exchange that was not confirmed. It has not replaced the order in `replaces`, and costs only a surcharge.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub pending_exchange: bool,
     /// Whether the buyer was erased. The order then has no reference, metadata or payment.
     #[serde(default, skip_serializing_if = "is_false")]
     pub erased: bool,
     /// The SKUs of its lines that were retired or removed, so that their names may belong to other SKUs.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub retired: Vec<String>,
-    /// How staff have entered the order. Absent for an order of a shop or a buyer, and in answers to steps.
+    /// How staff have entered the order. An exchange keeps `box_office`. Absent for an order of a shop or a buyer, and in answers to steps.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<Channel>,
     /// When an entered order was first placed, if staff have said so.
@@ -196,7 +222,7 @@ pub struct OrderInfo {
     /// Whether its import was taken back. It is then cancelled and shows no payment. That is no reason for a refund.
     #[serde(default, skip_serializing_if = "is_false")]
     pub taken_back: bool,
-    /// In the answer to a cancel or a confirm: the refund that it has made due.
+    /// In the answer to a cancel, a confirm or an exchange: the refund that it has made due.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refund: Option<Box<RefundRecord>>,
 }
@@ -219,6 +245,10 @@ impl OrderInfo {
             payment,
             replaces: None,
             replaced_by: None,
+            paid: None,
+            value: Vec::new(),
+            paid_with: None,
+            pending_exchange: false,
             erased: false,
             retired: Vec::new(),
             channel: None,
@@ -315,6 +345,10 @@ mod tests {
             payment: None,
             replaces: None,
             replaced_by: None,
+            paid: None,
+            value: Vec::new(),
+            paid_with: None,
+            pending_exchange: false,
             erased: false,
             retired: Vec::new(),
         };

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::order::is_false;
-use crate::{LineInfo, Time};
+use crate::{AmountPaid, LineAmount, LineInfo, Time};
 
 /// Answer to `GET /v1/orders/{id}/history`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -51,6 +51,18 @@ pub struct HistoryEvent {
     /// How many of the returned units were kept off sale, if any were.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub written_off: Option<u64>,
+    /// The amounts that the order got with this event.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paid: Option<AmountPaid>,
+    /// What the lines of an exchange cost.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub value: Vec<LineAmount>,
+    /// The money that this cancel, return or exchange has made due, if its record has amounts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refund_amount: Option<u64>,
+    /// Whether the money of this cancel or return had left already.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub settled: bool,
 }
 
 impl HistoryEvent {
@@ -68,6 +80,10 @@ impl HistoryEvent {
             by_line: false,
             house_seats: Vec::new(),
             written_off: None,
+            paid: None,
+            value: Vec::new(),
+            refund_amount: None,
+            settled: false,
         }
     }
 }

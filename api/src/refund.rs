@@ -57,6 +57,12 @@ pub struct Refund {
     pub reference: Option<String>,
     /// The known payments of the order and of those that it has replaced, newest first.
     pub payments: Vec<String>,
+    /// The money that is due, if its record has amounts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub amount: Option<u64>,
+    /// Whether nothing is due, because the money had left already. The row then has no `payments`.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub settled: bool,
     /// The cancelled units, with those of other sales that the same cancel returned.
     pub lines: Vec<LineInfo>,
     /// The SKUs of these lines that were retired or removed.

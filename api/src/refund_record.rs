@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::order::is_false;
-use crate::{HistoryBegin, HistoryGap, LineInfo, Separator, Time, whole};
+use crate::{HistoryBegin, HistoryGap, LineInfo, PaymentMethod, Separator, Time, whole};
 
-/// Money that the shop owes a buyer. Refund each record once, by its `id`. One with `check` needs a person instead, and one without
-/// `payments` moves no money.
+/// Money that the shop owes a buyer. Refund each record once, by its `id`. One with `check` needs a person instead. Otherwise pay
+/// its `parts` if it has an `amount`, and move no money if it has no `payments`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct RefundRecord {
@@ -26,6 +26,27 @@ pub struct RefundRecord {
     pub whole_payment: bool,
     /// The units to refund. Empty with `whole_payment`.
     pub lines: Vec<LineInfo>,
+    /// The money that is due, if the payments were confirmed with `paid`. It is the sum of `parts`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub amount: Option<u64>,
+    /// What to refund from each payment, newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<RefundPart>,
+    /// Whether nothing is due, because the money had left already.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub settled: bool,
+    /// The money that had left already, by payment.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub settled_parts: Vec<SettledPart>,
+    /// The buyer of `order`, unless she is erased or the order unreadable.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub buyer: Option<String>,
+    /// The shop's own number of `order`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
+    /// How staff were paid for the order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paid_with: Option<PaymentMethod>,
     /// The ids of earlier records without a payment, for which this one pays.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier: Vec<String>,
@@ -42,6 +63,32 @@ pub struct RefundRecord {
     /// Set if history lacks the record, so that only this response has it: the order does not exist, or has too many refused payments.
     #[serde(default, skip_serializing_if = "is_false")]
     pub only_here: bool,
+}
+
+/// One refund at the payment provider.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct RefundPart {
+    /// The payment to refund from. Absent only in a record with `check`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment: Option<String>,
+    /// The amount, which is never 0. You may pay less, for example to keep a charge.
+    pub amount: u64,
+    /// Your idempotency key at the provider.
+    #[schema(example = "rf-5e0c1c6f0a3d4b7e9f2a8c41d7b3e6a0")]
+    pub key: String,
+}
+
+/// Money that had left before its record was made.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct SettledPart {
+    /// The payment that it has left, if Holdfast has its id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub payment: Option<String>,
+    /// The amount, if the payment was confirmed with `paid`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub amount: Option<u64>,
 }
 
 /// Why a refund is due. Later releases may add values.
@@ -61,6 +108,8 @@ pub enum RefundReason {
     PartialReturn,
     /// The goods were called off.
     CallOff,
+    /// The order was exchanged for less, or its surcharge came after its goods were given up.
+    Exchange,
     /// A value of a later release. No node sends it.
     #[default]
     #[serde(other)]
@@ -151,6 +200,20 @@ impl RefundRecord {
             refund: RefundRecord,
         }
         serde_json::from_slice::<Body>(body).ok().map(|body| body.refund)
+    }
+}
+
+impl RefundPart {
+    /// A refund of `amount` from `payment`.
+    pub fn new(payment: Option<String>, amount: u64, key: String) -> Self {
+        Self { payment, amount, key }
+    }
+}
+
+impl SettledPart {
+    /// `amount` has left `payment`.
+    pub fn new(payment: Option<String>, amount: Option<u64>) -> Self {
+        Self { payment, amount }
     }
 }
 

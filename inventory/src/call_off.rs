@@ -22,6 +22,13 @@ pub enum Decision {
         /// Whether a paid order also loses its other goods.
         whole_orders: bool,
     },
+    /// Like `Refund`, but the money has left already.
+    Settled {
+        /// The goods whose paid units stay sold.
+        spared: Vec<SkuId>,
+        /// Whether a paid order also loses its other goods.
+        whole_orders: bool,
+    },
 }
 
 /// What a [`Decision`] means for one of its goods.
@@ -35,6 +42,10 @@ pub enum Ruling {
     Refund,
     /// Like `Refund`, but a paid order is cancelled whole.
     RefundWhole,
+    /// Like `Refund`, but the money has left already.
+    Settled,
+    /// Like `RefundWhole`, but the money has left already.
+    SettledWhole,
 }
 
 /// The latest decision on goods that are called off.
@@ -94,9 +105,11 @@ impl Decision {
     pub fn ruling(&self, goods: SkuId) -> Ruling {
         match self {
             Self::Keep => Ruling::Keep,
-            Self::Refund { spared, .. } if spared.contains(&goods) => Ruling::Spare,
+            Self::Refund { spared, .. } | Self::Settled { spared, .. } if spared.contains(&goods) => Ruling::Spare,
             Self::Refund { whole_orders: false, .. } => Ruling::Refund,
             Self::Refund { whole_orders: true, .. } => Ruling::RefundWhole,
+            Self::Settled { whole_orders: false, .. } => Ruling::Settled,
+            Self::Settled { whole_orders: true, .. } => Ruling::SettledWhole,
         }
     }
 }
@@ -104,7 +117,17 @@ impl Decision {
 impl Ruling {
     /// Whether paid units are cancelled.
     pub fn refunds(self) -> bool {
-        matches!(self, Self::Refund | Self::RefundWhole)
+        !matches!(self, Self::Keep | Self::Spare)
+    }
+
+    /// Whether a paid order also loses its other goods.
+    pub fn takes_whole_orders(self) -> bool {
+        matches!(self, Self::RefundWhole | Self::SettledWhole)
+    }
+
+    /// Whether the money of the cancelled units has left already.
+    pub fn is_settled(self) -> bool {
+        matches!(self, Self::Settled | Self::SettledWhole)
     }
 
     /// The units of `goods` that are still to take back.
@@ -112,7 +135,7 @@ impl Ruling {
         match self {
             Self::Keep => 0,
             Self::Spare => goods.held,
-            Self::Refund | Self::RefundWhole => goods.held + goods.confirmed,
+            Self::Refund | Self::RefundWhole | Self::Settled | Self::SettledWhole => goods.held + goods.confirmed,
         }
     }
 }

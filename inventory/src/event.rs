@@ -155,9 +155,21 @@ pub enum EventKind {
     },
     /// The shop owes a buyer money. For a cancel, this event comes after the order's own events and their audit entry.
     RefundDue(Arc<RefundDue>),
+    /// The form of [`RefundDue`](Self::RefundDue) for a record that has [sums](RefundDue::sums).
+    RefundWithSums(#[serde(with = "crate::refund::with_sums")] Arc<RefundDue>),
 }
 
 impl EventKind {
+    /// Builds the event of a record, in the older form if that can hold it.
+    pub fn of_refund(refund: RefundDue) -> Self {
+        if refund.sums.is_some() { Self::RefundWithSums(refund.into()) } else { Self::RefundDue(refund.into()) }
+    }
+
+    /// The record, if this is the event of one.
+    pub fn refund(&self) -> Option<&Arc<RefundDue>> {
+        if let Self::RefundDue(refund) | Self::RefundWithSums(refund) = self { Some(refund) } else { None }
+    }
+
     /// Builds the event that stores `options` with an order. It is the older variant `Noted` if that can hold the options, and `Annotated`
     /// otherwise.
     #[allow(clippy::needless_pass_by_value, reason = "callers make the list for the event")]

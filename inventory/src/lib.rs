@@ -20,7 +20,7 @@
 //! | `options`, `with` | the optional fields of requests, events and SKUs; the wrapper that adds them to a request |
 //! | `outcome`, `refusal`, `event` | the results of applying a log entry |
 //! | `history` | what events mean: why an order began, why it ended, why stock moved |
-//! | `refund`, `books` | the record of a refund; the decisions about an order's payments and refunds |
+//! | `amounts`, `refund`, `books` | what was paid; the record of a refund; the decisions about an order's payments and refunds |
 //! | `order`, `token` | an order's content and status; its public id |
 //! | `members` | the members: what the cluster knows of them, and what its operators want |
 //! | `gaps` | lost history that an operator has accepted |
@@ -41,6 +41,7 @@
 //! | `fuzz` | properties that must hold for any input bytes, checked by the fuzzer and by tests |
 
 mod access;
+mod amounts;
 pub mod books;
 mod buyer_name;
 mod call_off;
@@ -80,6 +81,7 @@ mod view;
 mod with;
 
 pub use access::*;
+pub use amounts::*;
 pub use buyer_name::BuyerName;
 pub use call_off::*;
 pub use command::*;

@@ -41,6 +41,38 @@ pub struct RefundDue {
     pub doubt: Option<Doubt>,
     /// The idempotency key of the partial return that caused it, so that a retry finds the record.
     pub key: Option<KeyHash>,
+    /// From level 16 on. It is serialized beside the record: in an event of its own kind, and in an option of its own.
+    #[serde(skip)]
+    pub sums: Option<Arc<Sums>>,
+}
+
+/// The money of a record. It names payments by their orders, so it has nothing that an erasure must remove.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sums {
+    /// What the record takes from each payment, newest first. None if the amounts are unknown.
+    pub parts: Option<Vec<Share>>,
+    /// What the chain's records up to this one have taken from each payment. Refused payments do not count.
+    pub refunded: Vec<Share>,
+    /// The money that had left before the record was made, so that the shop must not pay it.
+    pub settled: Option<Settled>,
+}
+
+/// An amount of one payment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Share {
+    /// The order that the payment was made for.
+    pub order: OrderRef,
+    /// The amount.
+    pub amount: u64,
+}
+
+/// Which money of a record has left already, by a chargeback or by a refund at the provider.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Settled {
+    /// All of it.
+    All,
+    /// That of the payment for this order.
+    Payment(OrderRef),
 }
 
 /// A payment, with the order that it was made for.
@@ -67,6 +99,8 @@ pub enum RefundReason {
     Return,
     /// The goods were called off.
     CallOff,
+    /// The order was exchanged for less.
+    Exchange,
 }
 
 /// What Holdfast cannot know about a refund.
@@ -80,6 +114,16 @@ pub enum Doubt {
     Unrecorded,
     /// The chain's first order has no payment, and no later notice of that payment would settle this refund.
     FirstUnpaid,
+    /// Money is due from a payment that has no id, such as cash.
+    Unpaid,
+    /// The units belong to several payments, whose amounts are unknown.
+    Split,
+    /// An exchange has left the value of the goods, or the amount of a payment, unknown.
+    Unvalued,
+    /// An exchange has fewer units, and no amounts. Its shop may have refunded the difference by itself.
+    Exchanged,
+    /// The [earlier](RefundDue::earlier) records had no payment, and a person may have refunded them.
+    Earlier,
 }
 
 /// The payments of an order and of those that it has replaced, as a node has read them for a cancel.
@@ -107,10 +151,42 @@ impl RefundId {
     }
 }
 
+impl Sums {
+    /// The sums of a record without amounts.
+    pub fn settled(settled: Settled) -> Self {
+        Self { parts: None, refunded: Vec::new(), settled: Some(settled) }
+    }
+
+    /// The parts. Empty if the amounts are unknown.
+    pub fn parts(&self) -> &[Share] {
+        self.parts.as_deref().unwrap_or_default()
+    }
+
+    /// Whether the money of the payment for `order` has left already.
+    pub fn is_settled(&self, order: OrderRef) -> bool {
+        self.settled.is_some_and(|settled| settled == Settled::All || settled == Settled::Payment(order))
+    }
+
+    pub(crate) fn is_in_bounds(&self) -> bool {
+        self.parts().len().max(self.refunded.len()) <= MAX_REFUND_ITEMS
+    }
+}
+
 impl RefundDue {
-    /// Whether the record waits for a payment to make it payable.
+    /// A record without payments and units.
+    pub fn new(id: RefundId, order: OrderRef, reason: RefundReason) -> Self {
+        let (payments, lines, seats, earlier) = (Vec::new(), OrderLines::new(), Seats::default(), Vec::new());
+        Self { id, order, reason, payments, is_whole: false, lines, seats, earlier, doubt: None, key: None, sums: None }
+    }
+
+    /// Whether the money of the payment for `order` has left already.
+    pub fn is_settled(&self, order: OrderRef) -> bool {
+        self.sums.as_ref().is_some_and(|sums| sums.is_settled(order))
+    }
+
+    /// Whether the record waits for a payment to make it payable. Only one from below level 16 does.
     pub fn awaits_payment(&self) -> bool {
-        self.id == self.id.unpaid() && self.doubt.is_none()
+        self.id == self.id.unpaid() && self.doubt.is_none() && self.sums.is_none()
     }
 
     /// Whether it refunds from this payment.
@@ -136,5 +212,22 @@ fn are_in_bounds(all: &[Paid]) -> bool {
 impl fmt::Display for RefundId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "rf-{:032x}", self.0)
+    }
+}
+
+/// Serializes a record, followed by its sums.
+pub(crate) mod with_sums {
+    use std::sync::Arc;
+
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+    use super::{RefundDue, Sums};
+
+    pub(crate) fn serialize<S: Serializer>(refund: &Arc<RefundDue>, serializer: S) -> Result<S::Ok, S::Error> {
+        (refund, &refund.sums).serialize(serializer)
+    }
+
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Arc<RefundDue>, D::Error> {
+        <(RefundDue, Option<Arc<Sums>>)>::deserialize(deserializer).map(|(refund, sums)| Arc::new(RefundDue { sums, ..refund }))
     }
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{Metadata, is_false, metadata, present};
-use crate::{Entered, NewLine, whole};
+use crate::{Entered, NewLine, Paid, PaidLine, whole};
 
 /// Declares [`NewOrder`] and [`NewKeyedOrder`] with the options that both have.
 macro_rules! order_requests {
@@ -35,15 +35,24 @@ macro_rules! order_requests {
             #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
             pub hold_ttl_ms: Option<u64>,
             $($(#[$($attribute)*])* pub $option: $type,)*
-            /// The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed order
-            /// needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line.
+            /// The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A held order
+            /// needs a new hold. For a confirmed one, send `confirm`, or else the new order is a pending exchange: a hold that replaces it once
+            /// its surcharge is confirmed. A buyer's token can replace only her offer from a line.
             #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
             #[schema(value_type = Option<String>, nullable = false)]
             pub replaces: Option<Cow<'a, str>>,
             /// With `replaces`: the number of units that you saw in that order, over all its lines. If a part was returned since, the request is
-            /// refused with `order-stale`. Without it, a stale form can bring back units that were refunded.
+            /// refused with `order-stale`. It is required if that order is paid and has returned units.
             #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
             pub if_units: Option<u64>,
+            /// With `replaces`: refuse with `order-state` if that order is paid by now. Send it when you edit a cart.
+            #[serde(default, skip_serializing_if = "is_false")]
+            pub if_held: bool,
+            /// With `replaces` for a paid order: what all lines of the new one cost. If that is less than before, a record refunds the
+            /// difference. Default: the old order's SKUs keep their prices, and others make later records need a person.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            #[schema(min_items = 1, max_items = 16)]
+            pub value: Option<Vec<PaidLine>>,
             /// With `replaces`: also replace an order that was confirmed before the cluster's `cancel_window_ms`.
             #[serde(default, skip_serializing_if = "is_false")]
             pub any_age: bool,
@@ -86,13 +95,19 @@ macro_rules! order_requests {
             #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
             pub hold_ttl_ms: Option<u64>,
             $($(#[$($attribute)*])* pub $option: $type,)*
-            /// A batch refuses this field and the next five. Without them it would take such an order for a plain one.
+            /// A batch refuses this field and the next seven. Without them it would take such an order for a plain one.
             #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
             #[schema(ignore, value_type = Option<String>)]
             pub(crate) replaces: Option<Cow<'a, str>>,
             #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
             #[schema(ignore)]
             pub(crate) if_units: Option<u64>,
+            #[serde(default, skip_serializing_if = "is_false")]
+            #[schema(ignore)]
+            pub(crate) if_held: bool,
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            #[schema(ignore)]
+            pub(crate) value: Option<Vec<PaidLine>>,
             #[serde(default, skip_serializing_if = "is_false")]
             #[schema(ignore)]
             pub(crate) house: bool,
@@ -118,6 +133,8 @@ macro_rules! order_requests {
                     $($option: Default::default(),)*
                     replaces: None,
                     if_units: None,
+                    if_held: false,
+                    value: None,
                     any_age: false,
                     restock: None,
                     house: false,
@@ -125,12 +142,12 @@ macro_rules! order_requests {
                 }
             }
 
-            /// The same order for a batch. A batch refuses one with `replaces`, `if_units`, `any_age`, `restock`, `house` or `entered`.
+            /// The same order for a batch. A batch refuses one with `replaces` or a field that belongs to it, `house` or `entered`.
             pub fn keyed(self, key: impl Into<Cow<'a, str>>) -> NewKeyedOrder<'a> {
-                let Self { buyer, lines, confirm, hold_ttl_ms, $($option,)* replaces, if_units, any_age, restock, house, entered } = self;
+                let Self { buyer, lines, confirm, hold_ttl_ms, $($option,)* replaces, if_units, if_held, value, any_age, restock, house, entered } = self;
                 let idempotency_key = key.into();
                 NewKeyedOrder {
-                    idempotency_key, buyer, lines, confirm, hold_ttl_ms, $($option,)* replaces, if_units, house, any_age, restock, entered,
+                    idempotency_key, buyer, lines, confirm, hold_ttl_ms, $($option,)* replaces, if_units, if_held, value, house, any_age, restock, entered,
                 }
             }
         }
@@ -151,4 +168,7 @@ order_requests! {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "fans", pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<Cow<'a, str>>,
+    /// With `confirm`: what was paid, and for which lines. For an exchange, only the amount of its surcharge.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paid: Option<Paid>,
 }

@@ -23,10 +23,13 @@ pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
 }
 
 pub(super) fn of_decision(decision: &Decision, name: impl Fn(SkuId) -> String) -> String {
-    let Decision::Refund { spared, whole_orders } = decision else { return "orders=keep".into() };
+    let (Decision::Refund { spared, whole_orders } | Decision::Settled { spared, whole_orders }) = decision else {
+        return "orders=keep".into();
+    };
+    let settled = if matches!(decision, Decision::Settled { .. }) { ", settled=true" } else { "" };
     let whole = if *whole_orders { ", whole_orders=true" } else { "" };
     let spare = if spared.is_empty() { "" } else { ", spare=" };
-    format!("orders=refund{whole}{spare}{}", spared.iter().copied().map(name).collect::<Vec<_>>().join(" "))
+    format!("orders=refund{settled}{whole}{spare}{}", spared.iter().copied().map(name).collect::<Vec<_>>().join(" "))
 }
 
 pub(super) fn of_halt(change: HaltChange) -> &'static str {

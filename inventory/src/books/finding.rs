@@ -4,9 +4,9 @@
 //! other refund must [require one](Finding::requires_refund), at each notice.
 
 use super::{Books, Has};
-use crate::Status;
 use crate::history::Ending;
 use crate::planted::planted;
+use crate::{Doubt, Level, RefundReason, Status};
 
 /// What the books say about the payment of a refused confirm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,6 +43,10 @@ pub enum Finding {
     PaymentErased,
     /// Another order of the chain may have the payment, but is erased or unreadable.
     ChainUnknown,
+    /// The shop has said that the payment's money has left already.
+    Settled,
+    /// Staff have entered or honoured another order of the buyer for the payment.
+    Entered,
 }
 
 impl Finding {
@@ -64,7 +68,9 @@ impl Finding {
             | Self::InChain
             | Self::InCallOffList
             | Self::PaymentErased
-            | Self::ChainUnknown => false,
+            | Self::ChainUnknown
+            | Self::Settled
+            | Self::Entered => false,
         }
     }
 
@@ -78,12 +84,50 @@ impl Books {
     /// The finding for a confirm that `apply` has refused because of the own order's status or payment.
     pub(super) fn finding(&self, payment: Option<&str>) -> Finding {
         let own = self.own();
+        let (refusal, end) = (self.refusal_of(payment), self.end_without(payment));
+        if refusal.or(end).is_some_and(|at| self.records[at].is_settled(own.at)) {
+            return Finding::Settled;
+        }
+        match self.finding_by_orders(payment) {
+            finding if finding.requires_refund() && self.is_entered_elsewhere => Finding::Entered,
+            // The order has recorded the payment only after the cancel. That changes nothing for a shop that reads no records.
+            Finding::OfCancel if end.is_some_and(|at| !self.is_listed(at)) => Finding::Cancelled,
+            Finding::PassedOn if end.is_some_and(|at| !self.is_listed(at)) => Finding::ChainEnded,
+            finding => finding,
+        }
+    }
+
+    /// The place of the record that has ended the chain, if that covers the own order's payment without naming it: a person has that
+    /// money, or it is settled. `payment` must be the first that has come for the order.
+    pub(super) fn end_without(&self, payment: Option<&str>) -> Option<usize> {
+        let (own, payment) = (self.own(), payment?);
+        let account = self.account().filter(|_| self.level >= Level::BOOKS && self.has_ended() && own.was_sold())?;
+        let is_first = own.is_paid_by(&self.hashes, Some(payment)) != Some(false)
+            && self.others_have(payment) == Has::No
+            && self.refusal_of(Some(payment)).is_none();
+        // A surcharge that nobody had announced is in no record.
+        let is_expected = own.at == account.first().at || own.options.paid().is_some();
+        let at = self.records.iter().rposition(|record| !record.is_whole).filter(|_| is_first && is_expected)?;
+        let end = &self.records[at];
+        let is_covered = matches!(end.doubt, Some(Doubt::Unpaid | Doubt::FirstUnpaid)) || end.is_settled(own.at);
+        let is_end = matches!(end.reason, RefundReason::Cancel | RefundReason::CallOff);
+        (is_end && is_covered && end.payments.iter().all(|paid| paid.order != own.at)).then_some(at)
+    }
+
+    /// Whether the list of a call-off had no payment for the cancel of this record, and so refunds the first that comes.
+    fn is_listed(&self, end: usize) -> bool {
+        self.ends_in_call_off && self.records[end].payments.is_empty()
+    }
+
+    fn finding_by_orders(&self, payment: Option<&str>) -> Finding {
+        let own = self.own();
         if own.status == Status::Cancelled && self.ends_in_call_off && (payment.is_none() || !self.has_any_payment()) {
             return Finding::InCallOffList;
         }
         let is_other = payment.zip(own.options.payment()).is_some_and(|(named, kept)| named != kept);
         let alone = match own.ending() {
-            Some(Ending::Expired) => return Finding::Expired,
+            Some(Ending::Expired) if !own.is_exchange => return Finding::Expired,
+            Some(Ending::Expired) => Finding::Expired,
             Some(Ending::TakenBack) if !is_other => return Finding::TakenBack,
             None => Finding::Second,
             Some(Ending::Released) if !own.is_replaced() => Finding::Released,

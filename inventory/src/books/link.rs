@@ -12,10 +12,16 @@ pub struct Link {
     pub status: Status,
     /// The lines that it has, or had at its end.
     pub lines: OrderLines,
+    /// The lines with which it was accepted.
+    pub accepted: OrderLines,
     /// The options that history keeps of it.
     pub options: OrderOptions,
     /// Whether its buyer was erased, and the id of its payment with her.
     pub is_erased: bool,
+    /// Whether history that may have events of it is lost.
+    pub is_lost: bool,
+    /// Whether it replaces a paid order, so that its own payment is a surcharge.
+    pub is_exchange: bool,
     /// None if the state has forgotten it.
     pub remembered: Option<Remembered>,
 }
@@ -27,6 +33,8 @@ pub struct Remembered {
     pub payment: Option<Fingerprint>,
     /// Whether another order has replaced it.
     pub is_replaced: bool,
+    /// Whether it is a held or an expired order that has returned units.
+    pub is_reduced: bool,
 }
 
 /// Whether an order, or a chain, has a certain payment.

@@ -10,32 +10,36 @@
 //! | `admission` | whether a payment may be proposed to an order |
 //! | `finding` | why a payment has bought nothing |
 //! | `verdict` | what follows from a payment: its finding, and its record |
+//! | `account` | what is due when a buyer gives paid goods up |
+//! | `balance` | how much that is, and from which payments |
 
+mod account;
 mod admission;
+mod balance;
 mod finding;
+mod limits;
 mod link;
 mod verdict;
 
 use std::sync::Arc;
 
+pub use account::Account;
 pub use admission::Admission;
 pub use finding::Finding;
+pub use limits::MAX_REFUSED_PAYMENTS;
 use link::Has;
 pub use link::{Link, Remembered};
 pub use verdict::{Due, Heard, Verdict};
 
 use crate::history::Ending;
 use crate::planted::planted;
-use crate::{Hashes, RefundDue, RefundId};
-
-/// Most refused payments that history keeps of one order. A further one has its refund only in the response.
-pub const MAX_REFUSED_PAYMENTS: usize = 16;
+use crate::{Amounts, Hashes, Level, OrderLines, RefundDue, RefundId};
 
 /// The books of one order, as a node has read them.
 #[derive(Clone, Debug)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct Books {
-    /// The orders of its chain that could be read, oldest first.
+    /// The orders of its chain that could be read, oldest first. A pending exchange follows the order that it is to replace.
     pub orders: Vec<Link>,
     /// The order's own place in `orders`.
     pub own: usize,
@@ -45,6 +49,8 @@ pub struct Books {
     pub has_last: bool,
     /// The records of those orders, oldest first.
     pub records: Vec<Arc<RefundDue>>,
+    /// The lines with which the order was confirmed.
+    pub sold: Option<OrderLines>,
     /// False if history has lost the order itself, so that no record of it could be found again.
     pub has_history: bool,
     /// Whether the chain's last order was cancelled during a call-off of its goods.
@@ -53,6 +59,10 @@ pub struct Books {
     pub is_called_off: bool,
     /// Whether a payment for the order may have been refused before history had records.
     pub predates_records: bool,
+    /// Whether staff have used the payment in question for another order of the buyer. Set it if the payment [is new](Self::is_new).
+    pub is_entered_elsewhere: bool,
+    /// The cluster's level.
+    pub level: Level,
     /// The cluster's hashes.
     pub hashes: Hashes,
 }
@@ -64,6 +74,8 @@ pub struct Notice<'a> {
     pub payment: Option<&'a str>,
     /// The number of units that it was made for.
     pub units: Option<u32>,
+    /// Its amounts.
+    pub paid: Option<&'a Arc<Amounts>>,
 }
 
 impl Books {
@@ -79,8 +91,29 @@ impl Books {
 
     /// Whether a confirm of any order of the chain has refused this payment, or may have: it named none, or got no record.
     pub fn may_have_refused(&self, payment: &str) -> bool {
-        let is_unnamed = self.waiting().any(|record| record.is_whole);
-        is_unnamed || self.is_full() || self.orders.iter().any(|order| self.find(self.id_of(order, Some(payment))).is_some())
+        let is_named = self.orders.iter().any(|order| self.find(self.id_of(order, Some(payment))).is_some());
+        // Staff type the id.
+        let is_mistyped = self.records.iter().flat_map(|record| &record.payments).any(|paid| paid.payment.eq_ignore_ascii_case(payment));
+        is_named || is_mistyped || self.is_full() || self.unnamed().next().is_some()
+    }
+
+    /// Whether the books do not know this payment, so that it may belong to another order of the buyer.
+    pub fn is_new(&self, payment: &str) -> bool {
+        self.level >= Level::BOOKS && !self.has(payment) && self.refusal_of(Some(payment)).is_none()
+    }
+
+    /// The account of the chain, if its last order was sold.
+    fn account(&self) -> Option<Account> {
+        let (newest, earlier) = self.orders.split_last().filter(|(newest, _)| self.has_last && newest.was_sold())?;
+        let mut account = Account::new(earlier.to_vec(), newest.clone(), self.has_first, self.level, self.hashes);
+        account.last = self.records.iter().rfind(|record| !record.is_whole).cloned();
+        Some(account)
+    }
+
+    /// The records of refused confirms that named no payment, unless a later one has named it.
+    fn unnamed(&self) -> impl Iterator<Item = &RefundDue> {
+        let records = self.records.iter().map(|record| &**record);
+        records.filter(|record| record.is_whole && record.id == record.id.unpaid() && self.paying(record.id) == record.id)
     }
 
     /// The place in `records` of the record with this id.

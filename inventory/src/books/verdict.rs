@@ -1,12 +1,16 @@
-//! The verdict on a confirm that has not changed the status of its order. Its payment makes one of two records due, or none:
+//! The verdict on a confirm that has not changed the status of its order. Its payment makes one of three records due, or none:
 //!
 //! * It has bought nothing, and is due whole.
-//! * It is the first payment of an order that was confirmed without one, and has returned units since. It pays for the records of those.
+//! * It is a surcharge whose goods were given up before it came, so the chain has too much.
+//! * It is the first payment of an order whose returns have waited for one. Only returns from below level 16 wait.
 
 use std::sync::Arc;
 
-use super::{Books, Finding, Notice};
-use crate::{Doubt, Hashes, OrderLines, OrderRef, Paid, RefundDue, RefundId, RefundReason, Seated, Status};
+use super::{Books, Finding, Has, Notice};
+use crate::{
+    Doubt, Hashes, Level, MAX_REFUND_ITEMS, OrderLines, OrderRef, Paid, RefundDue, RefundId, RefundReason, Seated, Settled, Share, Status,
+    Sums,
+};
 
 /// What has just happened to a confirm.
 #[derive(Clone, Copy, Debug)]
@@ -47,8 +51,9 @@ pub enum Due {
 
 impl Verdict {
     /// The verdict on a confirm of an order that does not exist.
-    pub fn of_unknown(hashes: &Hashes, order: OrderRef, notice: Notice<'_>) -> Self {
-        let record = notice.whole(hashes, order, RefundReason::Late, OrderLines::new());
+    pub fn of_unknown(hashes: &Hashes, level: Level, order: OrderRef, notice: Notice<'_>) -> Self {
+        let mut record = notice.whole(hashes, order, RefundReason::Late, OrderLines::new());
+        record.doubt = (notice.payment.is_none() && level >= Level::BOOKS).then_some(Doubt::Unpaid);
         Self { finding: Some(Finding::UnknownOrder), due: Due::OnlyHere(record.into()) }
     }
 }
@@ -63,14 +68,49 @@ impl Books {
             Heard::Barred(finding) => Some(finding),
             Heard::Accepted | Heard::Refused(_) => return Verdict { finding: None, due: Due::Outdated },
         };
-        let due = match (self.known(notice), self.new_record(notice, finding)) {
-            _ if finding == Some(Finding::InCallOffList) && notice.payment.is_some() && own.remembered.is_some() => Due::KeepPayment,
-            (Some(known), _) => Due::Known(known),
-            (None, Some(record)) if !self.has_history || record.is_whole && self.is_full() => Due::OnlyHere(record.into()),
-            (None, Some(record)) => Due::Write(record.into()),
-            (None, None) => Due::Nothing,
-        };
-        Verdict { finding, due }
+        Verdict { finding, due: self.due(notice, finding) }
+    }
+
+    /// What is due because the shop says that the money of `payment` has left. None if that payment has bought the chain, whose cancel
+    /// then says so. Otherwise it gets a record of its own, after which its notice buys nothing.
+    pub fn settle(&self, payment: &str) -> Option<Due> {
+        if self.has(payment) || self.own().was_sold() && self.account().is_none_or(|account| account.settled(Some(payment)).is_some()) {
+            return None;
+        }
+        let (own, notice) = (self.own(), Notice { payment: Some(payment), ..Notice::default() });
+        let whole = notice.whole(&self.hashes, own.at, RefundReason::Cancel, own.lines.clone());
+        let record = RefundDue { sums: Some(Sums::settled(Settled::All).into()), ..whole };
+        Some(self.refusal_of(Some(payment)).map_or_else(|| self.to_write(record), Due::Known))
+    }
+
+    fn due(&self, notice: Notice<'_>, finding: Option<Finding>) -> Due {
+        let (own, end) = (self.own(), self.end_without(notice.payment).filter(|_| finding != Some(Finding::Entered)));
+        // Only a payment that the order records can be told from a second one.
+        let is_arranged = end.is_some() || finding == Some(Finding::InCallOffList);
+        if is_arranged && notice.payment.is_some() && !own.has_payment() && own.remembered.is_some() {
+            return Due::KeepPayment;
+        }
+        if let Some(known) = self.known(notice) {
+            return Due::Known(known);
+        }
+        if let Some(record) = self.for_waiting(notice, finding) {
+            return self.to_write(record);
+        }
+        match end {
+            Some(end) if own.has_payment() => Due::Known(end),
+            Some(end) => {
+                let whole = notice.whole(&self.hashes, own.at, self.reason(finding), own.lines.clone());
+                self.to_write(RefundDue { earlier: vec![self.records[end].id], doubt: Some(Doubt::Earlier), ..whole })
+            }
+            None => match finding.and_then(|finding| self.for_refused(notice, finding)) {
+                Some(record) => self.to_write(record),
+                None => self.for_surplus(notice),
+            },
+        }
+    }
+
+    fn to_write(&self, record: RefundDue) -> Due {
+        if !self.has_history || record.is_whole && self.is_full() { Due::OnlyHere(record.into()) } else { Due::Write(record.into()) }
     }
 
     /// The record that an earlier notice of this payment has made.
@@ -79,31 +119,52 @@ impl Books {
         self.refusal_of(notice.payment).or_else(|| self.records.iter().rposition(pays_earlier).filter(|_| self.waiting().next().is_none()))
     }
 
-    /// The record that is still to be written.
-    fn new_record(&self, notice: Notice<'_>, finding: Option<Finding>) -> Option<RefundDue> {
-        let (own, is_required) = (self.own(), finding.is_some_and(Finding::requires_refund));
-        let whole = |reason, lines: &OrderLines| notice.whole(&self.hashes, own.at, reason, lines.clone());
-        let Some(payment) = notice.payment else {
-            // Without an id, a payment for a cancelled order cannot be told from the one that has bought it.
-            let is_new = is_required && (!own.was_sold() || finding == Some(Finding::Mismatch));
-            return is_new.then(|| whole(self.reason(finding), &own.lines));
-        };
-        if self.find(self.id_of(own, notice.payment)).is_some() {
-            return None;
-        }
-        let waiting: Vec<&RefundDue> = self.waiting().collect();
+    /// The record by which the payment pays for the returns that have waited for it.
+    fn for_waiting(&self, notice: Notice<'_>, finding: Option<Finding>) -> Option<RefundDue> {
+        let (own, payment) = (self.own(), notice.payment?);
+        let waiting: Vec<&RefundDue> = self.waiting().take(MAX_REFUND_ITEMS).collect();
         let returns: Vec<&RefundDue> = waiting.iter().copied().filter(|record| !record.is_whole).collect();
+        let whole = returns.last().map(|last| notice.whole(&self.hashes, own.at, last.reason, last.lines.clone()))?;
         let (has_bought, pays_a_part) = (finding.is_none() || self.has(payment), self.records.iter().any(|record| record.names(payment)));
-        match (returns.last(), finding) {
-            (Some(last), _) if (has_bought || !self.has_any_payment()) && self.has_ended() && !pays_a_part => {
-                Some(RefundDue { earlier: ids(&waiting), ..whole(last.reason, &last.lines) })
+        let is_new = self.find(whole.id).is_none();
+        let record = if (has_bought || !self.has_any_payment()) && self.has_ended() && !pays_a_part && is_new {
+            RefundDue { earlier: ids(&waiting), ..whole }
+        } else if has_bought || pays_a_part && is_new && !finding.is_some_and(Finding::requires_refund) {
+            for_returns(whole, &returns)
+        } else {
+            return None;
+        };
+        // From then on, readers show those returns to a person.
+        Some(if self.level >= Level::BOOKS { RefundDue { doubt: Some(Doubt::Earlier), sums: None, ..record } } else { record })
+    }
+
+    /// The record of a payment that has bought nothing.
+    fn for_refused(&self, notice: Notice<'_>, finding: Finding) -> Option<RefundDue> {
+        let own = self.own();
+        let whole = notice.whole(&self.hashes, own.at, self.reason(Some(finding)), own.lines.clone());
+        if notice.payment.is_none() {
+            // Without an id, a payment for a cancelled order cannot be told from the one that has bought it.
+            let is_new = finding.requires_refund() && (!own.was_sold() || finding == Finding::Mismatch);
+            return is_new.then_some(RefundDue { doubt: (self.level >= Level::BOOKS).then_some(Doubt::Unpaid), ..whole });
+        }
+        let earlier: Vec<RefundId> = self.unnamed().filter(|record| record.order == own.at).map(|record| record.id).collect();
+        let doubt = self.doubt(finding).or((!earlier.is_empty() && self.level >= Level::BOOKS).then_some(Doubt::Earlier));
+        let is_due = (finding.requires_refund() || finding.is_undecided()) && self.find(whole.id).is_none();
+        is_due.then_some(RefundDue { earlier, doubt, ..whole })
+    }
+
+    /// What is due if the payment belongs to a living chain, and has left it with more than its goods are worth.
+    fn for_surplus(&self, notice: Notice<'_>) -> Due {
+        let id = self.hashes.refund_of_surplus(self.own().at);
+        let is_kept = notice.payment.is_some_and(|payment| self.own().has(&self.hashes, payment) == Has::Yes);
+        let is_alive = self.newest().is_some_and(|newest| newest.status == Status::Confirmed);
+        match self.find(id) {
+            _ if !is_kept => Due::Nothing,
+            Some(known) => Due::Known(known),
+            None => {
+                let account = self.account().filter(|account| is_alive && account.orders().len() > 1);
+                account.and_then(|account| account.surplus(id)).map_or(Due::Nothing, |record| self.to_write(record))
             }
-            (Some(last), _) if has_bought || pays_a_part && !is_required => Some(for_returns(whole(last.reason, &last.lines), &returns)),
-            (_, Some(finding)) if is_required || finding.is_undecided() => {
-                let earlier = waiting.iter().filter(|record| record.is_whole && record.order == own.at).map(|record| record.id).collect();
-                Some(RefundDue { earlier, doubt: self.doubt(finding), ..whole(self.reason(Some(finding)), &own.lines) })
-            }
-            _ => None,
         }
     }
 
@@ -132,7 +193,11 @@ impl Notice<'_> {
     fn whole(self, hashes: &Hashes, order: OrderRef, reason: RefundReason, lines: OrderLines) -> RefundDue {
         let id = hashes.refund_of_payment(order, self.payment.map(|id| hashes.payment(id)));
         let payments = self.payment.map(|payment| Paid { order, payment: payment.into() }).into_iter().collect();
-        RefundDue { id, order, reason, payments, is_whole: true, lines, seats: [].into(), earlier: Vec::new(), doubt: None, key: None }
+        let sums = self.paid.map(|paid| {
+            let parts = (paid.amount > 0).then_some(Share { order, amount: paid.amount }).into_iter().collect();
+            Arc::new(Sums { parts: Some(parts), refunded: Vec::new(), settled: None })
+        });
+        RefundDue { payments, is_whole: true, lines, sums, ..RefundDue::new(id, order, reason) }
     }
 }
 

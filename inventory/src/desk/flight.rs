@@ -4,7 +4,9 @@ use bytes::Bytes;
 
 use crate::desk::limits::ENTRY_HEADER_BYTES;
 use crate::desk::pending::Pending;
-use crate::{Batch, Command, Millis, MonotonicTime, OrderLine, OrderRequest, Request, Seq, SessionId, Transition, codec, fast_codec};
+use crate::{
+    Batch, Command, Millis, MonotonicTime, OrderLine, OrderOption, OrderRequest, Request, Seq, SessionId, Transition, codec, fast_codec,
+};
 
 /// A batch that was proposed and that this node has not applied yet.
 pub(super) struct Flight<W> {
@@ -58,7 +60,7 @@ pub(super) fn most_bytes(request: &Request<'_>) -> usize {
         Request::Leave { .. } => 5 + 5 + STAMP,
         Request::ChangePlace(_) => 5 + 5 + KIND + 5 + STAMP,
         Request::OrderWith(with) | Request::With(with) => {
-            let options = with.options.iter().map(|option| option.text().map_or_else(|| codec::length(option), |it| KIND + text(it)));
+            let options = with.options.iter().map(OrderOption::most_bytes);
             most_bytes(&with.request) + 9 + options.sum::<usize>()
         }
         Request::ReleasePart(part) | Request::CancelPart(part) => {

@@ -135,7 +135,7 @@ mod tests {
 
     use super::*;
     use crate::fast_codec::testing::{number, order, place};
-    use crate::{LogIndex, OrderOption, OrderOptions, SkuId};
+    use crate::{Amounts, LogIndex, OrderOption, OrderOptions, PricedLine, SkuId};
 
     fn status() -> impl Strategy<Value = Status> {
         prop_oneof![
@@ -160,6 +160,9 @@ mod tests {
                     let mut options = OrderOptions::of_order(None, reference.as_deref(), metadata.as_deref());
                     options.extend(payment.map(|id| OrderOption::Payment(id.into())));
                     options.extend(is_linked.then_some(OrderOption::Replaces(order)));
+                    let line = PricedLine { sku: SkuId(order.position.into()), units: 300, amount: order.index.0 };
+                    let paid = Amounts { amount: order.index.0, lines: (0..order.position % 4).map(|_| line).collect() };
+                    options.extend(options.payment().is_some().then(|| OrderOption::Paid(paid.into())));
                     EventKind::annotated(order, options)
                 }
             ),

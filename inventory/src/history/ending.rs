@@ -64,7 +64,8 @@ impl Ending {
             | EventKind::Annotated { .. }
             | EventKind::Restocked { .. }
             | EventKind::Blocked { .. }
-            | EventKind::RefundDue(_) => None,
+            | EventKind::RefundDue(_)
+            | EventKind::RefundWithSums(_) => None,
         }
     }
 }

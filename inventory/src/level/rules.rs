@@ -218,4 +218,11 @@ impl Level {
     pub const CALL_OFFS_FINISH: Self = Self::L16_DEFAULTS;
     /// A plain opening ends only a close.
     pub const OPEN_ENDS_ONLY_CLOSE: Self = Self::L16_DEFAULTS;
+    /// Payments and refund records have amounts, and a record that a shop cannot pay reaches a person. A payment buys only what it was
+    /// made for, and money can have left already.
+    pub const BOOKS: Self = Self::L16_DEFAULTS;
+    /// A hold can replace a paid order once it is confirmed.
+    pub const PENDING_EXCHANGES: Self = Self::L16_DEFAULTS;
+    /// A drop of history leaves their payments to the refund records that it keeps.
+    pub const DROPS_KEEP_PAYMENTS: Self = Self::L16_DEFAULTS;
 }

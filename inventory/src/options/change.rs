@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{OrderOption, OrderOptions};
 use crate::{Content, LogIndex, NodeId, Order, OrderLines, OrderRef, Seated, Seats, Stamp, Status, Who};
 
-/// Maximum number of [changes](OrderOptions::is_change) that one entry processes. The limit exists because a change may write 71
+/// Maximum number of [changes](OrderOptions::is_change) that one entry processes. The limit exists because a change may write 72
 /// events, whereas any other request writes at most four.
 pub const MAX_CHANGES: usize = 128;
 
@@ -56,9 +56,9 @@ impl OrderOptions {
     /// Whether these options replace an order, take house seats, keep returned units off sale, or let staff enter, honour or take back an order.
     #[inline]
     pub fn is_change(&self) -> bool {
-        use OrderOption::{Entered, Former, Honour, House, HouseSeats, Replaces, TakeBack, WriteOff};
+        use OrderOption::{Entered, Former, Honour, House, HouseSeats, Pending, Replaces, TakeBack, WriteOff};
         self.iter().any(|option| {
-            matches!(option, Replaces(_) | Former(_) | House | HouseSeats(_) | WriteOff | Entered(_) | TakeBack(_) | Honour(_))
+            matches!(option, Replaces(_) | Former(_) | House | HouseSeats(_) | WriteOff | Entered(_) | TakeBack(_) | Honour(_) | Pending(_))
         })
     }
 

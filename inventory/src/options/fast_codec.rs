@@ -1,9 +1,13 @@
-//! Encodes and decodes order options. The texts of a typical purchase are handled by hand for speed, and all other options by the
+//! Encodes and decodes order options. The texts and amounts of a typical purchase are handled by hand for speed, and all other options by the
 //! general codec. So a new option needs no code here.
 
 use super::{Optional, Options};
 use crate::fast_codec::{Onto, Rest};
 use crate::{OrderOption, OrderOptions, codec};
+
+/// The serialized variant numbers of [`OrderOption::Payment`] and [`OrderOption::Paid`].
+const PAYMENT: u8 = 3;
+const PAID: u8 = 35;
 
 impl OrderOption {
     /// The option's text if it is a `Reference`, `Metadata` or `Payment`. `None` for all other options.
@@ -14,6 +18,16 @@ impl OrderOption {
             _ => None,
         }
     }
+
+    /// An upper bound of its encoded size.
+    #[inline]
+    pub(crate) fn most_bytes(&self) -> usize {
+        // A variant's number takes at most 5 bytes, and a length 9.
+        match self {
+            Self::Paid(paid) => 5 + paid.most_bytes(),
+            _ => self.text().map_or_else(|| codec::length(self), |text| 5 + 9 + text.len()),
+        }
+    }
 }
 
 impl Onto<'_> {
@@ -22,6 +36,10 @@ impl Onto<'_> {
         self.number(options.0.len() as u64);
         for option in options.iter() {
             match option.text() {
+                None if let OrderOption::Paid(paid) = option => {
+                    self.0.push(PAID);
+                    self.amounts(paid);
+                }
                 Some(text) => {
                     self.0.push(option.rank());
                     self.text(text.as_bytes());
@@ -36,7 +54,6 @@ impl Rest<'_> {
     /// Decodes an option list without validating it.
     #[inline]
     pub(crate) fn options(&mut self) -> Option<OrderOptions> {
-        const PAYMENT: u8 = 3;
         let count = self.number()?;
         let mut options = Options::NONE;
         for _ in 0..count {
@@ -44,6 +61,9 @@ impl Rest<'_> {
             if let [PAYMENT, rest @ ..] = self.0 {
                 self.0 = rest;
                 option = OrderOption::Payment(self.text()?.into());
+            } else if let [PAID, rest @ ..] = self.0 {
+                self.0 = rest;
+                option = OrderOption::Paid(self.amounts()?.into());
             } else {
                 (option, self.0) = codec::decode_first(self.0).ok()?;
             }

@@ -7,6 +7,7 @@
 //! The fields of [`Level::L1_SHOPS`] have older serialized forms. A list with only those fields is still written in the older form, so
 //! that it needs no higher level. Decoding converts that form, so all other code sees only lists.
 
+mod books;
 mod change;
 mod entered;
 mod fast_codec;
@@ -18,6 +19,7 @@ mod take_back;
 
 use serde::{Deserialize, Serialize};
 
+pub use books::*;
 pub use change::*;
 pub use entered::*;
 use list::List;

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Entered, Optional, Options, Passes, TakeBack};
+use super::{BuyerRead, Entered, ExchangeBooks, MAX_BUYER_READ, Optional, Options, Passes, TakeBack};
 use crate::{
-    ChainPayments, ChangePlace, Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_TAG_BYTES, MAX_WHO_BYTES, Millis, OrderRef,
-    OrderRequest, PlaceChange, RefundDue, Request, SeatPreference, Seats, Stamp, Status, Who, is_presale_name,
+    Amounts, ChainPayments, ChangePlace, Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_REFUND_ITEMS, MAX_TAG_BYTES,
+    MAX_WHO_BYTES, Millis, OrderLine, OrderRef, OrderRequest, PaymentMethod, PlaceChange, PricedLine, RefundDue, Request, SeatPreference,
+    Seats, Stamp, Status, Sums, Who, is_presale_name,
 };
 
 /// Longest [`OrderOption::Reference`], in characters.
@@ -125,6 +126,32 @@ pub enum OrderOption {
     /// This release or cancel carries out the [decision](crate::Decision) of a call-off that was made in this entry. It is refused as
     /// outdated if that decision no longer holds.
     ForCallOff(LogIndex),
+    /// What was paid: in a confirm, or in an order that is confirmed at once.
+    Paid(Arc<Amounts>),
+    /// The value of the lines of an exchange. Never empty.
+    Value(Arc<[PricedLine]>),
+    /// How staff were paid for the order, or for the first one of its chain. The request's fingerprint excludes this option and the next.
+    PaidWith(PaymentMethod),
+    /// The box office has sold an earlier order of this one's chain.
+    OfBoxOffice,
+    /// Staff have named the payment of this [`Honour`](Self::Honour).
+    Honoured,
+    /// The sums of the record that this request writes. The request's fingerprint excludes this option and the next four.
+    Sums(Arc<Sums>),
+    /// In a cancel or an exchange: the node had applied this index before it read the chain's last record. The request is refused as
+    /// outdated if the order may have got another since.
+    BooksRead(LogIndex),
+    /// In the exchange of a paid order: its chain's payments, and the record that is due.
+    Exchange(Arc<ExchangeBooks>),
+    /// Staff name a payment, and the node has searched the buyer's orders for it. The request is refused as outdated if they may have
+    /// changed since.
+    BuyerRead(Arc<BuyerRead>),
+    /// This hold replaces that paid order once it is confirmed. The order request also needs [`Replaces`](Self::Replaces), which history
+    /// gets only with the confirm. Both requests need [`Former`](Self::Former).
+    Pending(OrderRef),
+    /// The units that a [pending](Self::Pending) exchange has taken, of goods and of sales. Appears only in the `Annotated` event that
+    /// follows its acceptance.
+    Reserved(Arc<[OrderLine]>),
 }
 
 /// The options of a request or an event.
@@ -195,6 +222,17 @@ impl OrderOption {
             Self::SettlesPlace => Traits { rank: 32, level: Level::ENTERED_LOWERS_PLACE, is_kept: false, is_personal: false },
             Self::HouseSeats(_) => Traits { rank: 33, level: Level::HOUSE_SEATS_RETURN, is_kept: false, is_personal: false },
             Self::ForCallOff(_) => Traits { rank: 34, level: Level::CALL_OFFS_FINISH, is_kept: false, is_personal: false },
+            Self::Paid(_) => Traits { rank: 35, level: Level::BOOKS, is_kept: true, is_personal: false },
+            Self::Value(_) => Traits { rank: 36, level: Level::BOOKS, is_kept: true, is_personal: false },
+            Self::PaidWith(_) => Traits { rank: 37, level: Level::BOOKS, is_kept: true, is_personal: false },
+            Self::OfBoxOffice => Traits { rank: 38, level: Level::BOOKS, is_kept: true, is_personal: false },
+            Self::Honoured => Traits { rank: 39, level: Level::BOOKS, is_kept: true, is_personal: false },
+            Self::Sums(_) => Traits { rank: 40, level: Level::BOOKS, is_kept: false, is_personal: false },
+            Self::BooksRead(_) => Traits { rank: 41, level: Level::BOOKS, is_kept: false, is_personal: false },
+            Self::Exchange(_) => Traits { rank: 42, level: Level::BOOKS, is_kept: false, is_personal: true },
+            Self::BuyerRead(_) => Traits { rank: 43, level: Level::BOOKS, is_kept: false, is_personal: false },
+            Self::Pending(_) => Traits { rank: 44, level: Level::PENDING_EXCHANGES, is_kept: true, is_personal: false },
+            Self::Reserved(_) => Traits { rank: 45, level: Level::PENDING_EXCHANGES, is_kept: true, is_personal: false },
         }
     }
 }
@@ -226,6 +264,12 @@ impl Optional for OrderOption {
             Self::Honour(passes) => *passes | Passes::ALL == Passes::ALL,
             Self::Payments(payments) => payments.is_in_bounds(),
             Self::Refund(refund) => refund.is_in_bounds(),
+            Self::Paid(paid) => paid.is_in_bounds(),
+            Self::Value(lines) => !lines.is_empty() && PricedLine::are_in_bounds(lines),
+            Self::Sums(sums) => sums.is_in_bounds(),
+            Self::Exchange(books) => books.payments.is_in_bounds() && books.refund.as_ref().is_none_or(RefundDue::is_in_bounds),
+            Self::BuyerRead(read) => read.orders.len() <= MAX_BUYER_READ,
+            Self::Reserved(lines) => lines.len() <= MAX_REFUND_ITEMS,
             Self::HoldTtl(_)
             | Self::Until { .. }
             | Self::Reseat
@@ -233,6 +277,11 @@ impl Optional for OrderOption {
             | Self::HistoryRead { .. }
             | Self::SettlesPlace
             | Self::ForCallOff(_)
+            | Self::PaidWith(_)
+            | Self::OfBoxOffice
+            | Self::Honoured
+            | Self::BooksRead(_)
+            | Self::Pending(_)
             | Self::By(_)
             | Self::Forgotten { .. }
             | Self::Seats(_)
@@ -272,7 +321,15 @@ impl OrderOption {
     pub(super) fn fits(&self, request: &Request<'_>) -> bool {
         match self {
             Self::HoldTtl(_) => matches!(request, Request::Order(order) if !order.confirm),
-            Self::Reference(_) | Self::Metadata(_) | Self::Presale(_) | Self::Replaces(_) | Self::Former(_) | Self::CartBegan(_) => {
+            Self::Reference(_)
+            | Self::Metadata(_)
+            | Self::Presale(_)
+            | Self::Replaces(_)
+            | Self::Former(_)
+            | Self::CartBegan(_)
+            | Self::Value(_)
+            | Self::PaidWith(_)
+            | Self::OfBoxOffice => {
                 matches!(request, Request::Order(_))
             }
             Self::House | Self::Entered(_) | Self::SettlesPlace => matches!(request, Request::Order(order) if order.confirm),
@@ -289,6 +346,7 @@ impl OrderOption {
             | Self::Reseat
             | Self::HistoryRead { .. }
             | Self::Honour(_)
+            | Self::Honoured
             | Self::Refund(_) => matches!(request, Request::Confirm(_)),
             Self::Forgotten { .. } | Self::Payments(_) => matches!(request, Request::Cancel(_) | Request::CancelPart(_)),
             Self::SeatPreferences(_) => matches!(request, Request::Order(_) | Request::ReleasePart(_) | Request::CancelPart(_)),
@@ -303,7 +361,15 @@ impl OrderOption {
             ),
             Self::ForCallOff(_) => matches!(request, Request::Release(_) | Request::Cancel(_) | Request::CancelPart(_)),
             Self::TakeBack(_) => matches!(request, Request::Cancel(_)),
-            Self::SeatsBack(_) | Self::ReplacedBy(_) | Self::TakenBack | Self::Reseated => false,
+            Self::Paid(_) | Self::BuyerRead(_) => {
+                matches!(request, Request::Confirm(_) | Request::Order(OrderRequest { confirm: true, .. }))
+            }
+            Self::Pending(_) => matches!(request, Request::Confirm(_) | Request::Order(OrderRequest { confirm: false, .. })),
+            Self::Exchange(_) => matches!(request, Request::Confirm(_) | Request::Order(_)),
+            Self::Sums(_) | Self::BooksRead(_) => {
+                matches!(request, Request::Confirm(_) | Request::Order(_) | Request::Cancel(_) | Request::CancelPart(_))
+            }
+            Self::SeatsBack(_) | Self::ReplacedBy(_) | Self::TakenBack | Self::Reseated | Self::Reserved(_) => false,
             Self::By(_) => true,
         }
     }

@@ -139,11 +139,12 @@ impl OrderOptions {
 
     /// Whether `request` may have these options.
     pub(crate) fn fit(&self, request: &Request<'_>) -> bool {
-        let is_of_staff = |option: &OrderOption| match option {
+        let is_beside_other = |option: &OrderOption| match option {
             OrderOption::Payment(_) => self.entered().is_some(),
             OrderOption::Audited(_) => self.honour().is_some(),
+            OrderOption::Former(_) | OrderOption::HouseSeats(_) => self.pending().is_some() && matches!(request, Request::Confirm(_)),
             _ => false,
         };
-        self.is_well_formed() && self.iter().all(|option| option.fits(request) || is_of_staff(option))
+        self.is_well_formed() && self.iter().all(|option| option.fits(request) || is_beside_other(option))
     }
 }

@@ -245,6 +245,16 @@ pub enum Planted {
     NoticeIgnoresChain,
     /// The shop is not told to refund a payment that arrives after its order was replaced and the last replacement was cancelled.
     KeepAfterCancel,
+    /// The balance of a chain leaves out what its earlier records have refunded.
+    BalanceForgetsRecords,
+    /// A record takes more from a payment than is left of it.
+    PartExceedsPayment,
+    /// The fee is not refunded when the chain ends.
+    FeeIsKept,
+    /// An exchange for less makes no record.
+    ExchangeKeepsDifference,
+    /// A pending exchange is confirmed although its paid order has returned units since.
+    ExchangeUndoesReturn,
 }
 
 #[cfg(feature = "planted-bugs")]

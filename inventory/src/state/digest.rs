@@ -183,7 +183,7 @@ fn hash_event(hash: &mut Keyed, kind: &EventKind, buffer: &mut Vec<u8>) {
         }
         EventKind::Annotated { .. } | EventKind::Amended { .. } | EventKind::Restocked { .. } => hash.u64(10).bytes(encoded(kind, buffer)),
         EventKind::Blocked { .. } => hash.u64(11).bytes(encoded(kind, buffer)),
-        EventKind::RefundDue(_) => hash.u64(13).bytes(encoded(kind, buffer)),
+        EventKind::RefundDue(_) | EventKind::RefundWithSums(_) => hash.u64(13).bytes(encoded(kind, buffer)),
         EventKind::Reduced { order, returned, left, .. } => {
             hash.u64(7).u64(order.index.0).u64(u64::from(order.position)).lines(returned).lines(left)
         }

@@ -49,6 +49,13 @@ impl Hashes {
                 | OrderOption::CartBegan(_)
                 | OrderOption::HouseSeats(_)
                 | OrderOption::Audited(_)
+                | OrderOption::PaidWith(_)
+                | OrderOption::OfBoxOffice
+                | OrderOption::Sums(_)
+                | OrderOption::BooksRead(_)
+                | OrderOption::Exchange(_)
+                | OrderOption::BuyerRead(_)
+                | OrderOption::Pending(_)
                 | OrderOption::Entered(_) => &mut hash,
                 OrderOption::Former(_) => {
                     planted!(HashReadAt => _ = hash.u64(0).bytes(&codec::encode(option)));
@@ -82,6 +89,20 @@ impl Hashes {
             hash.u64(units_of(left, line.sku).into());
         }
         RefundId(hash.wide()).payable()
+    }
+
+    /// The id of the refund that is due because `order` is exchanged for less.
+    pub fn refund_of_exchange(&self, order: OrderRef) -> RefundId {
+        self.refund_of(2, order)
+    }
+
+    /// The id of the refund that is due because the payment for `order` came after its goods were given up.
+    pub fn refund_of_surplus(&self, order: OrderRef) -> RefundId {
+        self.refund_of(3, order)
+    }
+
+    fn refund_of(&self, cause: u64, order: OrderRef) -> RefundId {
+        RefundId(Keyed::new(&self.0, Domain::Refund).u64(cause).u64(order.index.0).u64(order.position.into()).wide()).payable()
     }
 
     /// Hash of an imported order's id in the shop `source`.

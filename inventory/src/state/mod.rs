@@ -71,7 +71,7 @@ pub use holds::LiveHold;
 pub use ledger::sku::{Sku, Slice, UnitCounts};
 pub use limits::MAX_PARTS_OF_BUYER;
 pub use offer::StoppedGoods;
-pub use read::OrderNow;
+pub use read::{HoldMarks, OrderNow};
 pub use selling::selling_reference;
 pub use snapshot::check::{CheckedChunks, SnapshotCheck};
 pub use snapshot::reader::{SnapshotError, SnapshotJob, SnapshotReader};

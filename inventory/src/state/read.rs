@@ -6,7 +6,7 @@ use super::hashing::order_fingerprint;
 use super::{Hashes, Inventory, Session, Sku, hooks};
 use crate::books::Remembered;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{HoldNotes, Phase};
+use crate::state::tables::records::{HoldNotes, Marks, Phase};
 use crate::{
     BuyerHash, Epoch, Fingerprint, KeyHash, KeyRecord, Level, LogIndex, MemberRecords, Millis, MoreParams, NodeId, Order, OrderLine,
     OrderRef, Params, Policy, Refusal, Seated, Secret, SessionId, SkuId, SkuView, Stamp, Status, StatusAt,
@@ -25,6 +25,15 @@ pub struct OrderNow<'a> {
     /// The order's reference text, and the id of the order that it replaced. `None` once `content` is `None`, or while they are
     /// [missing](crate::MissingNotes).
     pub notes: Option<&'a HoldNotes>,
+}
+
+/// See [`Inventory::hold_marks`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct HoldMarks {
+    /// Whether it has returned units, from level 16 on.
+    pub is_reduced: bool,
+    /// While it is held: the paid order that its confirm replaces.
+    pub pending: Option<OrderRef>,
 }
 
 impl Inventory {
@@ -211,7 +220,14 @@ impl Inventory {
     /// What the books need of the state about an order. None if it is forgotten.
     pub fn remembered(&self, order: OrderRef) -> Option<Remembered> {
         let record = self.ledger.orders().get(Packed::try_new(order)?)?;
-        Some(Remembered { payment: self.payment_of(order), is_replaced: record.replaced })
+        Some(Remembered { payment: self.payment_of(order), is_replaced: record.replaced, is_reduced: self.hold_marks(order).is_reduced })
+    }
+
+    /// What a confirm must know of a held or an expired order besides its content.
+    #[inline]
+    pub fn hold_marks(&self, order: OrderRef) -> HoldMarks {
+        let Some(at) = Packed::try_new(order).filter(|at| self.has_mark(*at, Marks::OF_HOLDS)) else { return HoldMarks::default() };
+        HoldMarks { is_reduced: self.has_mark(at, Marks::REDUCED), pending: self.ledger.pending().get(at).map(|pending| pending.old) }
     }
 
     fn payment_of(&self, order: OrderRef) -> Option<Fingerprint> {

@@ -29,7 +29,7 @@ pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
             }
             changes
         }
-        EventKind::RefundDue(refund) => mask_refund(refund, erased),
+        EventKind::RefundDue(refund) | EventKind::RefundWithSums(refund) => mask_refund(refund, erased),
         EventKind::Adjusted { sku: _, delta: _, stock: _, reason: _, reference: _ }
         | EventKind::SoldOut { sku: _ }
         | EventKind::BackInStock { sku: _ }
@@ -56,11 +56,11 @@ pub fn mask_order(order: &mut Order, erased: &ErasedOrders) -> bool {
 
 /// Removes the payments of erased orders from a refund, which then needs a person. Its id stays. Returns true if the refund changed.
 pub fn mask_refund(refund: &mut Arc<RefundDue>, erased: &ErasedOrders) -> bool {
-    let RefundDue { order, payments, key, id: _, reason: _, is_whole: _, lines: _, seats: _, earlier: _, doubt: _ } = &**refund;
-    let (has_payment, has_key) = (payments.iter().any(|paid| erased.contains(paid.order)), key.is_some() && erased.contains(*order));
+    let RefundDue { order, payments, key, id: _, reason: _, is_whole: _, lines: _, seats: _, earlier: _, doubt: _, sums: _ } = &**refund;
+    let (has_payment, has_key) = (payments.iter().any(|paid| erased.hides_payment(paid.order)), key.is_some() && erased.contains(*order));
     if has_payment {
         let refund = Arc::make_mut(refund);
-        refund.payments.retain(|paid| !erased.contains(paid.order));
+        refund.payments.retain(|paid| !erased.hides_payment(paid.order));
         refund.doubt = Some(Doubt::Erased);
     }
     if has_key {

@@ -75,8 +75,10 @@ pub const MAX_REFUND_LINKS: usize = 1_000;
 pub const MAX_REFUND_ORDERS: u32 = 200;
 /// Most records on a page of refunds, and most that one page looks at to find them.
 pub const REFUNDS_PAGE: (usize, usize) = (200, 4_000);
-/// How many of a buyer's newest orders are searched for a payment before staff honour an order with it.
-pub const HONOUR_SEARCHED_ORDERS: usize = 1_000;
+/// How many of a buyer's newest orders are searched for a payment before staff enter or honour an order with it.
+pub const STAFF_SEARCHED_ORDERS: usize = 1_000;
+/// How many of them are searched for a payment before it is refunded, in case staff have used it.
+pub const NOTICE_SEARCHED_ORDERS: usize = 64;
 /// How long `status` and the console report an outage.
 pub const OUTAGE_SHOWN_FOR: Millis = Millis(24 * 3_600_000);
 /// Most attempts of a step, such as a cancel, while another request changes the same order, for example by a partial return.

@@ -205,7 +205,7 @@ impl LaterOrders {
             }
         }
         for event in events {
-            if let EventKind::RefundDue(refund) = &event.kind {
+            if let Some(refund) = event.kind.refund() {
                 self.take_refund(entry, refund);
             }
         }

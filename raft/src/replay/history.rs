@@ -130,7 +130,7 @@ pub(super) fn has_events(kept: &[Event], produced: &[Event]) -> bool {
             EventKind::Changed { order, content, .. } | EventKind::Reduced { order, content, .. } => {
                 (*order, content.as_ref().and_then(|content| content.previous))
             }
-            EventKind::RefundDue(refund) => return is_masked_refund(kept, produced, refund),
+            EventKind::RefundDue(refund) | EventKind::RefundWithSums(refund) => return is_masked_refund(kept, produced, refund),
             EventKind::BuyerForgotten { latest: order, .. } | EventKind::Served { order, .. } => (*order, None),
             other => match other.options() {
                 Some((order, _)) => (order, None),
@@ -148,7 +148,7 @@ pub(super) fn has_events(kept: &[Event], produced: &[Event]) -> bool {
 
 /// A refund names the payments of several orders, of which any may be erased.
 fn is_masked_refund(kept: &Event, produced: &Event, refund: &RefundDue) -> bool {
-    let EventKind::RefundDue(left) = &kept.kind else { return false };
+    let Some(left) = kept.kind.refund() else { return false };
     let gone = refund.payments.iter().filter(|paid| !left.payments.contains(paid)).map(|paid| paid.order);
     let mut masked = produced.clone();
     mask(&mut masked.kind, &gone.chain((left.key != refund.key).then_some(refund.order)).collect::<ErasedOrders>());
@@ -197,6 +197,7 @@ mod tests {
             earlier: Vec::new(),
             doubt: None,
             key: Some(KeyHash(1)),
+            sums: None,
         };
         let events = |due: RefundDue| [Event { position: 0, kind: EventKind::RefundDue(due.into()) }];
         for erased in [&orders[..1], &orders[1..], &orders] {

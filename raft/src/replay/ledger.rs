@@ -57,6 +57,8 @@ impl Ledger {
         let text = |error: io::Error| error.to_string();
         let (mut ledger, mut from, mut changes) = (Self::default(), (LogIndex(0), 0_u16), orders.changes());
         let (mut owners, mut links, mut annotated) = (Owners::default(), Links::default(), None);
+        // The lines of the order that was accepted last, if it is still held.
+        let mut held = None;
         loop {
             let events = orders.events(from, REPLAY_BYTES).map_err(text)?;
             let Some((index, _, last)) = events.last() else {
@@ -69,17 +71,22 @@ impl Ledger {
                 let follows_annotation = annotated.take();
                 match event.kind {
                     EventKind::Accepted { order, status } => {
-                        let now = changes.of(order.at).map_err(text)?;
-                        ledger.count(inventory, &order, now.map_or(status, |now| now.status))
+                        let now = changes.of(order.at).map_err(text)?.map_or(status, |now| now.status);
+                        let counted = ledger.count(inventory, &order, now);
+                        held = matches!(now, Status::Held { .. }).then_some((order.lines, now));
+                        counted
                     }
                     EventKind::Reduced { order, returned, status, .. } => {
                         let now = changes.of(order).map_err(text)?;
                         ledger.subtract(inventory, &returned, now.map_or(status, |now| now.status))
                     }
                     EventKind::Adjusted { sku, delta, stock, .. } => ledger.skus.entry(sku).or_default().adjust(delta, stock),
-                    EventKind::Annotated { order, .. } => {
+                    EventKind::Annotated { order, options } => {
                         annotated = Some(order);
-                        Some(())
+                        match options.reserved().zip(held.as_ref()) {
+                            Some((units, (lines, now))) => ledger.subtract(inventory, lines, *now).and_then(|()| ledger.reserve(units)),
+                            None => Some(()),
+                        }
                     }
                     EventKind::Served { place, order, .. } => {
                         let distance = 1 + u16::from(follows_annotation == Some(order));
@@ -118,6 +125,15 @@ impl Ledger {
             if let Some(units) = self.skus.get_mut(&id)?.units(status) {
                 *units = units.checked_sub(back)?;
             }
+        }
+        Some(())
+    }
+
+    /// Adds what a pending exchange holds in place of its lines. `units` name the sales too.
+    fn reserve(&mut self, units: &[OrderLine]) -> Option<()> {
+        for line in units {
+            let held = &mut self.skus.entry(line.sku).or_default().held;
+            *held = held.checked_add(line.units.into())?;
         }
         Some(())
     }

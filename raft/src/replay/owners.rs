@@ -13,6 +13,8 @@ pub(super) struct Owners {
     maps: BTreeMap<SkuId, Option<Map>>,
     /// The order of the last event, and its status after that event.
     last: Option<(OrderRef, Status)>,
+    /// For each pending exchange, the seats that stay with its paid order.
+    shared: BTreeMap<OrderRef, Vec<(SkuId, Journey, Seat)>>,
 }
 
 #[derive(Debug)]
@@ -56,14 +58,31 @@ impl Owners {
     fn annotate(&mut self, inventory: &Inventory, order: OrderRef, status: Status, options: &OrderOptions) -> Result<(), String> {
         let is_held = matches!(status, Status::Held { .. });
         let stays = is_held || status == Status::Confirmed;
+        let shared = match options.pending().filter(|_| is_held) {
+            Some(old) => self.seats_of(old, options.seats()),
+            None => self.shared.remove(&order).filter(|_| status != Status::Confirmed).unwrap_or_default(),
+        };
         for (lines, stays) in [(options.seats_back(), false), (options.seats(), stays)] {
             for Seated { map, journey, seats, .. } in lines {
+                let mut own = seats.iter().filter(|seat| !shared.contains(&(*map, *journey, **seat)));
                 let Some(map) = self.map(inventory, *map) else { continue };
                 let ticket = Ticket { order, journey: *journey, is_held };
-                seats.iter().try_for_each(|seat| if stays { map.take(*seat, ticket) } else { map.give_back(*seat, ticket) })?;
+                own.try_for_each(|seat| if stays { map.take(*seat, ticket) } else { map.give_back(*seat, ticket) })?;
             }
         }
+        if is_held && !shared.is_empty() {
+            self.shared.insert(order, shared);
+        }
         Ok(())
+    }
+
+    /// Those of the seats in `lines` that `owner` has for the same journey.
+    fn seats_of(&self, owner: OrderRef, lines: &[Seated]) -> Vec<(SkuId, Journey, Seat)> {
+        let is_owned = |(sku, journey, seat): &(SkuId, Journey, Seat)| {
+            let tickets = self.maps.get(sku).and_then(Option::as_ref).map_or(&[][..], |map| map.tickets_of(*seat));
+            tickets.iter().any(|ticket| (ticket.order, ticket.journey) == (owner, *journey))
+        };
+        lines.iter().flat_map(|line| line.seats.iter().map(|seat| (line.map, line.journey, *seat))).filter(is_owned).collect()
     }
 
     fn map(&mut self, inventory: &Inventory, sku: SkuId) -> Option<&mut Map> {

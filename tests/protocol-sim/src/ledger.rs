@@ -376,6 +376,7 @@ impl Ledger {
             | EventKind::Drawn { .. }
             | EventKind::Blocked { .. }
             | EventKind::RefundDue(_)
+            | EventKind::RefundWithSums(_)
             | EventKind::Acted(_) => Ok(()),
         }
     }

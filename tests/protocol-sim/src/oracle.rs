@@ -205,6 +205,7 @@ fn ledger_of(feed: &[(LogIndex, Stamp, Vec<Event>)], names: &mut Names) -> Ledge
                 | EventKind::Drawn { .. }
                 | EventKind::Blocked { .. }
                 | EventKind::RefundDue(_)
+                | EventKind::RefundWithSums(_)
                 | EventKind::Reduced { .. } => continue,
                 EventKind::Changed { order, status, .. } => {
                     let Some(number) = ledger.number(order_name(*order, names)) else { continue };

@@ -8,6 +8,7 @@ use holdfast_sim::{self as sim, Invariant};
 const SEEDS: u64 = 200;
 
 /// What a bug is named for: any of these tells of it.
+#[allow(clippy::too_many_lines, reason = "it names every bug")]
 fn named_for(bug: Planted) -> &'static [Invariant] {
     match bug {
         Planted::AcknowledgeBeforeCommit => &[Invariant::Acknowledged],
@@ -102,6 +103,11 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         | Planted::DecisionMovesAlong
         | Planted::NoticeIgnoresChain
         | Planted::KeepAfterCancel
+        | Planted::BalanceForgetsRecords
+        | Planted::PartExceedsPayment
+        | Planted::FeeIsKept
+        | Planted::ExchangeKeepsDifference
+        | Planted::ExchangeUndoesReturn
         | Planted::DropLiveChoice
         | Planted::NewChoiceNotQueued => &[],
         Planted::ReturnWithoutRefund | Planted::RefundMissesPayment => &[Invariant::OneRefund],

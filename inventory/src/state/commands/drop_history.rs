@@ -4,13 +4,14 @@
 //! An order that the state remembers is never dropped, because it may still be retried, paid or cancelled.
 //!
 //! Events that are kept may repeat the buyer's name of a dropped order, and no later erasure could find that order. So a drop counts as an
-//! erasure of all dropped orders: readers mask their events, and the nodes scrub their files.
+//! erasure of all dropped orders: readers mask their events, and the nodes scrub their files. Only a refund record that is kept
+//! keeps the id of its payment from level 16 on, because the shop may still have to pay it.
 
 use std::sync::Arc;
 
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
-use crate::{EntryAt, Gap, HistoryBegin, LogIndex, Stamp, UpkeepDone, UpkeepRefusal};
+use crate::{EntryAt, Gap, HistoryBegin, Level, LogIndex, Stamp, UpkeepDone, UpkeepRefusal};
 
 impl Inventory {
     /// Where history begins. None if nothing was dropped.
@@ -44,6 +45,10 @@ impl Inventory {
 
     pub(in crate::state) fn begin_history(&mut self, begin: HistoryBegin) {
         self.history_begin = Some(begin);
-        self.erased.drop_before(begin.index);
+        if self.level >= Level::DROPS_KEEP_PAYMENTS {
+            self.erased.drop_keeping_payments(begin.index);
+        } else {
+            self.erased.drop_before(begin.index);
+        }
     }
 }

@@ -7,9 +7,9 @@ use super::sku::Taken;
 use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{HeldOrder, Hold, OrderRecord, PartEntry};
+use crate::state::tables::records::{HeldOrder, Hold, Marks, OrderRecord, PartEntry};
 use crate::state::{Inventory, hashing, hooks};
-use crate::{BuyerHash, Content, Fingerprint, KeyHash, Order, OrderLine, OrderLines, Seated, SkuId, Stamp};
+use crate::{BuyerHash, Content, Fingerprint, KeyHash, Level, Order, OrderLine, OrderLines, Seated, SkuId, Stamp};
 
 /// A return of some units of an order, which keeps others.
 pub(in crate::state) struct Reduction<'a> {
@@ -37,6 +37,7 @@ impl Inventory {
         self.ledger.orders.update(at, |record| record.content = fingerprint);
 
         let (held, until) = found.held.as_deref().zip(until)?;
+        self.set_mark(at, Marks::REDUCED, self.level >= Level::BOOKS);
         // A hold that has returned a paused SKU may be parked under it.
         if until != held.until || hooks::deadline(self, held).paused_by.is_some() {
             self.ledger.hold_deadlines.push(until, at);

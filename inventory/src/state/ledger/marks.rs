@@ -13,7 +13,8 @@ impl Inventory {
     #[inline]
     pub(super) fn set_mark(&mut self, at: Packed, mark: Marks, is_set: bool) {
         if self.has_mark(at, mark) != is_set {
-            let marks = self.ledger.marks.remove(at).map_or(0, |marks| marks.0) ^ mark.0;
+            let before = self.ledger.marks.remove(at).map_or(0, |marks| marks.0);
+            let marks = if is_set { before | mark.0 } else { before & !mark.0 };
             if marks != 0 {
                 self.ledger.marks.insert(at, Marks(marks));
             }

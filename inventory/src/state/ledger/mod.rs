@@ -7,9 +7,10 @@
 //! |---|---|---|
 //! | begin an order | `accept`, `carry_out_order` | `requests/order.rs` |
 //! | end a hold | `end_hold` | `requests/transition.rs` |
+//! | begin and confirm a pending exchange | `accept_pending`; `confirm_pending` | `requests/pending.rs`, `requests/confirm.rs` |
 //! | confirm an expired order | `carry_out_late` | `requests/late_confirm.rs` |
 //! | cancel an order | `carry_out_cancel`, `return_confirmed` | `requests/cancel.rs` |
-//! | record the refund of a cancel | `record_cancelled` | `requests/refund.rs` |
+//! | record the refund of a cancel or an exchange | `record_cancelled`, `record_exchange` | `requests/refund.rs` |
 //! | return some units of an order | `reduce_order`, `remember_return` | `amend.rs` |
 //! | change an order's record | `mark_replaced`, `remember_again`, `mask_order`, `keep_erased_buyer` | `amend.rs` |
 //! | keep a payment; forget an order | `keep_payment`; `forget_keyless` | `payments.rs`, `sweep/forget_orders.rs` |
@@ -29,11 +30,14 @@ mod stock;
 mod stored;
 mod sweep;
 
+use std::sync::Arc;
+
+use self::requests::pending::PendingIndex;
 use super::limits::{HOLD_GRANULE, KEEP_GRANULE};
 use super::tables::deadlines::Deadlines;
 use super::tables::gradual_map::GradualMap;
 use super::tables::pages::{Packed, Pages};
-use super::tables::records::{Buyer, Hold, KeyEntry, Marks, OrderRecord, PartEntry};
+use super::tables::records::{Buyer, Hold, KeyEntry, Marks, OrderRecord, PartEntry, Pending};
 use crate::{BuyerHash, Fingerprint, KeyHash, Seats, Secret};
 
 /// The tables of orders. Never make a field visible outside this folder, or lend one mutably.
@@ -56,6 +60,9 @@ pub(super) struct Ledger {
     presales: Pages<Fingerprint>,
     /// Empty below `Level::RESEATING`.
     marks: Pages<Marks>,
+    /// By their holds. Empty below `Level::PENDING_EXCHANGES`.
+    pending: Pages<Arc<Pending>>,
+    pending_index: PendingIndex,
     hold_deadlines: Deadlines<Packed>,
     key_deadlines: Deadlines<KeyHash>,
     order_deadlines: Deadlines<Packed>,
@@ -79,6 +86,8 @@ impl Ledger {
             erased_buyers: Pages::new(secret),
             presales: Pages::new(secret),
             marks: Pages::new(secret),
+            pending: Pages::new(secret),
+            pending_index: PendingIndex::default(),
             hold_deadlines: Deadlines::new(HOLD_GRANULE),
             key_deadlines: Deadlines::new(KEEP_GRANULE),
             order_deadlines: Deadlines::new(KEEP_GRANULE),
@@ -126,6 +135,10 @@ impl Ledger {
 
     pub(super) fn marks(&self) -> &Pages<Marks> {
         &self.marks
+    }
+
+    pub(super) fn pending(&self) -> &Pages<Arc<Pending>> {
+        &self.pending
     }
 
     pub(super) fn hold_deadlines(&self) -> &Deadlines<Packed> {

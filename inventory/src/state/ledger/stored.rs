@@ -37,6 +37,12 @@ impl Ledger {
             }
             Part::OrdersDue(bucket, entries) => self.order_deadlines.push_chunk(bucket, entries),
             Part::Marks(first, records) => self.marks.push_page(first, records),
+            Part::Pending(first, records) => {
+                for (at, pending) in &records {
+                    self.pending_index.add(*at, pending);
+                }
+                self.pending.push_page(first, records)
+            }
             Part::ErasedBuyers(first, records) => self.erased_buyers.push_page(first, records),
             Part::Presales(first, records) => self.presales.push_page(first, records),
             Part::Payments(first, records) => self.payments.push_page(first, records),

@@ -117,11 +117,14 @@ impl Inventory {
         }
     }
 
-    /// Whether a sale's held and confirmed units equal the sums over the SKUs directly under it. Always true for a SKU that is not a sale.
+    /// Whether a sale's held and confirmed units equal the sums over the SKUs directly under it, apart from pending exchanges. Always
+    /// true for a SKU that is not a sale.
     pub(super) fn adds_up(&self, sale: &Sku) -> bool {
-        let sum = |first: u64, units: fn(&Sku) -> u64| self.directly_under(sale.id).try_fold(first, |sum, sku| sum.checked_add(units(sku)));
+        let sum =
+            |first: u64, units: &dyn Fn(&Sku) -> u64| self.directly_under(sale.id).try_fold(first, |sum, sku| sum.checked_add(units(sku)));
+        let held = |sku: &Sku| sku.held.saturating_sub(self.ledger.pending_units(sku.id));
         let retired = || self.sales.retired.get(&sale.id).copied().unwrap_or(0);
-        !sale.is_sale() || (sum(0, |sku| sku.held), sum(retired(), |sku| sku.confirmed)) == (Some(sale.held), Some(sale.confirmed))
+        !sale.is_sale() || (sum(0, &held), sum(retired(), &|sku: &Sku| sku.confirmed)) == (Some(held(sale)), Some(sale.confirmed))
     }
 
     /// Rebuilds the index of sales after a snapshot was loaded. Returns false if the SKUs violate an invariant that `apply` relies on.

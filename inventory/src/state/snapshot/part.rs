@@ -1,8 +1,9 @@
 //! The parts of a snapshot. Each is prefixed with its length.
 //!
 //! A snapshot is the bytes `MAGIC`, the format version, and then these parts: one `Head` with the state's small fields; the shard counts of
-//! the hash maps; SKUs; pages of idempotency keys, buyers and adjustments; pages of orders, holds, payments, erased orders, their buyers,
-//! presales and marks; chunks of deadlines; waiting lines; seats; halts; outages and postponements; remedies; imports; one end with checksums.
+//! the hash maps; SKUs; pages of idempotency keys, buyers and adjustments; pages of orders, pending exchanges, holds, payments, erased
+//! orders, their buyers, presales and marks; chunks of deadlines; waiting lines; seats; halts; outages and postponements; remedies; imports;
+//! one end with checksums.
 //!
 //! The order is fixed, so equal logs give equal bytes.
 //! Pages and chunks are written as they are in memory, without sorting or lookups. The order of their records is part of the state, because
@@ -27,7 +28,7 @@ use crate::state::features::pauses::{ClockStopPart, HaltPart};
 use crate::state::features::remedies::RemedyPart;
 use crate::state::features::seats::stored::SeatPart;
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Adjustment, Buyer, Hold, KeyEntry, Marks, OrderRecord, PartEntry};
+use crate::state::tables::records::{Adjustment, Buyer, Hold, KeyEntry, Marks, OrderRecord, PartEntry, Pending};
 use crate::state::tables::slots::Slots;
 use crate::{
     AcceptedGaps, BuyerHash, Fingerprint, HistoryBegin, KeyHash, LogIndex, MemberRecords, Millis, Monitor, MoreParams, MoreSettings,
@@ -89,6 +90,7 @@ const ERASED_BUYERS: u8 = 139;
 const PRESALES: u8 = 140;
 const IMPORTS: u8 = 141;
 const MARKS: u8 = 142;
+const PENDING: u8 = 143;
 
 /// A decoded part of a snapshot.
 #[derive(Debug, PartialEq, Eq)]
@@ -133,6 +135,7 @@ pub(in crate::state) enum Part {
     ClockStops(ClockStopPart),
     RefundsBegin(LogIndex),
     Marks(Packed, Vec<(Packed, Marks)>),
+    Pending(Packed, Vec<(Packed, Arc<Pending>)>),
 }
 
 impl Part {
@@ -179,6 +182,7 @@ impl Part {
             ERASED_BUYERS => Self::ErasedBuyers(Packed::read(rest)?, read_all(rest)?),
             PRESALES => Self::Presales(Packed::read(rest)?, read_all(rest)?),
             MARKS => Self::Marks(Packed::read(rest)?, read_all(rest)?),
+            PENDING => Self::Pending(Packed::read(rest)?, read_all(rest)?),
             HELD => Self::Held(Packed(rest.number()?), read_counted(rest, |rest| rest.number().map(Packed))?),
             HOLDS_DUE => Self::HoldsDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),
             KEYS_DUE => Self::KeysDue(rest.chunk().map(u64::from_le_bytes)?, read_all(rest)?),

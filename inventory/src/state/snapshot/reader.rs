@@ -13,6 +13,7 @@ use super::thinning::Thinning;
 use crate::codec::{CodecError, MAX_DECODED_BYTES};
 use crate::state::ledger::Ledger;
 use crate::state::tables::gradual_map::GradualMap;
+use crate::state::tables::pages::Packed;
 use crate::state::tables::sku_table::SkuTable;
 use crate::state::tables::timeline::Timeline;
 use crate::state::{Founding, Inventory, Sku};
@@ -263,6 +264,7 @@ impl Inventory {
             Part::ErasedBuyers(..) if self.level < Level::ERASED_ORDERS_STAY => false,
             Part::Presales(..) if self.level < Level::HOLDS_KEEP_PRESALE => false,
             Part::Marks(..) if self.level < Level::RESEATING => false,
+            Part::Pending(..) if self.level < Level::PENDING_EXCHANGES => false,
             Part::Imports(_) | Part::ImportsEnd(_) if self.level < Level::ENTERED_ORDERS => false,
             Part::Imports(records) => self.imports.push_page(self.founding.secret, records),
             Part::ImportsEnd(end) => self.imports.finish(&end),
@@ -272,7 +274,7 @@ impl Inventory {
             Part::Remedy(part) => self.level >= part.level() && self.remedies.fill(part),
             Part::Short(skus) => self.level >= Level::SHORTFALLS && skus.into_iter().all(|sku| self.skus.mark_short(sku)),
             Part::Retired(skus) => skus.into_iter().all(|sku| self.skus.mark_retired(sku)),
-            Part::Erased(first, orders) => self.erased.pages_mut().push_page(first, orders),
+            Part::Erased(first, orders) => self.erased.push_page(first, orders),
             Part::SkusWithMore(skus) | Part::SkusWithOptions(skus) => skus.into_iter().all(|sku| self.skus.push(sku)),
             Part::Keys(_)
             | Part::Buyers(_)
@@ -282,6 +284,7 @@ impl Inventory {
             | Part::KeysDue(..)
             | Part::OrdersDue(..)
             | Part::Marks(..)
+            | Part::Pending(..)
             | Part::ErasedBuyers(..)
             | Part::Presales(..)
             | Part::Payments(..)
@@ -301,16 +304,26 @@ impl Inventory {
     fn holds_add_up(&self, removed: &BTreeMap<SkuId, u64>) -> bool {
         let mut held = BTreeMap::<SkuId, u64>::new();
         let mut add = |lines: &[OrderLine], times: u64| {
-            for line in self.with_implied(lines).iter() {
+            for line in lines {
                 let units = held.entry(line.sku).or_default();
                 *units = units.saturating_add(times.saturating_mul(line.units.into()));
             }
         };
-        self.ledger.held().values().for_each(|hold| add(&hold.order.lines, 1));
-        for (&sku, &units) in removed {
-            add(&[OrderLine { sku, units: 1 }], units);
+        let mut exchanges = 0;
+        for (at, hold) in self.ledger.held().records_from(Packed(0)) {
+            let pending = self.ledger.pending().get(*at);
+            exchanges += usize::from(pending.is_some());
+            match pending {
+                Some(pending) => add(&pending.units, 1),
+                None => add(&self.with_implied(&hold.order.lines), 1),
+            }
         }
-        self.skus.iter().all(|sku| sku.held == held.remove(&sku.id).unwrap_or(0)) && held.is_empty()
+        for (&sku, &units) in removed {
+            add(&self.with_implied(&[OrderLine { sku, units: 1 }]), units);
+        }
+        self.skus.iter().all(|sku| sku.held == held.remove(&sku.id).unwrap_or(0))
+            && held.is_empty()
+            && exchanges == self.ledger.pending().len()
     }
 
     /// Rebuilds each session's set of SKUs that it has slices of. Snapshots do not store these sets, because they follow from the SKUs.

@@ -1,7 +1,7 @@
 //! Removes most records from the parts of a snapshot before the reader stores them, and takes their hashes off the sums that it expects.
 //!
-//! The reader still gets every record that one of its rules needs: the bounds of each page, malformed ones, and holds with
-//! seats. A kind of part that is not named here passes whole, so it is checked too, at the cost of its memory.
+//! The reader still gets every record that one of its rules needs: the bounds of each page, malformed ones, pending exchanges, and
+//! holds with seats. A kind of part that is not named here passes whole, so it is checked too, at the cost of its memory.
 
 use std::collections::BTreeMap;
 use std::iter::successors;
@@ -137,7 +137,8 @@ fn thin_chunk<T: Copy>(entries: &mut Vec<T>) -> u64 {
 fn count_if_unseated(hold: &Hold, state: &Inventory, units: &mut BTreeMap<SkuId, u64>) -> bool {
     // The sales are not validated yet, and may form a cycle.
     let path = |line: &OrderLine| successors(state.skus.record(line.sku), |sku| state.skus.record(sku.sale()?)).take(MAX_PATH + 1);
-    if hold.order.lines.iter().flat_map(path).any(Sku::has_plan) {
+    let is_pending = Packed::try_new(hold.order.at).is_some_and(|at| state.ledger.pending().get(at).is_some());
+    if is_pending || hold.order.lines.iter().flat_map(path).any(Sku::has_plan) {
         return false;
     }
     for line in &hold.order.lines {

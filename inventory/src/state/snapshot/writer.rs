@@ -34,6 +34,7 @@ enum PendingPart {
     ErasedBuyers(Packed),
     Presales(Packed),
     Marks(Packed),
+    Exchanges(Packed),
     RefundsBegin(LogIndex),
     ClockStops,
     HoldsDue(u64, usize),
@@ -104,6 +105,7 @@ impl Inventory {
         pending.extend((0..self.ledger.buyers().pages()).map(PendingPart::Buyers));
         pending.extend((0..self.adjustments.pages()).map(PendingPart::Adjustments));
         pending.extend(self.ledger.orders().page_keys().map(PendingPart::Orders));
+        pending.extend(self.ledger.pending().page_keys().map(PendingPart::Exchanges));
         pending.extend(self.ledger.held().page_keys().map(PendingPart::Held));
         pending.extend(self.ledger.payments().page_keys().map(PendingPart::Payments));
         pending.extend(self.erased.pages().page_keys().map(PendingPart::Erased));
@@ -153,6 +155,7 @@ impl Inventory {
             PendingPart::Erased(first) => parts.erased(first, all(self.erased.pages().page(first))),
             PendingPart::ErasedBuyers(first) => parts.erased_buyers(first, all(self.ledger.erased_buyers().page(first))),
             PendingPart::Presales(first) => parts.presales(first, all(self.ledger.presales().page(first))),
+            PendingPart::Exchanges(first) => parts.exchanges(first, all(self.ledger.pending().page(first))),
             PendingPart::Marks(first) => parts.marks(first, all(self.ledger.marks().page(first))),
             PendingPart::RefundsBegin(begin) => parts.refunds_begin(begin),
             PendingPart::ClockStops => self.pauses.clock_stop_parts().for_each(|part| parts.clock_stops(&part)),
@@ -197,6 +200,7 @@ impl Inventory {
             self.ledger.erased_buyers().sum(),
             self.ledger.presales().sum(),
             self.ledger.marks().sum(),
+            self.ledger.pending().sum(),
         ];
         later.into_iter().fold(self.ledger.orders().sum(), u128::wrapping_add)
     }

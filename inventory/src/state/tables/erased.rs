@@ -12,9 +12,13 @@ use crate::{LogIndex, OrderRef, Secret};
 /// The erased orders. The set only grows. A clone copies one pointer.
 #[derive(Clone)]
 pub struct ErasedOrders {
-    /// The orders that were erased individually. Only those from `dropped_before` on are listed.
+    /// The orders that were erased individually. Before `dropped_before`, at most those of the last drop are listed.
     listed: Arc<Pages<()>>,
     dropped_before: LogIndex,
+    /// How many of `listed` are dropped.
+    listed_dropped: usize,
+    /// Whether the refund records that are kept still name the payments of dropped orders.
+    keeps_payments: bool,
 }
 
 impl ErasedOrders {
@@ -23,9 +27,14 @@ impl ErasedOrders {
         order.index < self.dropped_before || Packed::try_new(order).is_some_and(|at| self.listed.get(at).is_some())
     }
 
+    /// Whether a refund record must not name the order's payment.
+    pub(crate) fn hides_payment(&self, order: OrderRef) -> bool {
+        if self.keeps_payments { Packed::try_new(order).is_some_and(|at| self.listed.get(at).is_some()) } else { self.contains(order) }
+    }
+
     /// The number of erased orders, without those in the dropped part of history.
     pub fn len(&self) -> usize {
-        self.listed.len()
+        self.listed.len() - self.listed_dropped
     }
 
     /// Whether no order is erased or dropped.
@@ -50,15 +59,38 @@ impl ErasedOrders {
     /// stop counting towards the limit on erased orders.
     pub fn drop_before(&mut self, index: LogIndex) {
         self.dropped_before = self.dropped_before.max(index);
-        let needless: Vec<Packed> = self.iter().take_while(|order| order.index < index).filter_map(Packed::try_new).collect();
+        let needless: Vec<Packed> = self.all().take_while(|order| order.index < index).filter_map(Packed::try_new).collect();
         // Remove the newest first, so that the pages shift as few records as possible.
         for at in needless.into_iter().rev() {
             self.pages_mut().remove(at);
         }
+        self.listed_dropped = self.count_dropped();
+    }
+
+    /// Like [`drop_before`](Self::drop_before), but the records that are kept keep their payments. A node may not have scrubbed those of
+    /// erased orders from its files yet, so such orders stay listed until the next drop. They no longer count towards the limit.
+    pub(in crate::state) fn drop_keeping_payments(&mut self, index: LogIndex) {
+        self.drop_before(self.dropped_before);
+        (self.dropped_before, self.keeps_payments) = (self.dropped_before.max(index), true);
+        self.listed_dropped = self.count_dropped();
+    }
+
+    /// Loads a page of a snapshot. Returns false if it is out of order.
+    pub(in crate::state) fn push_page(&mut self, first: Packed, orders: Vec<(Packed, ())>) -> bool {
+        self.listed_dropped += orders.iter().filter(|(at, ())| at.order().index < self.dropped_before).count();
+        self.pages_mut().push_page(first, orders)
+    }
+
+    fn count_dropped(&self) -> usize {
+        self.all().take_while(|order| order.index < self.dropped_before).count()
     }
 
     /// The erased orders, oldest first, without those in the dropped part of history.
     pub fn iter(&self) -> impl Iterator<Item = OrderRef> {
+        self.all().skip(self.listed_dropped)
+    }
+
+    fn all(&self) -> impl Iterator<Item = OrderRef> {
         self.listed.page_keys().filter_map(|first| self.listed.page(first)).flat_map(|page| page.iter().map(|(at, ())| at.order()))
     }
 
@@ -74,7 +106,7 @@ impl ErasedOrders {
 impl Default for ErasedOrders {
     /// An empty set. It hashes with a zero secret, because its checksum only has to show whether two sets differ.
     fn default() -> Self {
-        Self { listed: Arc::new(Pages::new(Secret([0; 16]))), dropped_before: LogIndex(0) }
+        Self { listed: Arc::new(Pages::new(Secret([0; 16]))), dropped_before: LogIndex(0), listed_dropped: 0, keeps_payments: false }
     }
 }
 

@@ -100,7 +100,7 @@ impl Model {
         self.rulings.get(&goods).map_or(0, |(.., ruling)| match ruling {
             Ruling::Keep => 0,
             Ruling::Spare => held,
-            Ruling::Refund | Ruling::RefundWhole => held + paid,
+            Ruling::Refund | Ruling::RefundWhole | Ruling::Settled | Ruling::SettledWhole => held + paid,
         })
     }
 

@@ -130,6 +130,7 @@ fn a_refused_payment_is_recorded_unless_the_order_has_changed_and_an_erasure_mas
         earlier: Vec::new(),
         doubt: None,
         key: None,
+        sums: None,
     });
     let request = adding(adding(venue.step(order, Request::Confirm), venue.history_read(order)), OrderOption::Refund(refund.clone()));
     venue.ask(request.clone()).unwrap();

@@ -101,6 +101,7 @@ impl Run {
             earlier: Vec::new(),
             doubt: None,
             key: None,
+            sums: None,
         };
         let options = [self.history_read(order), OrderOption::Refund(Arc::new(refund))];
         self.step(order, Request::Confirm, options.into_iter().collect())

@@ -281,7 +281,7 @@ async fn place<P: Port>(caller: &Caller<P>, prepared: Prepared, limited: Option<
     create::count(caller, placed.as_ref().map(Placed::origin));
     match placed? {
         Placed::Accepted(accepted) => accepted.id(caller).map(|id| Kind::Accepted(accepted, id)),
-        Placed::Replayed(found) => Ok(collected(reply::replayed(caller, &found)?).await),
+        Placed::Replayed(found, refund) => Ok(collected(reply::replayed(caller, &found, refund.as_deref())?).await),
     }
 }
 

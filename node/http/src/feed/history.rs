@@ -117,8 +117,8 @@ pub(super) fn read<P: Port>(app: &App<P>, from: LogPosition, selection: Selectio
             return Ok(Chunk { next: log_position, rest: Rest::End, ..chunk });
         }
         let converted = match event.kind {
-            EventKind::RefundDue(refund) if selection.refunds != Refunds::No => {
-                let shown = refunds::to_api(app, &StoredRefund { log_position, stamp: at, refund });
+            EventKind::RefundDue(refund) | EventKind::RefundWithSums(refund) if selection.refunds != Refunds::No => {
+                let shown = refunds::read(app, StoredRefund { log_position, stamp: at, refund })?;
                 shown.map_or(Reported::ContentMissing, |shown| {
                     Reported::Event(ItemKind::Stock { change: Box::new(FeedChange::refund_due(shown)), is_retired: false, moved: None })
                 })

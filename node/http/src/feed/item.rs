@@ -150,6 +150,7 @@ pub(super) fn reported<P: Port>(
         | EventKind::Annotated { .. }
         | EventKind::Blocked { .. }
         | EventKind::RefundDue(_)
+        | EventKind::RefundWithSums(_)
         | EventKind::Acted(_) => {
             return Ok(Reported::Nothing);
         }
@@ -299,7 +300,8 @@ fn change<P: Port>(app: &App<P>, index: LogIndex, kind: &ItemKind) -> Option<Fee
     let mut order = orders::to_api(app, (&content.order, &[]), &content.options, status, index).ok()?;
     // Fill `retired` here, because it may name a SKU whose units this event has all returned, and which is thus no longer in the order.
     order.retired = content.retired.iter().map(|sku| name(app, *sku)).collect();
-    order.refund = content.refund.as_ref().and_then(|stored| orders::refunds::to_api(app, stored).ok()).map(Into::into);
+    let owner = Some((&*content.order, &content.options));
+    order.refund = content.refund.as_ref().and_then(|stored| orders::refunds::to_api(app, stored, owner).ok()).map(Into::into);
     Some(match update {
         OrderUpdate::Status => FeedChange::of_status(order),
         OrderUpdate::Reduced(returned) => {

@@ -110,8 +110,7 @@ pub(super) async fn settled<P: Port>(
             // has just read it.
             let whole = Box::pin(find::find_whole(caller, order)).await?;
             options = shown_options(&whole, asked);
-            let Found { order, seats, retired, status, index, stamp, .. } = whole;
-            return Ok(Ok(Stepped { order, seats, retired, status, changed: false, replayed: true, options, index, stamp, refund: None }));
+            return Ok(Ok(Stepped { replayed: true, ..unchanged(whole, options) }));
         }
         Answer::Refused { refusal: Refusal::Capacity { of_buyer }, .. } if returned.is_some() => {
             let by_token = matches!(caller.identity_or_nobody(), Identity::Buyer { .. });
@@ -130,19 +129,7 @@ pub(super) async fn settled<P: Port>(
                 Ok(()) => {
                     // A forgotten order cannot record a new payment, so show one only if the order already has it.
                     let options = options.only(|option| kept.is_some() || !matches!(option, OrderOption::Payment(_)));
-                    let Found { order, seats, retired, .. } = found;
-                    return Ok(Ok(Stepped {
-                        order,
-                        seats,
-                        retired,
-                        status,
-                        changed: false,
-                        replayed: false,
-                        options,
-                        index,
-                        stamp,
-                        refund: None,
-                    }));
+                    return Ok(Ok(Stepped { index, stamp, ..unchanged(found, options) }));
                 }
                 Err(Refusal::UnknownOrder) if returned.is_some() && found.order.is_erased() => Refusal::Erased,
                 Err(Refusal::UnknownOrder) if status == Status::Confirmed => {
@@ -165,6 +152,12 @@ pub(super) async fn settled<P: Port>(
         }
         other => other,
     }))
+}
+
+/// The order after a step that has left it as it was.
+pub(super) fn unchanged(found: Found, options: OrderOptions) -> Stepped {
+    let Found { order, seats, retired, status, index, stamp, .. } = found;
+    Stepped { order, seats, retired, status, changed: false, replayed: false, options, index, stamp, refund: None }
 }
 
 /// The options to show in the response to a step. An erased order shows only its links to replacements.

@@ -116,6 +116,8 @@ pub(super) fn check(
     let changes = [
         ("replaces", order.replaces.is_some()),
         ("if_units", order.if_units.is_some()),
+        ("if_held", order.if_held),
+        ("value", order.value.is_some()),
         ("house", order.house),
         ("any_age", order.any_age),
         ("restock", order.restock.is_some()),

@@ -19,6 +19,7 @@ use holdfast_storage::Query;
 use tokio::time::sleep;
 
 use super::find::{self, Found};
+use super::step::Money;
 use super::{any_age, house, refunds, refusal};
 use crate::app::MissingHistory;
 use crate::gate::{Caller, Gate};
@@ -225,14 +226,15 @@ async fn step_for<P: Port>(caller: &Caller<P>, decided: LogIndex, found: &Found,
     };
     let refunded = lines.iter().zip(&rulings).filter(|(_, ruling)| ruling.is_some_and(Ruling::refunds));
     let refunded: OrderLines = refunded.map(|(line, _)| *line).collect();
-    let is_part = refunded.len() < lines.len() && !rulings.contains(&Some(Ruling::RefundWhole));
+    let is_part = refunded.len() < lines.len() && !rulings.iter().any(|ruling| ruling.is_some_and(Ruling::takes_whole_orders));
+    let money = if rulings.iter().any(|ruling| ruling.is_some_and(Ruling::is_settled)) { Money::Settled(None) } else { Money::Due };
     let mut options: OrderOptions = OrderOption::ForCallOff(decided).into();
     match found.status {
         Status::Held { .. } if rulings.iter().any(Option::is_some) => {}
         Status::Confirmed if !refunded.is_empty() && is_part && found.order.is_erased() => return Ok(Next::Impossible(Obstacle::Erased)),
         Status::Confirmed if !refunded.is_empty() => {
             options.set(forgotten);
-            options.extend(Box::pin(refunds::payments_for_cancel(caller, found, is_part)).await?);
+            options.extend(Box::pin(refunds::for_cancel(caller, found, is_part.then_some(&refunded[..]), &money)).await?.iter().cloned());
             options.extend(Box::pin(house::to_block(caller, found)).await?);
         }
         _ => return Ok(Next::Nothing),

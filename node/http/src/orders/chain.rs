@@ -1,9 +1,11 @@
 //! A chain of replacements: the orders that have replaced one another. Only the order log has their links.
 
 use holdfast_api::limits::MAX_CHAIN_ORDERS;
-use holdfast_inventory::{OrderRef, Stamp};
+use holdfast_inventory::books::Link;
+use holdfast_inventory::{Millis, OrderRef, Stamp};
 
 use super::find::{self, Found};
+use crate::app::App;
 use crate::gate::Caller;
 use crate::limits::MAX_LOG_READS;
 use crate::port::Port;
@@ -58,7 +60,7 @@ impl Side {
 }
 
 impl Chain {
-    /// Reads the chain of an order as this node has it.
+    /// Reads the chain of an order as this node has it. A pending exchange follows the order that it is to replace.
     pub(super) async fn read<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Self, Reply> {
         for _ in 0..MAX_LOG_READS {
             let own = find::find_whole(caller, order).await?;
@@ -69,7 +71,7 @@ impl Chain {
             // was replaced just after the read. In the second case, read again.
             if !lacks_link || find::is_lost(caller, last) {
                 later.is_whole &= !lacks_link;
-                return Ok(Self { earlier: Side::before(caller, &own).await?, own, later });
+                return Ok(Self { earlier: Side::back_from(caller, own.replaces().or(own.pending())).await?, own, later });
             }
         }
         Err(find::behind())
@@ -89,5 +91,22 @@ impl Chain {
     /// The orders that could be read, oldest first.
     pub(super) fn orders(&self) -> impl Iterator<Item = &Found> {
         self.earlier.orders.iter().rev().chain([&self.own]).chain(&self.later.orders)
+    }
+}
+
+/// The order as its books have it.
+pub(super) fn link<P: Port>(app: &App<P>, found: &Found) -> Link {
+    let at = found.order.at;
+    let remembered = app.port.inventory().remembered(at);
+    Link {
+        at,
+        status: found.status,
+        lines: found.order.lines.clone(),
+        accepted: found.accepted_lines().into(),
+        options: found.options().clone(),
+        is_erased: found.order.is_erased(),
+        is_lost: find::is_lost(app, at),
+        is_exchange: found.pending().is_some() || found.replaces().is_some() && found.accepted_hold() == Some(Millis(0)),
+        remembered,
     }
 }

@@ -41,17 +41,20 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let listed = confirms_body::read(&bytes)?;
     let id_codec = caller.id_codec()?;
     let (mut confirms, mut faulty) = (Vec::with_capacity(listed.len()), Vec::new());
-    for (index, KeyedConfirm { id, payment, if_units, reseat, .. }) in listed.into_iter().enumerate() {
-        match step_body::of_confirm(payment.as_deref(), if_units, reseat).and_then(|body| Ok((body, id_codec.parse_order_id(&id)?))) {
+    for (index, KeyedConfirm { id, payment, if_units, paid, reseat, .. }) in listed.into_iter().enumerate() {
+        match step_body::of_confirm(payment.as_deref(), if_units, paid, reseat).and_then(|body| Ok((body, id_codec.parse_order_id(&id)?))) {
             Ok((body, order)) => confirms.push(Listed { index, order, body }),
             Err(reply) => faulty.push((index, Err(reply))),
         }
     }
     let orders: Vec<OrderRef> = confirms.iter().map(|confirm| confirm.order).collect();
+    let keeps_books = caller.port.inventory().keeps_books();
     let (mut holds, mut requests, mut others) = (Vec::with_capacity(orders.len()), Vec::with_capacity(orders.len()), Vec::new());
     for (Listed { index, order, body }, hold) in confirms.iter().zip(find::find_holds(caller, &orders).await) {
         let confirm = Confirm { order: *order, deadline, body };
-        let proposal = hold.and_then(|hold| confirm.plain(find::if_visible(caller, hold).ok()?));
+        let proposal = hold
+            .filter(|_| keeps_books || body.paid.is_none())
+            .and_then(|hold| confirm.plain(caller, find::if_visible(caller, hold).ok()?));
         match proposal.and_then(|proposal| Some((proposal.request(caller, deadline).ok()?, proposal))) {
             Some((request, proposal)) => {
                 requests.push(request);

@@ -9,13 +9,14 @@
 
 use axum::extract::Request;
 use axum::response::Response;
+use holdfast_api::RefundRecord;
 use holdfast_inventory::Answer;
 
 use super::order_json::OrderView;
 use super::placing::{self, Content, Created, Prepared, Settled};
 use super::received::ReceivedOrder;
 use super::terms::Terms;
-use super::{entered, find, plain_order, replace, reply};
+use super::{entered, find, plain_order, refunds, replace, reply};
 use crate::app::App;
 use crate::gate::{Admitted, Arrival, Caller, Limited};
 use crate::planted::{self, Planted};
@@ -79,7 +80,7 @@ async fn run<P: Port>(caller: &Caller<P>, listener: Listener, request: Request) 
     drop(head);
     match place(caller, prepared, limited.as_deref()).await? {
         Placed::Accepted(accepted) => Ok((accepted.into_response(caller)?, Origin::New)),
-        Placed::Replayed(found) => Ok((reply::replayed(caller, &found)?, Origin::Replayed)),
+        Placed::Replayed(found, refund) => Ok((reply::replayed(caller, &found, refund.as_deref())?, Origin::Replayed)),
     }
 }
 
@@ -97,14 +98,15 @@ pub(crate) fn prepare<P: Port>(app: &Caller<P>, listener: Listener, body: &[u8],
 /// The order of a successful request.
 pub(crate) enum Placed {
     Accepted(Accepted),
-    Replayed(find::Found),
+    /// With the record that its exchange has made.
+    Replayed(find::Found, Option<Box<RefundRecord>>),
 }
 
 impl Placed {
     pub(crate) fn origin(&self) -> Origin {
         match self {
             Self::Accepted(_) => Origin::New,
-            Self::Replayed(_) => Origin::Replayed,
+            Self::Replayed(..) => Origin::Replayed,
         }
     }
 }
@@ -113,6 +115,8 @@ impl Placed {
 pub(crate) struct Accepted {
     content: Content,
     created: Created,
+    /// The record that an exchange has made.
+    refund: Option<Box<RefundRecord>>,
     /// The caller's remaining rate limit.
     pub(crate) allowance: Option<Allowance>,
 }
@@ -129,6 +133,7 @@ pub(crate) async fn place<P: Port>(caller: &Caller<P>, mut prepared: Prepared, l
             Ok(_permit) if terms.options.is_change() => {
                 let changed = Box::pin(replace::submit(caller, prepared.submitted, terms)).await?;
                 is_offer = changed.is_offer;
+                prepared.content.add_options(changed.added);
                 (changed.answered, pass)
             }
             Ok(_permit) => (caller.port.submit(prepared.submitted).await, pass),
@@ -141,12 +146,17 @@ pub(crate) async fn place<P: Port>(caller: &Caller<P>, mut prepared: Prepared, l
     };
     let allowance = pass.and_then(|pass| pass.settle(&answered.answer));
     let settled = prepared.content.settle(caller, answered).await?;
+    let terms = prepared.content.terms();
+    let refund = match terms.options.replaces().filter(|_| terms.confirm) {
+        Some(old) => Box::pin(refunds::of_exchange(caller, old)).await,
+        None => None,
+    };
     Ok(match settled {
         Settled::New(mut created) => {
             created.is_offer = is_offer;
-            Placed::Accepted(Accepted { content: prepared.content, created, allowance })
+            Placed::Accepted(Accepted { content: prepared.content, created, refund, allowance })
         }
-        Settled::Replayed(found) => Placed::Replayed(*found),
+        Settled::Replayed(found) => Placed::Replayed(*found, refund),
     })
 }
 
@@ -158,7 +168,7 @@ impl Accepted {
 
     /// The order as the answer shows it.
     pub(crate) fn view<'a, P: Port>(&'a self, app: &'a App<P>, id: &'a str) -> OrderView<'a> {
-        self.content.view(app, &self.created, id)
+        OrderView { refund: self.refund.as_deref(), ..self.content.view(app, &self.created, id) }
     }
 
     fn into_response<P: Port>(self, app: &App<P>) -> Result<Response, Reply> {

@@ -1,8 +1,8 @@
 //! The field `entered`, which marks a box office sale or an import. Such an order may bypass rules of its sale.
 
-use holdfast_api::Rule;
 use holdfast_api::limits::MAX_TEXT_CHARS;
-use holdfast_inventory::{Entered, Inventory, KeyHash, OrderOption, OrderOptions, Passes, Stamp};
+use holdfast_api::{self as api, Rule};
+use holdfast_inventory::{Entered, Inventory, KeyHash, OrderOption, OrderOptions, Passes, PaymentMethod, Stamp};
 
 use super::payment;
 use super::received::ReceivedOrder;
@@ -41,7 +41,21 @@ pub(super) fn read<P: Port>(
     options.extend(payment::options(asked.payment.as_deref()).map_err(pointed)?.iter().cloned());
     options.set(Entered { passes: passes(&asked.pass), placed_at, import: import.transpose()?, adds_units: asked.add_units }.into());
     options.extend(asked.settle_place.then_some(OrderOption::SettlesPlace));
+    if let Some(asked) = asked.paid_with {
+        options.set(OrderOption::PaidWith(method(asked)?));
+        payment::require_books(caller, "paid_with")?;
+    }
     Ok(())
+}
+
+fn method(asked: api::PaymentMethod) -> Result<PaymentMethod, Reply> {
+    match asked {
+        api::PaymentMethod::Cash => Ok(PaymentMethod::Cash),
+        api::PaymentMethod::Card => Ok(PaymentMethod::Card),
+        api::PaymentMethod::Transfer => Ok(PaymentMethod::Transfer),
+        api::PaymentMethod::Other => Ok(PaymentMethod::Other),
+        _ => Err(Reply::malformed_at("/entered/paid_with", "paid_with must be cash, card, transfer or other.")),
+    }
 }
 
 pub(super) fn passes(asked: &[Rule]) -> Passes {

@@ -8,7 +8,8 @@ use std::sync::Arc;
 
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::{
-    HoldNotes, Inventory, LiveHold, LogIndex, MissingNotes, Order, OrderLine, OrderOptions, OrderRef, Seated, SkuId, Stamp, Status,
+    HoldMarks, HoldNotes, Inventory, LiveHold, LogIndex, MissingNotes, Order, OrderLine, OrderOptions, OrderRef, Seated, SkuId, Stamp,
+    Status,
 };
 use holdfast_storage::{LogPosition, Missing, StoredOrder};
 
@@ -26,6 +27,7 @@ struct Known {
     status: Option<Status>,
     content: Option<(Arc<Order>, Vec<Seated>)>,
     hold_notes: Option<HoldNotes>,
+    marks: HoldMarks,
     index: LogIndex,
     stamp: Stamp,
 }
@@ -64,6 +66,7 @@ async fn any<P: Port>(caller: &Caller<P>, order: OrderRef) -> Result<Option<Foun
             stamp: known.stamp,
             history: None,
             hold_notes: known.hold_notes,
+            marks: known.marks,
         })),
         // Boxed, because the future that reads the order log would otherwise enlarge the future of every confirm request.
         (status, _) => Box::pin(in_log(caller, order, status)).await,
@@ -114,6 +117,7 @@ fn holds_in(inventory: &Inventory, orders: &[OrderRef]) -> (Vec<Option<Found>>, 
             stamp,
             history: None,
             hold_notes,
+            marks: inventory.hold_marks(order.at),
         })
     }));
     (holds, missing)
@@ -177,7 +181,7 @@ pub(super) async fn in_log<P: Port>(caller: &Caller<P>, order: OrderRef, mut sta
         if is_current.unwrap_or(!is_cancelled_since || planted::is(Planted::IndexAfterRead)) {
             // Prefer the status in the state, which is newer than the status in the order log.
             let status = known.status.unwrap_or(stored.status.status);
-            return Ok(Some(Found::of(stored, retired, status, known.index, known.stamp)));
+            return Ok(Some(Found { marks: known.marks, ..Found::of(stored, retired, status, known.index, known.stamp) }));
         }
         if !caller.port.await_applied(known.index).await {
             break;
@@ -198,6 +202,7 @@ fn known(inventory: &Inventory, order: OrderRef) -> Known {
         status: now.as_ref().map(|now| now.status.status),
         content: now.as_ref().and_then(|now| Some((Arc::clone(now.content?), now.seats.to_vec()))),
         hold_notes: now.as_ref().and_then(|now| now.notes.cloned()),
+        marks: inventory.hold_marks(order),
         index: inventory.last_index(),
         stamp: inventory.clock(),
     }

@@ -1,19 +1,30 @@
 //! The words for what the books have found about the payment of a refused confirm.
 
-use holdfast_api::ProblemKind;
+use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::books::Finding;
 
 use super::find::Found;
+use super::step::StepBody;
 use crate::reply::{Reply, status_word};
 
-/// The refusal of a payment that was made for other goods than the order has.
-pub(super) fn mismatch(found: &Found) -> Reply {
-    let units = found.units();
-    let detail =
-        format!("The payment was made for other units than the order had. It has {units} now. Refund it, and let the buyer pay again.");
-    Reply::new(ProblemKind::OrderStale, detail)
-        .at(found.index, found.stamp)
-        .with(|problem| (problem.pointer, problem.order_status) = (Some("/if_units".to_owned()), Some(status_word(found.status))))
+/// The refusal of a confirm that the books have not admitted.
+pub(super) fn barred(found: &Found, finding: Finding, body: &StepBody) -> Reply {
+    let refusal = if finding == Finding::Mismatch { mismatch(found, body) } else { Reply::new(ProblemType::OrderState, "") };
+    refusal.at(found.index, found.stamp).with(|problem| problem.order_status = Some(status_word(found.status)))
+}
+
+fn mismatch(found: &Found, body: &StepBody) -> Reply {
+    let (units, names_lines) = (found.units(), body.paid.as_ref().is_some_and(|paid| !paid.lines.is_empty()));
+    let cause = if names_lines && found.pending().is_some() {
+        "The order is an exchange, and the payment was made for other lines, or for their whole price.".to_owned()
+    } else if found.marks.is_reduced && !names_lines && body.if_units.is_none() {
+        format!("The hold was reduced to {units} units, and the confirm says neither in paid nor in if_units what was paid for.")
+    } else {
+        format!("The payment was made for other units than the order had. It has {units} now.")
+    };
+    let pointer = if names_lines { "/paid/lines" } else { "/if_units" };
+    Reply::new(ProblemKind::OrderStale, format!("{cause} Refund it, and let the buyer pay again."))
+        .with(|problem| problem.pointer = Some(pointer.to_owned()))
 }
 
 /// Says in the refusal of a confirm whether to refund, and why.
@@ -48,6 +59,8 @@ fn sentence(finding: Finding) -> Option<&'static str> {
         Finding::PaymentErased => {
             "The order was cancelled, and its payment was erased with its buyer. Check whether this one was refunded."
         }
+        Finding::Settled => "The money of this payment has left already, so it buys nothing. Do not refund it.",
+        Finding::Entered => "Staff have given the buyer another order for this payment. Do not refund it.",
         Finding::ChainUnknown => "An order of this chain is erased or unreadable, and may have the payment. Check your own records.",
     })
 }

@@ -3,9 +3,8 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use holdfast_inventory::books::Link;
 use holdfast_inventory::{
-    Content, HoldNotes, Inventory, LogIndex, Millis, Order, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, Seated, Seats,
+    Content, HoldMarks, HoldNotes, LogIndex, Millis, Order, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, Seated, Seats,
     SkuId, Stamp, Status, Transition,
 };
 use holdfast_storage::StoredOrder;
@@ -27,6 +26,7 @@ pub(crate) struct Found {
     pub(super) history: Option<Box<History>>,
     /// The options that the state keeps for a held order, such as its reference.
     pub(super) hold_notes: Option<HoldNotes>,
+    pub(super) marks: HoldMarks,
 }
 
 pub(super) struct History {
@@ -57,12 +57,13 @@ impl Found {
         self.history.as_ref().map_or(&NO_OPTIONS, |history| &history.options)
     }
 
-    /// The order's notes: its reference, payment id and links to replacements. Empty if they were not read: see `find_noted`.
+    /// The order's notes: its reference, payment, amounts and links to replacements. Empty if they were not read: see `find_noted`.
     pub(crate) fn notes(&self) -> impl Iterator<Item = OrderOption> {
-        use OrderOption::{Payment, Reference, ReplacedBy, Replaces, TakenBack};
-        let logged =
-            self.options().iter().filter(|option| matches!(option, Reference(_) | Payment(_) | Replaces(_) | ReplacedBy(_) | TakenBack));
-        logged.cloned().chain(self.hold_notes.iter().flat_map(HoldNotes::options))
+        use OrderOption::{Paid, PaidWith, Payment, Reference, ReplacedBy, Replaces, TakenBack, Value};
+        let logged = self.options().iter().filter(|option| {
+            matches!(option, Reference(_) | Payment(_) | Replaces(_) | ReplacedBy(_) | TakenBack | Paid(_) | Value(_) | PaidWith(_))
+        });
+        logged.cloned().chain(self.hold_notes.iter().flat_map(HoldNotes::options)).chain(self.pending().map(OrderOption::Pending))
     }
 
     /// The order that this order replaced. `None` if there is no such order, or if the link was not read.
@@ -82,16 +83,10 @@ impl Found {
         Transition { order: *at, content: Some(content), apply_before: deadline.apply_before }
     }
 
-    /// The order as its books have it.
-    pub(super) fn link(&self, inventory: &Inventory) -> Link {
-        Link {
-            at: self.order.at,
-            status: self.status,
-            lines: self.order.lines.clone(),
-            options: self.options().clone(),
-            is_erased: self.order.is_erased(),
-            remembered: inventory.remembered(self.order.at),
-        }
+    /// The paid order that this one was to replace as a pending exchange.
+    #[inline]
+    pub(super) fn pending(&self) -> Option<OrderRef> {
+        self.marks.pending.or_else(|| self.options().pending())
     }
 
     pub(super) fn of(stored: StoredOrder, retired: Vec<SkuId>, status: Status, index: LogIndex, stamp: Stamp) -> Self {
@@ -102,6 +97,6 @@ impl Found {
         let StoredOrder { order, accepted_lines, accepted_seats, options, .. } = stored;
         let seats = options.seats().to_vec();
         let history = Some(Box::new(History { accepted_lines, accepted_seats, accepted_hold, options }));
-        Self { order: Arc::new(order), seats, retired, status, index, stamp, history, hold_notes: None }
+        Self { order: Arc::new(order), seats, retired, status, index, stamp, history, hold_notes: None, marks: HoldMarks::default() }
     }
 }

@@ -31,6 +31,8 @@ pub(crate) fn same_order(body: &[u8], contract: &NewOrder<'_>) {
     assert_eq!((order.replaces.as_deref(), order.house), (contract.replaces.as_deref(), contract.house));
     assert_eq!((order.if_units, order.any_age, order.restock), (contract.if_units, contract.any_age, contract.restock));
     assert_eq!(order.entered.as_deref(), contract.entered.as_ref());
+    assert_eq!((order.paid.as_deref(), order.value.as_deref()), (contract.paid.as_ref(), contract.value.as_deref()));
+    assert_eq!(order.if_held, contract.if_held);
 }
 
 /// Checks the parsers of batches. As a batch of confirms, `body` must give the same result with the fast parser and with serde. As a batch

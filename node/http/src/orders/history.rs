@@ -5,14 +5,14 @@ use std::io;
 use std::sync::Arc;
 
 use axum::response::Response;
-use holdfast_api::{HistoryEvent, OrderHistory, Time};
+use holdfast_api::{HistoryEvent, OrderHistory, RefundRecord, Time};
 use holdfast_inventory::history::{Origin, StockMove};
-use holdfast_inventory::{Event, EventKind, LogIndex, OrderRef, SkuId};
+use holdfast_inventory::{Event, EventKind, LogIndex, OrderLine, OrderRef, SkuId};
 use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
 
-use super::order_json::lines_to_api;
-use super::{find, house, reply};
+use super::order_json::{lines_to_api, paid_to_api, priced_to_api};
+use super::{find, house, refunds, reply};
 use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
 use crate::port::Port;
@@ -64,6 +64,12 @@ fn read<P: Port>(app: &App<P>, order: OrderRef, id: &str) -> io::Result<Option<O
         let after = || entry.iter().filter(|other| other.position > position && next.is_none_or(|next| other.position < next));
         shown.by = author(after(), id).or(shown.by);
         shown.written_off = written_off(after(), id);
+        let mut records = after().filter_map(|other| other.kind.refund()).filter(|refund| refund.order == order && !refund.is_whole);
+        if let Some(refund) = records.next() {
+            let mut record = RefundRecord::default();
+            refunds::add_money(&mut record, refund);
+            (shown.refund_amount, shown.settled) = (record.amount, record.settled);
+        }
         if place == 0 {
             shown.house_seats = house_seats(app, order, &entry);
         }
@@ -115,8 +121,13 @@ fn to_api<P: Port>(app: &App<P>, id: &str, event: &OrderEvent) -> HistoryEvent {
     let lines = lines_to_api(&event.lines, &event.seats, &app.names.covering(&event.lines, &event.seats, || app.port.inventory()));
     let mut shown = HistoryEvent::new(format!("order-{word}"), Time(event.stamp.0), event.log_position.0.0, lines);
     shown.payment = event.options.payment().map(str::to_owned);
+    let (paid, value) = (event.options.paid(), event.options.value());
+    let priced = paid.into_iter().flat_map(|paid| &paid.lines).chain(value);
+    let priced: Vec<OrderLine> = priced.map(|line| OrderLine { sku: line.sku, units: line.units }).collect();
+    let names = app.names.covering(&priced, &[], || app.port.inventory());
+    (shown.paid, shown.value) = (paid.map(|paid| paid_to_api(paid, &names)), priced_to_api(value, &names));
     let link = |order: Option<OrderRef>| Some(app.id_codec().ok()?.order_id(order?));
-    (shown.replaces, shown.replaced_by) = (link(event.options.replaces()), link(event.options.replaced_by()));
+    (shown.replaces, shown.replaced_by) = (link(event.options.replaces().or(event.options.pending())), link(event.options.replaced_by()));
     shown.by =
         event.audit_entry.as_ref().filter(|audit_entry| *audit_entry.action.on == *id).map(|audit_entry| audit_entry.who.to_string());
     shown

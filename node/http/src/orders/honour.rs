@@ -2,23 +2,24 @@
 //!
 //! Only history has all payments that were refused. So this node reads it, and apply checks that no refund was recorded since.
 //!
-//! The payment may also belong to another order, such as one that staff have entered for it. History has no index of payments, so only the
-//! orders of the same buyer are searched.
+//! The payment may also belong to another order, such as one that staff have entered for it: see `buyer_orders`.
+
+use std::sync::Arc;
 
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
-use holdfast_api::{HonourOrder, ProblemKind, ProblemType, Rule};
-use holdfast_inventory::history::Ending;
+use holdfast_api::{HonourOrder, Paid, ProblemKind, ProblemType, Rule};
+use holdfast_inventory::books::Notice;
 use holdfast_inventory::{
     Answer, BuyerRequest, Entered, OrderOption, OrderOptions, OrderRef, Passes, Refusal, Request, SeatRefusal, Status,
 };
-use holdfast_storage::{OrderEvent, StoredOrderHistory};
 
+use super::buyer_orders::{self, Usage};
 use super::find::{self, Found};
 use super::refunds::Reading;
-use super::{entered, list, refusal, reply, step_body};
+use super::{entered, payment, refusal, reply, step_body};
 use crate::gate::Caller;
-use crate::limits::{HONOUR_SEARCHED_ORDERS, MAX_ANY_AGE_TRIES};
+use crate::limits::MAX_ANY_AGE_TRIES;
 use crate::planted::{self, Planted};
 use crate::port::{Port, Unavailable};
 use crate::reply::{Reply, problem, status_word};
@@ -54,7 +55,11 @@ async fn run<P: Port>(caller: &Caller<P>, listener: Listener, id: &PathParam, re
         return Err(Reply::malformed_at("/pass", "Name each rule at most once."));
     }
     let (order, passes) = (reply::named(caller, id.text()?)?, entered::passes(&asked.pass));
-    let mut options = step_body::of_confirm(Some(&asked.payment), None, asked.reseat)?.options;
+    let mut options = step_body::of_confirm(Some(&asked.payment), None, asked.paid.clone(), asked.reseat)?.options;
+    if asked.paid.is_some() {
+        payment::require_books(caller, "amounts")?;
+    }
+    options.extend(caller.port.inventory().keeps_books().then_some(OrderOption::Honoured));
     options.extend([OrderOption::Honour(passes)].into_iter().chain(caller.author().map(OrderOption::Audited)));
     caller.port.linearize().await.map_err(problem::of_unavailable)?;
     for _ in 0..MAX_ANY_AGE_TRIES {
@@ -64,8 +69,10 @@ async fn run<P: Port>(caller: &Caller<P>, listener: Listener, id: &PathParam, re
             return reply::found(caller, found);
         }
         check(caller, &reading, &asked, passes)?;
-        Box::pin(check_other_orders(caller, found, &asked.payment)).await?;
-        if submit(caller, &reading, deadline, options.clone()).await? {
+        let mut options = options.clone();
+        options.extend(asked.paid.as_ref().map(|paid| amounts(caller, found, paid)).transpose()?);
+        options.extend(Box::pin(check_other_orders(caller, found, &asked.payment)).await?);
+        if submit(caller, &reading, deadline, options).await? {
             return honoured(caller, order).await;
         }
     }
@@ -78,8 +85,22 @@ fn check<P: Port>(caller: &Caller<P>, reading: &Reading, asked: &HonourOrder, pa
     if found.status != Status::Expired {
         return Err(not_honoured(found, format!("Only an expired order can be honoured, and this one is {}.", found.status.word())));
     }
+    if found.pending().is_some() {
+        return Err(not_honoured(found, "This order is an exchange. Exchange the buyer's paid order again instead.".to_owned()));
+    }
+    if let Some(sku) = found.retired.first() {
+        let name = caller.names.of(*sku, || caller.port.inventory());
+        let detail = "This SKU of the order was retired or removed, whatever has its name now. Enter a new order instead.";
+        return Err(Reply::unknown_sku(&name).at(found.index, found.stamp).with(|problem| problem.detail = detail.into()));
+    }
     if reading.books.may_have_refused(&asked.payment) && !planted::is(Planted::HonourIgnoresHistory) {
         return Err(refused_before(found));
+    }
+    let due = reading.records.iter().rposition(|stored| !stored.refund.is_settled(stored.refund.order));
+    if let Some(place) = due.filter(|_| !asked.not_refunded && caller.port.inventory().keeps_books()) {
+        let detail = "A refund is due for this order. Check that it is not for this payment, and say so with not_refunded.";
+        let refusal = not_honoured(found, detail.to_owned()).with(|problem| problem.pointer = Some("/not_refunded".to_owned()));
+        return Err(Reply { refund: Some(Box::new(reading.show(caller, place, None)?)), ..refusal });
     }
     if !asked.not_refunded && (reading.books.predates_records || find::is_lost(caller, found.order.at)) {
         let detail = "Holdfast has no record of the payments that it refused for this order. Check at your provider that this one was not \
@@ -89,37 +110,27 @@ fn check<P: Port>(caller: &Caller<P>, reading: &Reading, asked: &HonourOrder, pa
     Ok(())
 }
 
-/// Refuses a payment that has bought another order of the buyer, or that is refunded for one.
-async fn check_other_orders<P: Port>(caller: &Caller<P>, found: &Found, payment: &str) -> Result<(), Reply> {
+/// Refuses a payment that has bought another order of the buyer, or that is refunded for one. Otherwise apply checks that by the option.
+async fn check_other_orders<P: Port>(caller: &Caller<P>, found: &Found, payment: &str) -> Result<Option<OrderOption>, Reply> {
     if found.order.is_erased() {
-        return Ok(());
+        return Ok(None);
     }
-    let orders = list::newest_of(caller, &found.order.buyer, HONOUR_SEARCHED_ORDERS).await?;
-    let (log, own, wanted) = (caller.port.orders().clone(), found.order.at, payment.to_owned());
-    let search = move || {
-        for order in orders.into_iter().filter(|order| *order != own) {
-            if let Some(usage) = log.order_history(order)?.and_then(|history| use_of(&history, &wanted)) {
-                return Ok(Some((order, usage)));
-            }
-        }
-        Ok(None)
-    };
-    let Some((other, usage)) = find::blocking(search).await? else { return Ok(()) };
-    let detail = format!("The buyer's order {} {usage}. Nothing was changed.", caller.id_codec()?.order_id(other));
-    Err(not_honoured(found, detail).with(|problem| problem.pointer = Some("/payment".to_owned())))
+    match buyer_orders::usage(caller, &found.order.buyer, payment, vec![found.order.at]).await? {
+        Usage::Free(read) => Ok(read),
+        Usage::Taken(detail) => Err(not_honoured(found, detail).with(|problem| problem.pointer = Some("/payment".to_owned()))),
+    }
 }
 
-/// What the order has done with the payment, as the end of a sentence. An import that was taken back has given its payment up.
-fn use_of(history: &StoredOrderHistory, payment: &str) -> Option<&'static str> {
-    if history.refunds.iter().flat_map(|stored| &stored.refund.payments).any(|paid| *paid.payment == *payment) {
-        return Some("has a refund of this payment, so she would get both goods and money");
+/// The option with the amounts, which must be those of the order's lines.
+fn amounts<P: Port>(caller: &Caller<P>, found: &Found, paid: &Paid) -> Result<OrderOption, Reply> {
+    let amounts = Arc::new(payment::amounts(caller, paid, &found.order.lines));
+    if !amounts.is_in_full() {
+        return Err(payment::not_in_full("", paid));
     }
-    let is_take_back = |event: &OrderEvent| match Ending::of(Status::Cancelled, &event.options) {
-        Some(Ending::TakenBack) => true,
-        Some(Ending::Cancelled | Ending::Replaced(_) | Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_)) | None => false,
-    };
-    let has_payment = history.events.iter().any(|event| event.options.payment() == Some(payment));
-    (has_payment && !history.events.iter().any(is_take_back)).then_some("already has this payment, so she would get two orders for it")
+    if !(Notice { paid: Some(&amounts), ..Notice::default() }).is_for(&found.order.lines, false) {
+        return Err(Reply::malformed_at("/paid/lines", "These must be the SKUs and quantities of the order."));
+    }
+    Ok(OrderOption::Paid(amounts))
 }
 
 /// Returns false if the order has changed since the read.

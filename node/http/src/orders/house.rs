@@ -16,7 +16,7 @@ use crate::reply::Reply;
 
 /// The option that blocks the order's house seats again when its buyer gives them up. `None` if it has no such seat.
 pub(super) async fn to_block<P: Port>(caller: &Caller<P>, found: &Found) -> Result<Option<OrderOption>, Reply> {
-    let is_possible = found.status == Status::Confirmed && !found.seats.is_empty() && was_never_held(found);
+    let is_possible = found.status == Status::Confirmed && !found.seats.is_empty() && (was_never_held(found) || found.pending().is_some());
     if !is_possible || caller.port.inventory().level() < Level::HOUSE_SEATS_RETURN {
         return Ok(None);
     }
@@ -64,7 +64,7 @@ fn entry_if_unblocking(log: &OrderLog, order: OrderRef) -> io::Result<Option<Vec
     }
 }
 
-/// Only such an order can have house seats.
+/// Only such an order can take house seats.
 fn was_never_held(order: &Found) -> bool {
     order.accepted_hold() == Some(Millis(0))
 }

@@ -134,10 +134,10 @@ pub(crate) async fn live_orders<P: Port>(
     Ok((orders.collect::<Result<_, _>>()?, page.next.is_some() || !page.gaps.is_empty()))
 }
 
-/// Returns up to `limit` orders of `buyer` with any status, newest first.
-pub(super) async fn newest_of<P: Port>(caller: &Caller<P>, buyer: &str, limit: usize) -> Result<Vec<OrderRef>, Reply> {
+/// Returns up to `limit` orders of `buyer` with any status, newest first, with their options.
+pub(super) async fn newest_of<P: Port>(caller: &Caller<P>, buyer: &str, limit: usize) -> Result<Vec<(OrderRef, OrderOptions)>, Reply> {
     let (page, _) = current_page(caller, None, (Query { limit, ..Query::default() }, None), Some(buyer), None).await?;
-    Ok(page.orders.iter().chain(&page.unknown).map(|row| row.order.at).collect())
+    Ok(page.orders.into_iter().chain(page.unknown).map(|row| (row.order.at, row.options)).collect())
 }
 
 /// The ids by which to filter the orders of `sku`, sorted: `sku` itself and, for a sale, all SKUs under it, including retired SKUs. A

@@ -11,6 +11,7 @@
 //! | `batch_body`, `batch_pieces`, `confirms_body` | parse the body of a batch |
 //! | `placing`, `buyer_request` | validate a new order, build the Desk's request, and interpret its answer |
 //! | `terms`, `presale`, `entered`, `replace` | the optional fields of a new order |
+//! | `exchange`, `buyer_orders` | what ends a paid order for another; a payment among the buyer's other orders |
 //! | `seat_preferences`, `assigned_seats` | the seats that an order asks for, and those that it gets |
 //! | `purchase` | recognizes a retry whose body is written differently |
 //! | `transition`, `confirms` | the handlers for one confirm, release, cancel or extension, and for many confirms |
@@ -32,6 +33,7 @@ mod attempt;
 pub(crate) mod batch;
 mod batch_body;
 mod batch_pieces;
+mod buyer_orders;
 mod buyer_request;
 pub(crate) mod call_off;
 mod chain;
@@ -41,6 +43,7 @@ mod confirms_body;
 pub(crate) mod create;
 mod entered;
 mod erase;
+mod exchange;
 mod extension;
 mod facts;
 mod find;

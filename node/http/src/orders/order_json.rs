@@ -2,9 +2,12 @@
 //! goes through serde. A test compares the output with the API's struct.
 
 use bytes::BufMut;
-use holdfast_api::{Channel, LineInfo, OrderInfo, RefundRecord, Time, UnknownOrder};
+use holdfast_api::{self as api, AmountPaid, Channel, LineAmount, LineInfo, OrderInfo, RefundRecord, Time, UnknownOrder};
 use holdfast_inventory::history::{Ending, Origin};
-use holdfast_inventory::{LogIndex, NodeId, OrderLine, OrderOption, OrderOptions, OrderRef, Seated, Seating, SkuId, Stamp, Status};
+use holdfast_inventory::{
+    Amounts, LogIndex, NodeId, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, PaymentMethod, PricedLine, Seated, Seating,
+    SkuId, Stamp, Status,
+};
 
 use crate::app::sku_names::Names;
 use crate::app::{App, IdCodec};
@@ -42,7 +45,14 @@ impl OrderView<'_> {
 
     /// Adds the order's SKUs to the cache of names, and returns a read lock on it.
     pub(crate) fn names<'n, P: Port>(&self, app: &'n App<P>) -> Names<'n> {
-        app.names.covering(self.lines, self.seats, || app.port.inventory())
+        let priced = self.options.paid().into_iter().flat_map(|paid| &paid.lines).chain(self.options.value());
+        let mut returned = priced.filter(|priced| self.lines.iter().all(|line| line.sku != priced.sku)).peekable();
+        if returned.peek().is_none() {
+            return app.names.covering(self.lines, self.seats, || app.port.inventory());
+        }
+        let all: OrderLines =
+            returned.map(|line| OrderLine { sku: line.sku, units: line.units }).chain(self.lines.iter().copied()).collect();
+        app.names.covering(&all, self.seats, || app.port.inventory())
     }
 
     /// Appends the order as JSON.
@@ -74,7 +84,7 @@ impl OrderView<'_> {
         put_number(out, self.node.0);
         out.put_slice(b",\"index\":");
         put_number(out, self.index.0);
-        put_options(out, self);
+        put_options(out, self, names);
         if self.buyer.is_empty() {
             out.put_slice(b",\"erased\":true");
         }
@@ -97,7 +107,7 @@ impl OrderView<'_> {
         // Serializing the API's structs into memory does not fail.
         let object = serde_json::to_vec(&UnknownOrder::from(Self { options: &NO_OPTIONS, ..*self }.to_api(names))).unwrap_or_default();
         out.put_slice(object.strip_suffix(b"}").unwrap_or_default());
-        put_options(out, self);
+        put_options(out, self, names);
         out.put_u8(b'}');
     }
 
@@ -112,7 +122,10 @@ impl OrderView<'_> {
         order.taken_back = self.is_taken_back();
         order.payment = self.options.payment().filter(|_| !order.taken_back).map(str::to_owned);
         let id = |order: Option<OrderRef>| Some(self.id_codec?.order_id(order?));
-        (order.replaces, order.replaced_by) = (id(self.options.replaces()), id(self.options.replaced_by()));
+        (order.replaces, order.replaced_by) = (id(self.options.replaces().or(self.options.pending())), id(self.options.replaced_by()));
+        order.paid = self.options.paid().map(|paid| paid_to_api(paid, names).into());
+        (order.value, order.paid_with) = (priced_to_api(self.options.value(), names), self.options.paid_with().map(method_to_api));
+        order.pending_exchange = self.options.pending().is_some() && !self.was_sold();
         order.erased = self.buyer.is_empty();
         order.retired = self.retired.iter().map(|sku| names.name(*sku).to_owned()).collect();
         order.channel = self.channel();
@@ -128,11 +141,15 @@ impl OrderView<'_> {
         }
     }
 
+    fn was_sold(&self) -> bool {
+        matches!(self.status, Status::Confirmed | Status::Cancelled)
+    }
+
     fn channel(&self) -> Option<Channel> {
         match Origin::of(self.node, self.options) {
             Origin::Import(_) => Some(Channel::Import),
             Origin::BoxOffice => Some(Channel::BoxOffice),
-            Origin::Shop | Origin::WaitingLine => None,
+            Origin::Shop | Origin::WaitingLine => self.options.has(&OrderOption::OfBoxOffice).then_some(Channel::BoxOffice),
         }
     }
 }
@@ -148,6 +165,23 @@ pub(crate) fn lines_to_api(lines: &[OrderLine], seats: &[Seated], names: &Names<
         shown
     };
     lines.iter().map(to_api).collect()
+}
+
+pub(super) fn paid_to_api(paid: &Amounts, names: &Names<'_>) -> AmountPaid {
+    AmountPaid::new(paid.amount, priced_to_api(&paid.lines, names))
+}
+
+pub(super) fn priced_to_api(lines: &[PricedLine], names: &Names<'_>) -> Vec<LineAmount> {
+    lines.iter().map(|line| LineAmount::new(names.name(line.sku), line.units, line.amount)).collect()
+}
+
+pub(super) fn method_to_api(method: PaymentMethod) -> api::PaymentMethod {
+    match method {
+        PaymentMethod::Cash => api::PaymentMethod::Cash,
+        PaymentMethod::Card => api::PaymentMethod::Card,
+        PaymentMethod::Transfer => api::PaymentMethod::Transfer,
+        PaymentMethod::Other => api::PaymentMethod::Other,
+    }
 }
 
 fn seats_of<'a>(line: OrderLine, seats: &'a [Seated], names: &Names<'_>) -> Option<(&'a Seated, Seating)> {
@@ -171,7 +205,7 @@ fn put_seats(out: &mut impl BufMut, seated: &Seated, seating: &Seating) {
     }
 }
 
-fn put_options(out: &mut impl BufMut, view: &OrderView<'_>) {
+fn put_options(out: &mut impl BufMut, view: &OrderView<'_>, names: &Names<'_>) {
     let id = |order: &OrderRef| view.id_codec.map_or_default(|id_codec| id_codec.order_id(*order));
     for option in view.options.iter() {
         match option {
@@ -188,7 +222,31 @@ fn put_options(out: &mut impl BufMut, view: &OrderView<'_>) {
                 entered.placed_at.inspect(|at| put_text(out, b",\"placed_at\":\"", &Time(at.0).to_string()));
             }
             OrderOption::TakenBack => out.put_slice(b",\"taken_back\":true"),
+            OrderOption::Paid(paid) => {
+                out.put_slice(b",\"paid\":{\"amount\":");
+                put_number(out, paid.amount);
+                put_priced(out, b",\"lines\":[", &paid.lines, names);
+                out.put_u8(b'}');
+            }
+            OrderOption::Value(lines) => put_priced(out, b",\"value\":[", lines, names),
+            OrderOption::PaidWith(method) => put_text(out, b",\"paid_with\":\"", &method_to_api(*method).to_string()),
+            OrderOption::OfBoxOffice if view.options.entered().is_none() => out.put_slice(b",\"channel\":\"box_office\""),
+            OrderOption::Pending(old) => {
+                if view.options.replaces().is_none() {
+                    put_text(out, b",\"replaces\":\"", &id(old));
+                }
+                if !view.was_sold() {
+                    out.put_slice(b",\"pending_exchange\":true");
+                }
+            }
             OrderOption::HoldTtl(_)
+            | OrderOption::OfBoxOffice
+            | OrderOption::Honoured
+            | OrderOption::Sums(_)
+            | OrderOption::BooksRead(_)
+            | OrderOption::Exchange(_)
+            | OrderOption::BuyerRead(_)
+            | OrderOption::Reserved(_)
             | OrderOption::Payment(_)
             | OrderOption::TakeBack(_)
             | OrderOption::By(_)
@@ -218,6 +276,19 @@ fn put_options(out: &mut impl BufMut, view: &OrderView<'_>) {
             | OrderOption::CartBegan(_)
             | OrderOption::Audited(_) => {}
         }
+    }
+}
+
+/// Appends the lines as a list that begins with `start`, unless there are none.
+fn put_priced(out: &mut impl BufMut, start: &[u8], lines: &[PricedLine], names: &Names<'_>) {
+    for (place, line) in lines.iter().enumerate() {
+        out.put_slice(if place == 0 { start } else { b"," });
+        put_text(out, b"{\"sku\":\"", names.name(line.sku));
+        out.put_slice(b",\"quantity\":");
+        put_number(out, line.units.into());
+        out.put_slice(b",\"amount\":");
+        put_number(out, line.amount);
+        out.put_slice(if place + 1 == lines.len() { b"}]" } else { b"}" });
     }
 }
 
@@ -278,6 +349,10 @@ mod tests {
             let metadata = has_metadata.then_some(r#"{"a":[1.5,null],"b":"\\n\""}"#);
             let mut options = OrderOptions::of_order(None, reference.as_deref(), metadata);
             options.extend(payment.map(|id| OrderOption::Payment(id.into())));
+            let priced = || lines.iter().skip(1).map(|line| PricedLine { sku: line.sku, units: line.units, amount: created });
+            options.extend(node.is_multiple_of(2).then(|| OrderOption::Paid(Amounts { amount: index, lines: priced().collect() }.into())));
+            options.extend(node.is_multiple_of(3).then(|| OrderOption::Value(priced().collect())));
+            options.extend(node.is_multiple_of(5).then_some(OrderOption::PaidWith(PaymentMethod::Cash)));
             let retired: Vec<SkuId> = lines.iter().map(|line| line.sku).filter(|sku| sku.0 < 2).collect();
             let view = OrderView {
                 options: &options, retired: &retired, seats: &[], id_codec: None, refund: None,

@@ -73,6 +73,9 @@ impl Prepared {
         {
             terms.options.set(OrderOption::Presale(name.clone()));
         }
+        if let Some(stated) = terms.stated.take() {
+            stated.add_to(caller, &lines, &mut terms.options)?;
+        }
         let (purchase, submitted) = Purchase::read(caller, (key, text(&buyer)), (asked, &lines), terms, deadline.apply_before)?;
         Ok(Self { submitted, content: Content { buyer, lines, purchase, deadline } })
     }
@@ -82,7 +85,7 @@ impl Prepared {
         let terms = self.content.terms();
         caller.may_place(text(&self.content.buyer), terms.confirm, terms.hold_ttl().is_some())?;
         // Whether a hold is an offer shows only when `replace.rs` has read it.
-        if terms.options.is_change() && (terms.confirm || terms.any_age) {
+        if terms.options.is_change() && (terms.confirm || terms.any_age || !terms.options.value().is_empty()) {
             caller.may_change()?;
         }
         if terms.names_presale {
@@ -107,6 +110,11 @@ impl Prepared {
 impl Content {
     pub(super) fn terms(&self) -> &Terms {
         &self.purchase.terms
+    }
+
+    /// Adds the options that the order has got beyond those of its body, for the response.
+    pub(super) fn add_options(&mut self, added: Vec<OrderOption>) {
+        self.purchase.terms.options.extend(added);
     }
 
     /// Applies the rate limits to the order.

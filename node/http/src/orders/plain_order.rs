@@ -5,8 +5,8 @@
 
 use std::borrow::Cow;
 
-use holdfast_api::limits::MAX_METADATA_BYTES;
-use holdfast_api::{KeyedConfirm, NewLine};
+use holdfast_api::limits::{MAX_LINES, MAX_METADATA_BYTES};
+use holdfast_api::{KeyedConfirm, NewLine, Paid, PaidLine};
 
 use super::metadata::MetadataText;
 use super::received::ReceivedOrder;
@@ -80,17 +80,44 @@ impl<'a> Rest<'a> {
 
     /// A confirm, which has an `id` if and only if it is `in_batch`.
     pub(super) fn confirm(&mut self, in_batch: bool) -> Option<KeyedConfirm<'a>> {
-        let (mut id, mut payment, mut if_units, mut reseat) = ((!in_batch).then_some(""), None, None, None);
+        let (mut id, mut payment, mut if_units, mut paid, mut reseat) = ((!in_batch).then_some(""), None, None, None, None);
         self.object(|name, rest| match name {
             "id" => once(&mut id, rest.text().filter(|text| text.len() <= MAX_BODY_TEXT_BYTES)?),
             "payment" => once(&mut payment, rest.text().filter(|text| text.len() <= MAX_BODY_TEXT_BYTES)?),
             "if_units" => once(&mut if_units, rest.number()?),
+            "paid" => once(&mut paid, rest.paid()?),
             "reseat" => once(&mut reseat, rest.flag()?),
             _ => None,
         })?;
         let mut confirm = KeyedConfirm::new(id?, payment);
-        (confirm.if_units, confirm.reseat) = (if_units, reseat == Some(true));
+        (confirm.if_units, confirm.paid, confirm.reseat) = (if_units, paid, reseat == Some(true));
         Some(confirm)
+    }
+
+    fn paid(&mut self) -> Option<Paid> {
+        let (mut amount, mut lines) = (None, None);
+        self.object(|name, rest| match name {
+            "amount" => once(&mut amount, rest.amount()?),
+            "lines" => once(&mut lines, rest.paid_lines()?),
+            _ => None,
+        })?;
+        Some(Paid::new(amount?, lines.unwrap_or_default()))
+    }
+
+    fn paid_lines(&mut self) -> Option<Vec<PaidLine>> {
+        let mut lines = Vec::with_capacity(1);
+        self.list(('[', ']'), |rest| {
+            let (mut sku, mut quantity, mut amount) = (None, None, None);
+            rest.object(|name, rest| match name {
+                "sku" => once(&mut sku, rest.text().filter(|text| text.len() <= MAX_BODY_TEXT_BYTES)?),
+                "quantity" => once(&mut quantity, rest.number()?),
+                "amount" => once(&mut amount, rest.amount()?),
+                _ => None,
+            })?;
+            lines.push(PaidLine::new(sku?, quantity?, amount?));
+            (lines.len() <= MAX_LINES).then_some(())
+        })?;
+        Some(lines)
     }
 
     fn lines(&mut self) -> Option<Vec<NewLine<'a>>> {
@@ -160,10 +187,15 @@ impl<'a> Rest<'a> {
 
     /// Parses a positive integer. A fraction or exponent stays unread, so parsing fails at the next token.
     fn number(&mut self) -> Option<u32> {
+        u32::try_from(self.amount()?).ok().filter(|number| *number > 0)
+    }
+
+    /// Like [`number`](Self::number), but it may be larger, or zero.
+    fn amount(&mut self) -> Option<u64> {
         self.skip_spaces();
         let (digits, rest) = self.0.split_at_checked(self.0.bytes().position(|byte| !byte.is_ascii_digit())?)?;
         self.0 = rest;
-        digits.parse().ok().filter(|_| !digits.starts_with('0'))
+        digits.parse().ok().filter(|_| digits.len() == 1 || !digits.starts_with('0'))
     }
 
     fn flag(&mut self) -> Option<bool> {
@@ -197,8 +229,8 @@ pub(super) fn assert_agrees(piece: &[u8]) -> bool {
     }
     if let Some(plain) = read_confirm(piece) {
         let general = crate::request::json::parse::<holdfast_api::ConfirmOrder>(piece).ok();
-        let general = general.as_ref().map(|confirm| (confirm.payment.as_deref(), confirm.if_units, confirm.reseat));
-        assert_eq!(Some((plain.payment.as_deref(), plain.if_units, plain.reseat)), general);
+        let general = general.as_ref().map(|confirm| (confirm.payment.as_deref(), confirm.if_units, &confirm.paid, confirm.reseat));
+        assert_eq!(Some((plain.payment.as_deref(), plain.if_units, &plain.paid, plain.reseat)), general);
         return true;
     }
     let Some(plain) = read(piece) else { return false };
@@ -211,13 +243,14 @@ pub(super) fn assert_agrees(piece: &[u8]) -> bool {
 mod tests {
     use super::*;
 
-    const USUAL: [&str; 5] = [
+    const USUAL: [&str; 6] = [
         r#"{"idempotency_key":"k-1","buyer":"ann","lines":[{"sku":"tee","quantity":1}]}"#,
         "{ \"lines\": [{\"quantity\": 10, \"sku\": \"gr\u{f6}\u{df}er\"},\n\t{\"sku\":\"b\",\"quantity\":4294967295} ], \"confirm\": true, \
          \"buyer\": \"b\", \"idempotency_key\": \"\" }",
         r#"{"idempotency_key":"k","reference":"W-1","metadata":{"b":[[1.50]],"a":"x"},"buyer":"b","lines":[{"sku":"t","quantity":1}]}"#,
         r#"{"buyer":"b","lines":[{"sku":"t","quantity":1}],"reference":"W-1","metadata":{"c": 12900,"b":"ü x","b!":true}}"#,
         r#"{"payment": "pi_1"}"#,
+        r#"{"paid":{"amount":90,"lines":[{"sku":"t","quantity":2,"amount":0}]}}"#,
     ];
 
     #[test]

@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 
-use holdfast_api::{Entered, NewLine, optional_whole};
+use holdfast_api::{Entered, NewLine, Paid, PaidLine, optional_whole};
 use serde::{Deserialize, Deserializer};
 
 use super::metadata::MetadataText;
@@ -68,7 +68,11 @@ received_orders! {
     replaces: Option<String>,
     #[serde(default, deserialize_with = "optional_whole")]
     if_units: Option<u64>,
-    /// Boxed, because few orders have it.
+    #[serde(default)]
+    if_held: bool,
+    /// Boxed like the next two, because few orders have it.
+    paid: Option<Box<Paid>>,
+    value: Option<Box<[PaidLine]>>,
     entered: Option<Box<Entered>>,
 }
 

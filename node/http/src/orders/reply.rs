@@ -2,6 +2,7 @@
 
 use axum::response::Response;
 use bytes::BytesMut;
+use holdfast_api::RefundRecord;
 use holdfast_api::headers::{HOLDFAST_STAMP, IDEMPOTENCY_REPLAYED};
 use holdfast_inventory::{LogIndex, Order, OrderOptions, OrderRef, Seated, SkuId, Stamp, Status};
 use http::header::LOCATION;
@@ -35,9 +36,9 @@ pub(crate) fn stepped<P: Port>(app: &App<P>, stepped: &Stepped) -> Result<Respon
 }
 
 /// Builds the 201 response to a retry: the existing order with its current status, and the log index at which it was accepted.
-pub(crate) fn replayed<P: Port>(app: &App<P>, found: &Found) -> Result<Response, Reply> {
+pub(crate) fn replayed<P: Port>(app: &App<P>, found: &Found, refund: Option<&RefundRecord>) -> Result<Response, Reply> {
     let id = app.id_codec()?.order_id(found.order.at);
-    let body = json(app, &view_whole(app, &id, found, found.order.at.index));
+    let body = json(app, &OrderView { refund, ..view_whole(app, &id, found, found.order.at.index) });
     Ok(marked_replayed(created(&id, body, found.stamp)))
 }
 

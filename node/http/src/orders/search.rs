@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::io;
 
 use holdfast_api::limits::{MAX_CHAIN_ORDERS, MAX_PAGE};
-use holdfast_inventory::{Seating, SkuId, Stamp, Status};
+use holdfast_inventory::{OrderRef, Seating, SkuId, Stamp, Status};
 use holdfast_storage::{ListPage, Query, StoredOrder};
 
 use crate::app::App;
@@ -74,8 +74,9 @@ impl Needle {
         Ok(Some((found, searched)))
     }
 
-    fn is_in_texts(&self, StoredOrder { order, options, .. }: &StoredOrder) -> bool {
-        [Some(&*order.buyer), options.reference(), options.payment()].into_iter().flatten().any(|text| self.is_in(text))
+    fn is_in_texts(&self, StoredOrder { order, options, refused, .. }: &StoredOrder) -> bool {
+        let texts = [Some(&*order.buyer), options.reference(), options.payment()].into_iter().flatten();
+        texts.chain(refused.iter().map(|payment| &**payment)).any(|text| self.is_in(text))
     }
 
     fn is_in(&self, text: &str) -> bool {
@@ -90,7 +91,7 @@ impl Needle {
     /// Whether the search text matches the payment id of an earlier order in the chain of `stored`. `of_one_buyer` means that the list is
     /// limited to one buyer. The search then stops at an order of another buyer, so as not to reveal that buyer's payment id.
     fn is_earlier_payment<P: Port>(&self, app: &App<P>, stored: &StoredOrder, of_one_buyer: bool, reads: &mut usize) -> io::Result<bool> {
-        let mut next = stored.options.replaces().filter(|_| stored.accepted_status == Status::Confirmed);
+        let mut next = paid_predecessor(stored);
         for _ in 0..MAX_CHAIN_ORDERS {
             let Some(at) = next else { break };
             *reads += 1;
@@ -100,7 +101,7 @@ impl Needle {
             if old.options.payment().is_some_and(|payment| self.is_in(payment)) {
                 return Ok(true);
             }
-            next = old.options.replaces().filter(|_| old.accepted_status == Status::Confirmed);
+            next = paid_predecessor(&old);
         }
         Ok(false)
     }
@@ -126,6 +127,11 @@ impl Needle {
         }
         ends(&name, &wanted)
     }
+}
+
+/// The paid order that this one has replaced.
+fn paid_predecessor(stored: &StoredOrder) -> Option<OrderRef> {
+    stored.options.replaces().filter(|_| stored.accepted_status == Status::Confirmed || stored.options.pending().is_some())
 }
 
 /// Splits text into runs of letters and runs of digits.

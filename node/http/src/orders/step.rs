@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use holdfast_api::RefundRecord;
+use holdfast_api::{Paid, RefundRecord};
 use holdfast_inventory::{LogIndex, Order, OrderOptions, Refusal, Request, Seated, SkuId, Stamp, Status, Transition};
 
 use super::part::Returned;
@@ -74,8 +74,20 @@ pub(crate) struct StepBody {
     pub(super) options: OrderOptions,
     /// The units that the payment of a confirm was made for.
     pub(super) if_units: Option<u32>,
+    /// The amounts of a confirm.
+    pub(super) paid: Option<Paid>,
+    pub(super) money: Money,
     /// The time until which an extension is to last.
     pub(super) until: Option<Stamp>,
+}
+
+/// What a cancel says about the money of its units.
+#[derive(Default)]
+pub(super) enum Money {
+    #[default]
+    Due,
+    /// It has left already: that of this payment, or of all.
+    Settled(Option<Box<str>>),
 }
 
 /// An order after a step.

@@ -6,6 +6,7 @@ use holdfast_api::is_presale_name;
 use holdfast_api::limits::MAX_TEXT_CHARS;
 use holdfast_inventory::{Fingerprint, Hashes, Millis, OrderLine, OrderOption, OrderOptions, OrderRequest, Request, SeatPreference};
 
+use super::payment::Stated;
 use super::received::ReceivedOrder;
 use crate::reply::{Reply, sale_problems};
 use crate::request::text::normalized;
@@ -25,6 +26,10 @@ pub(super) struct Terms {
     pub(super) names_restock: bool,
     /// The number of units that the caller expects the replaced order to have.
     pub(super) if_units: Option<u16>,
+    /// Whether the order must not become a pending exchange.
+    pub(super) if_held: bool,
+    /// The order's amounts, until they are among its options.
+    pub(super) stated: Option<Box<Stated>>,
 }
 
 impl Terms {
@@ -62,6 +67,8 @@ impl Terms {
             any_age: order.any_age,
             names_restock: order.restock.is_some(),
             if_units,
+            if_held: order.if_held,
+            stated: Stated::of(at, order)?,
         })
     }
 
@@ -79,14 +86,14 @@ impl Terms {
     pub(super) fn held_for(&self, hold_ttl: Option<Millis>) -> Self {
         let mut options = self.options.only(|option| !matches!(option, OrderOption::HoldTtl(_)));
         options.extend(hold_ttl.map(OrderOption::HoldTtl));
-        Self { options, ..*self }
+        Self { options, stated: None, ..*self }
     }
 
     /// The same terms with these seat preferences.
     pub(super) fn preferring(&self, preferences: Vec<SeatPreference>) -> Self {
         let mut options = self.options.only(|option| !matches!(option, OrderOption::SeatPreferences(_)));
         options.set_seat_preferences(preferences);
-        Self { options, ..*self }
+        Self { options, stated: None, ..*self }
     }
 
     /// The fingerprint of a request for these lines.

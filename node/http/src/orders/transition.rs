@@ -3,13 +3,13 @@
 use axum::body::Body;
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
-use holdfast_inventory::{Answer, OrderOptions, OrderRef, Refusal};
+use holdfast_inventory::{Answer, OrderOptions, OrderRef, Refusal, Status};
 use http::HeaderMap;
 
 use super::attempt::{self, Asked};
 use super::confirm::Confirm;
 use super::find::{self, Found};
-use super::step::{Step, StepBody, Stepped};
+use super::step::{Money, Step, StepBody, Stepped};
 use super::{any_age, extension, house, refunds, refusal, reply, seat_preferences, step_body};
 use crate::app::App;
 use crate::gate::Caller;
@@ -89,15 +89,45 @@ pub(crate) async fn take<P: Port>(
         Step::Confirm => Confirm { order, deadline, body }.take(caller).await,
         Step::Release => submit(caller, order, deadline, step, body).await,
         Step::Extend => submit(caller, order, deadline, step, body).await.map_err(|refusal| extension::explain(refusal, body)),
-        Step::Cancel => Box::pin(refunds::of_cancel(caller, submit(caller, order, deadline, step, body).await?, body)).await,
+        Step::Cancel => Box::pin(cancel_order(caller, order, deadline, body)).await,
+    }
+}
+
+/// The money of a payment may leave before its notice has bought the order. Its record is then written first, so that the notice cannot
+/// come between that and the end of the hold.
+async fn cancel_order<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, body: &StepBody) -> Result<Stepped, Reply> {
+    let settled = match &body.money {
+        Money::Settled(Some(payment)) if body.part.is_none() => refunds::settle(caller, order, deadline, payment).await?,
+        Money::Settled(_) | Money::Due => None,
+    };
+    let Some((found, record)) = settled else {
+        return refunds::of_cancel(caller, submit(caller, order, deadline, Step::Cancel, body).await?, body).await;
+    };
+    let ended = match found.status {
+        Status::Held { .. } => submit(caller, order, deadline, Step::Release, &StepBody::default()).await,
+        Status::Confirmed => Err(refunds::other_payment(&found)),
+        Status::Cancelled if found.options().replaced_by().is_some() => Err(refunds::other_payment(&found)),
+        Status::Released | Status::Expired | Status::Cancelled => {
+            let options = found.notes().collect();
+            Ok(attempt::unchanged(found, options))
+        }
+    };
+    let refund = Some(Box::new(record));
+    match ended {
+        Ok(stepped) => Ok(Stepped { refund, ..stepped }),
+        Err(refusal) => Err(Reply { refund, ..refusal }),
     }
 }
 
 /// Proposes a release, a cancel or an extension, again if the order changes between its read and its apply.
 async fn submit<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, step: Step, body: &StepBody) -> Result<Stepped, Reply> {
     for _ in 0..if body.any_age { MAX_ANY_AGE_TRIES } else { MAX_STEP_TRIES } {
-        let (found, options) = read(caller, order, step, body).await?;
+        let (found, mut options) = read(caller, order, step, body).await?;
         let returned = body.part.as_ref().map(|part| part.of(caller, &found)).transpose()?;
+        if step == Step::Cancel {
+            let lines = returned.as_ref().map(|back| &back.lines[..]);
+            options.extend(Box::pin(refunds::for_cancel(caller, &found, lines, &body.money)).await?.iter().cloned());
+        }
         let request = attempt::request(caller, &found, options, deadline, step, body.part.as_ref().zip(returned.as_ref()))?;
         let answer = caller.port.submit(request).await.answer;
         // A partial return or an erasure changed the order after the read. Retry, within the deadline.
@@ -125,10 +155,8 @@ async fn read<P: Port>(caller: &Caller<P>, order: OrderRef, step: Step, body: &S
     } else {
         find::find_noted(caller, order).await?
     };
-    match step {
-        Step::Cancel => options.extend(Box::pin(refunds::payments_for_cancel(caller, &found, body.part.is_some())).await?),
-        Step::Extend if let Some(until) = body.until => options.set(Box::pin(extension::option(caller, &found, until)).await?),
-        Step::Confirm | Step::Release | Step::Extend => {}
+    if let Some(until) = body.until {
+        options.set(Box::pin(extension::option(caller, &found, until)).await?);
     }
     if step == Step::Cancel && !body.names_restock {
         options.extend(Box::pin(house::to_block(caller, &found)).await?);

@@ -138,8 +138,13 @@ impl Job {
             self.tally.unhold(&units);
         }
         if status == Status::Confirmed {
+            // A pending exchange becomes a replacement only now.
+            let channel = match Beginning::of(order.node, &annotation()) {
+                Beginning::New(_) => Some(Self::channel(order, presale)),
+                Beginning::Replacement(old, _) => (Some(old) != self.recent.cancelled).then_some(Channel::Moved),
+            };
             self.tally.pay_hold(stamp.0.saturating_sub(order.created.0), was_not_held, is_offer);
-            return self.tally.sell(at, &units, Some(Self::channel(order, presale)));
+            return self.tally.sell(at, &units, channel);
         }
         if status == Status::Cancelled {
             self.recent.cancelled = Some(order.at);

@@ -181,7 +181,7 @@ pub(crate) fn derive(first: LogPosition, stamp: Stamp, events: &[Event], puts: &
                 puts.keys.push(later_key(Later::Reduction, *order, (first.0, event.position)));
             }
             EventKind::Acted(_) => puts.keys.push(audit_key((first.0, event.position))),
-            EventKind::RefundDue(refund) => {
+            EventKind::RefundDue(refund) | EventKind::RefundWithSums(refund) => {
                 let at = (first.0, event.position);
                 puts.keys.extend([later_key(Later::Options, refund.order, at), refund_key(at)]);
             }
@@ -222,8 +222,8 @@ fn by_reference(order: OrderRef, reference: Option<&str>) -> Option<Key> {
 #[cfg(test)]
 mod tests {
     use holdfast_inventory::{
-        Entered, Journey, KeyHash, MAX_BLOCK_SEATS, MAX_METADATA_BYTES, MAX_PARTY, MAX_REFERENCE_CHARS, OrderOption, OrderOptions, Passes,
-        Seat, Seated,
+        Amounts, Entered, Journey, KeyHash, MAX_AMOUNT, MAX_BLOCK_SEATS, MAX_METADATA_BYTES, MAX_PARTY, MAX_REFERENCE_CHARS, OrderOption,
+        OrderOptions, Passes, PaymentMethod, PricedLine, Seat, Seated,
     };
     use proptest::prelude::*;
 
@@ -250,6 +250,9 @@ mod tests {
         options.set_seats(&vec![line; 16]);
         let entered = Entered { passes: Passes::ALL, placed_at: Some(Stamp(u64::MAX)), import: Some(KeyHash(u128::MAX)), adds_units: true };
         options.extend([OrderOption::Payment("p".repeat(255).into()), entered.into()]);
+        let priced = [PricedLine { sku, units: 1_000, amount: MAX_AMOUNT }; 16];
+        let paid = Amounts { amount: MAX_AMOUNT, lines: priced.into_iter().collect() };
+        options.extend([OrderOption::Paid(paid.into()), OrderOption::Value(priced.into()), OrderOption::PaidWith(PaymentMethod::Cash)]);
         let annotated = EventKind::annotated(OrderRef { index: LogIndex(u64::MAX), position: 1 }, options);
         for kind in [annotated, EventKind::Blocked { sku, seats: vec![last; MAX_BLOCK_SEATS], blocked: true }] {
             let (_, page) = &puts_of(LogIndex(9), Stamp(7), &[Event { position: 2, kind }]).pages[0];

@@ -94,7 +94,7 @@ impl OrderCore {
                     (OrderChange::Reduced, returned, annotation)
                 }
                 EventKind::Amended { options, .. } => (OrderChange::Amended, lines.clone(), options),
-                EventKind::RefundDue(refund) => {
+                EventKind::RefundDue(refund) | EventKind::RefundWithSums(refund) => {
                     refunds.push(StoredRefund { log_position, stamp, refund });
                     continue;
                 }

@@ -2,6 +2,7 @@
 //! partial returns.
 
 use std::io;
+use std::sync::Arc;
 
 use holdfast_inventory::{Event, EventKind, Order, OrderLines, OrderOption, OrderOptions, OrderRef, Seats, Stamp, Status, StatusAt};
 
@@ -31,6 +32,8 @@ pub struct StoredOrder {
     pub accepted_seats: Seats,
     /// The options from the order's request and from later changes. The seats in them are those of the lines that are left.
     pub options: OrderOptions,
+    /// The ids of the payments that have come for it, and are due whole.
+    pub refused: Vec<Arc<str>>,
 }
 
 /// Reads orders. It caches the later events of neighbouring orders, so reading orders in the order of history is cheap.
@@ -60,11 +63,11 @@ impl OrderReader {
         let now = latest.unwrap_or(StatusAt { status: *status, since: page.stamp });
         let (mut order, mut changed) = (order.clone(), now.since);
         let (accepted_lines, accepted_seats) = (order.lines.clone(), Seats::from(options.seats()));
-        let returns = self.reductions.log_positions(core, order.at, until)?;
+        let returns: Vec<LogPosition> = self.reductions.log_positions(core, order.at, until)?.collect();
         let last = if accepted_seats.is_empty() {
-            returns.last()
+            returns.last().copied()
         } else {
-            core.last_return_with_seats(&returns.collect::<Vec<_>>())?.map(|(last, behind)| {
+            core.last_return_with_seats(&returns)?.map(|(last, behind)| {
                 options = without_seats(&options);
                 options.set_seats(behind.seats());
                 last
@@ -77,18 +80,32 @@ impl OrderReader {
             })?;
             (order.lines, changed) = (left, changed.max(since));
         }
+        let (mut refused, mut previous, mut returns_have_records) = (Vec::new(), page.first, false);
         for log_position in self.options.log_positions(core, order.at, until)? {
-            let ((_, later), since) = core.event_at(log_position, |kind| match kind {
-                EventKind::RefundDue(refund) => Some((refund.order, OrderOptions::NONE)).filter(|(of, _)| *of == order.at),
-                kind => kind.options().filter(|(of, _)| *of == order.at),
+            let before = returns[..returns.partition_point(|at| *at < log_position)].last();
+            let follows_return = before.is_some_and(|at| at.0 == log_position.0 && *at > previous);
+            previous = log_position;
+            // Once a return has had a record, so has each later one, as its next indexed event. Those add nothing to the order, and
+            // reading them would make each return slower than the last.
+            if follows_return && returns_have_records {
+                continue;
+            }
+            let ((later, refund), since) = core.event_at(log_position, |kind| match kind.refund() {
+                Some(refund) => (refund.order == order.at).then(|| (OrderOptions::NONE, Some(Arc::clone(refund)))),
+                None => kind.options().filter(|(of, _)| *of == order.at).map(|(_, later)| (later, None)),
             })?;
+            match refund {
+                Some(refund) if refund.is_whole => refused.extend(refund.payments.iter().map(|paid| Arc::clone(&paid.payment))),
+                Some(refund) => returns_have_records |= follows_return && refund.earlier.is_empty(),
+                None => {}
+            }
             if later.has(&OrderOption::Reseated) && last < Some(log_position) {
                 options.set_seats(later.seats());
             }
             options.extend(without_seats(&later).iter().cloned());
             changed = changed.max(since);
         }
-        Ok(Some(StoredOrder { order, status: now, changed, accepted_status: *status, accepted_lines, accepted_seats, options }))
+        Ok(Some(StoredOrder { order, status: now, changed, accepted_status: *status, accepted_lines, accepted_seats, options, refused }))
     }
 }
 

@@ -288,6 +288,7 @@ mod tests {
             earlier: Vec::new(),
             doubt: None,
             key: None,
+            sums: None,
         };
         let events = [
             EventKind::Noted { order, reference: Some("A-1".into()), metadata: None },

@@ -91,7 +91,7 @@ pub(super) fn order_of(kind: &EventKind) -> Option<OrderRef> {
         | EventKind::Amended { order, .. }
         | EventKind::Served { order, .. }
         | EventKind::BuyerForgotten { latest: order, .. } => Some(*order),
-        EventKind::RefundDue(refund) => Some(refund.order),
+        EventKind::RefundDue(refund) | EventKind::RefundWithSums(refund) => Some(refund.order),
         EventKind::Adjusted { .. }
         | EventKind::SoldOut { .. }
         | EventKind::BackInStock { .. }

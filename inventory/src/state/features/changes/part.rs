@@ -131,7 +131,7 @@ impl Inventory {
         }
         self.validate_shape(&part.lines)?;
         let found = self.find_for_return(cx, &part.step, options)?;
-        if found.record.phase != phase {
+        if found.record.phase != phase || self.ledger.pending().get(found.at).is_some() {
             return Err(if found.record.replaced { Refusal::Replaced } else { self.wrong_state(&found) });
         }
         if phase == Phase::Confirmed && self.is_too_old(cx, &found, options) {
@@ -147,7 +147,7 @@ impl Inventory {
         let left = rest(lines, &part.lines)?;
         if phase == Phase::Confirmed {
             self.validate_confirmed(&part.lines)?;
-            self.validate_payments(cx, options)?;
+            self.validate_payments(cx, part.step.order, options)?;
         }
         Ok((found, left))
     }

@@ -2,8 +2,8 @@
 //! order, because all checks run before the state changes:
 //!
 //! 1. The id of an import, and the idempotency key. A retry gets the order that it created, although the old order has ended by then.
-//! 2. The old order, checked as for a release or a cancel. A hold and a confirmed order never replace each other, so an edit of a cart
-//!    fails if the payment was applied first.
+//! 2. The old order, checked as for a release or a cancel. A hold replaces a confirmed order only if it says so (`pending.rs`), and a
+//!    confirmed order replaces no hold.
 //! 3. The lines (`exchange.rs`) and their seats, with the old order's units and the house seats counted as free.
 //! 4. If the old order is the offer of a waiting line, the claims of earlier ranks (`lines/offers.rs`).
 //!
@@ -30,9 +30,21 @@ use crate::{
 };
 
 /// The order to be replaced, after validation.
-struct Old<'a> {
-    found: Found,
-    former: &'a Former,
+pub(super) struct Old<'a> {
+    pub(super) found: Found,
+    pub(super) former: &'a Former,
+}
+
+/// The position of the `Annotated` event that links an ended order to its replacement.
+pub(super) struct LinkEvent(usize);
+
+impl LinkEvent {
+    /// Fills in the new order's id.
+    pub(super) fn name(self, cx: &mut EntryContext, order: OrderRef) {
+        if let Some(EventKind::Annotated { options, .. }) = cx.events.get_mut(self.0).map(|event| &mut event.kind) {
+            options.set(OrderOption::ReplacedBy(order));
+        }
+    }
 }
 
 impl<'a> Old<'a> {
@@ -64,6 +76,8 @@ impl Inventory {
             self.note_texts_of_erased(cx, &Transition { order, content: Some(former.as_step().0), apply_before: request.apply_before });
         }
         let are_options_valid = are_options_valid && (options.replaces().is_some() || options.former().is_none() && !options.writes_off());
+        let is_hold_for = |old| options.replaces() == Some(old) && options.hold_ttl() != Some(Millis(0));
+        let are_options_valid = are_options_valid && options.pending().is_none_or(is_hold_for);
         let import = options.entered().and_then(|entered| entered.import);
         if let Some(order) = import.and_then(|id| self.imported(id)) {
             return Outcome::Replayed { order };
@@ -75,6 +89,9 @@ impl Inventory {
         }
         if import.is_some() && self.fill_of_imports().is_full() {
             return Outcome::Refused(Refusal::Capacity { of_buyer: false });
+        }
+        if let Some(old) = options.pending() {
+            return self.hold_exchange(cx, proposer, (request, options), old, hashes).unwrap_or_else(Outcome::Refused);
         }
         let Change { old, house, brought, new, write_off } = match self.validate_replacement(cx, proposer, request, options, hashes) {
             Ok(change) => change,
@@ -91,9 +108,10 @@ impl Inventory {
         self.unblock_house(cx, &house, import.is_some());
         self.add_brought_units(cx, &brought);
         let (order, status) = self.accept(cx, proposer, request, &new);
-        if let Some(EventKind::Annotated { options, .. }) = link.and_then(|at| cx.events.get_mut(at)).map(|event| &mut event.kind) {
-            options.set(OrderOption::ReplacedBy(order));
+        if let Some(link) = link {
+            link.name(cx, order);
         }
+        self.note_buyer_read(cx, options);
         let what = match (&house[..], &old) {
             ([_, ..], _) => "order house sale",
             ([], None) if options.entered().is_some() => "order box-office sale",
@@ -111,6 +129,7 @@ impl Inventory {
                 self.follow_exchange((found.at.order(), &former.lines), (order, &request.lines), options);
             }
             self.write_off(cx, found.at.order(), write_off, options);
+            self.record_exchange(cx, found.at, options);
         } else if options.entered().is_some() {
             self.settle_places(cx, order, &request.buyer, &request.lines, options);
         }
@@ -126,6 +145,10 @@ impl Inventory {
         RequestHashes { key, buyer: hash, fingerprint }: RequestHashes,
     ) -> Result<Change<'a>, Refusal> {
         let old = options.replaces().map(|order| self.validate_old(cx, order, request, options)).transpose()?;
+        if let Some(order) = options.replaces().filter(|_| options.exchange().is_some()) {
+            self.validate_payments(cx, order, options)?;
+        }
+        self.validate_buyer_read(&request.buyer, options)?;
         let (old_lines, old_seats) = old.as_ref().map_or((&[][..], &[][..]), |old| (&old.former.lines, &old.former.seats));
         let house = if options.is_house() { self.validate_house(&request.lines, options, old_seats)? } else { Vec::new() };
         let is_same_buyer = old.as_ref().is_some_and(|old| *old.former.buyer == *request.buyer);
@@ -159,7 +182,7 @@ impl Inventory {
         })
     }
 
-    fn validate_old<'a>(
+    pub(super) fn validate_old<'a>(
         &mut self,
         cx: &mut EntryContext,
         order: OrderRef,
@@ -170,16 +193,19 @@ impl Inventory {
         let (content, of_step) = former.as_step();
         let found =
             self.find_for_return(cx, &Transition { order, content: Some(content), apply_before: request.apply_before }, &of_step)?;
-        let confirms = request.confirm || options.hold_ttl() == Some(Millis(0));
+        let needs_paid = request.confirm || options.hold_ttl() == Some(Millis(0)) || options.pending().is_some();
         match (found.record.phase, &found.held) {
             _ if found.record.replaced => return Err(Refusal::Replaced),
             (Phase::Expired, _) => return Err(Refusal::HoldExpired { refund_required: false }),
+            (Phase::Held, _) if options.pending().is_some() || self.ledger.pending().get(found.at).is_some() => {
+                return Err(self.wrong_state(&found));
+            }
             (Phase::Held, Some(held)) if held.order.node == BY_THE_LINE => self.validate_within_offer(&held.order, request, options)?,
-            (Phase::Held, Some(held)) if !confirms && *held.order.buyer != *former.buyer => return Err(Refusal::OrderChanged),
-            (Phase::Held, Some(_)) if !confirms => {}
-            (Phase::Confirmed, _) if confirms && self.erased.contains(order) => return Err(Refusal::Erased),
-            (Phase::Confirmed, _) if confirms && self.is_too_old(cx, &found, &of_step) => return Err(Refusal::UnknownOrder),
-            (Phase::Confirmed, _) if confirms => self.validate_cancel(&former.lines, &former.seats)?,
+            (Phase::Held, Some(held)) if !needs_paid && *held.order.buyer != *former.buyer => return Err(Refusal::OrderChanged),
+            (Phase::Held, Some(_)) if !needs_paid => {}
+            (Phase::Confirmed, _) if needs_paid && self.erased.contains(order) => return Err(Refusal::Erased),
+            (Phase::Confirmed, _) if needs_paid && self.is_too_old(cx, &found, &of_step) => return Err(Refusal::UnknownOrder),
+            (Phase::Confirmed, _) if needs_paid => self.validate_cancel(&former.lines, &former.seats)?,
             _ => return Err(self.wrong_state(&found)),
         }
         Ok(Old { found, former })
@@ -187,7 +213,7 @@ impl Inventory {
 
     /// Validates an order's seats as if the `freed` seats were free. Marks those seats free temporarily, and restores them before
     /// returning.
-    fn validate_seats_with<'a>(
+    pub(super) fn validate_seats_with<'a>(
         &mut self,
         cx: &mut EntryContext,
         freed: [(&[Seated], Use); 2],
@@ -231,9 +257,8 @@ impl Inventory {
         Ok(own.map_or(left, |own| own.min(left)))
     }
 
-    /// Releases or cancels the old order. Returns the position of the `Annotated` event that links it to its replacement, so that the
-    /// caller can fill in the new order's id.
-    fn end_replaced(&mut self, cx: &mut EntryContext, Old { found, former }: &Old<'_>, options: &OrderOptions) -> usize {
+    /// Releases or cancels the old order.
+    pub(super) fn end_replaced(&mut self, cx: &mut EntryContext, Old { found, former }: &Old<'_>, options: &OrderOptions) -> LinkEvent {
         let order = found.at.order();
         if found.held.is_some() {
             self.end_hold(cx, found.at, Phase::Released);
@@ -247,7 +272,7 @@ impl Inventory {
         }
         self.mark_replaced(found.at);
         cx.annotate(order, &OrderOption::ReplacedBy(order).into());
-        let link = cx.events.len().saturating_sub(1);
+        let link = LinkEvent(cx.events.len().saturating_sub(1));
         self.record_replacement(cx, options.author(), order, &former.lines);
         link
     }

@@ -36,6 +36,7 @@ impl Inventory {
             Phase::Expired => {}
             _ => return Err(self.wrong_state(&found)),
         }
+        self.validate_buyer_read(step.content.as_ref().map_or("", |content| &*content.buyer), options)?;
         let decision = self.decide_late(cx, proposer, step, &found, options)?;
 
         // Validation is done: change the state.
@@ -45,6 +46,7 @@ impl Inventory {
         self.carry_out_late(cx, proposer, &found, decision);
         self.keep_payment(found.at, payment);
         self.note_cancel(cx, found.at);
+        self.note_buyer_read(cx, options);
         cx.annotate(step.order, options);
         let lines = step.content.as_ref().map_or(&[][..], |content| &content.lines);
         self.note_override(cx, step.order, (lines, &[]), (passes, options), "order honour");

@@ -85,7 +85,7 @@ impl Inventory {
     /// The units of `sku` in the order that a winner of its line replaces with these `options`.
     #[cold]
     fn units_won(&self, sku: SkuId, buyer: &str, options: &OrderOptions) -> Option<u32> {
-        let (old, former) = options.replaces().zip(options.former())?;
+        let (old, former) = options.replaces().or(options.pending()).zip(options.former())?;
         let is_hers = *former.buyer == *buyer && !matches!(options.author(), Author::Operator(_));
         (is_hers && self.place_of_offer(old, &former.lines)?.sku == sku).then(|| units_of(&self.with_implied(&former.lines), sku))
     }

@@ -11,7 +11,7 @@ use crate::state::hashing::Keyed;
 use crate::state::ledger::sku::Use;
 use crate::state::tables::pages::Packed;
 use crate::state::{Inventory, Sku};
-use crate::{Label, Level, MAX_MAP_WORDS, Plan, PlanId, Row, Seat, Seats, SkuId};
+use crate::{Label, Level, MAX_MAP_WORDS, Plan, PlanId, Row, Seat, Seated, Seats, SkuId};
 
 /// A part of a snapshot with data about seats. The serialized layout is frozen: append variants, but never add fields.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -118,10 +118,18 @@ impl Inventory {
         let mut seated = 0;
         for (at, hold) in held.page_keys().filter_map(|first| held.page(first)).flat_map(|page| page.iter()) {
             let seats = holds.get(*at).map_or(&[][..], |seats| seats);
-            if !self.could_have(&hold.order.lines, seats) || self.validate_use(seats, Use::Confirmed).is_err() {
+            let pending = self.ledger.pending().get(*at).cloned();
+            let taken = pending.as_ref().map_or(seats, |pending| &pending.seats);
+            // The goods of a pending exchange may have moved since, if it holds no unit of theirs.
+            let is_in_map = |seated: &Seated| {
+                let has_seats = |map: &Map| map.has_journey(seated.journey) && map.unknown(&seated.seats).is_none();
+                seated.seats.is_sorted_by(|one, next| one < next) && self.maps.get(seated.map).is_some_and(has_seats)
+            };
+            let is_sound = if pending.is_some() { taken.iter().all(is_in_map) } else { self.could_have(&hold.order.lines, seats) };
+            if !is_sound || self.validate_use(taken, Use::Confirmed).is_err() {
                 return false;
             }
-            self.flip_seats(seats, Use::Confirmed, Use::Held);
+            self.flip_seats(taken, Use::Confirmed, Use::Held);
             seated += usize::from(!seats.is_empty());
         }
         planted!(SnapshotForgetsBlocks

@@ -15,6 +15,8 @@ pub(super) enum Action<'a> {
     /// An order that replaces another, takes house seats, or is entered by staff.
     Change(NewOrder<'a>),
     Confirm(&'a Transition<'a>),
+    /// Confirms a hold that replaces a paid order.
+    ConfirmExchange(&'a Transition<'a>),
     /// Records the refund of a payment that a confirm has refused.
     RecordRefund(&'a Transition<'a>, &'a RefundDue),
     /// Staff confirm an expired order, and pass these rules.
@@ -62,6 +64,7 @@ impl<'a> Action<'a> {
             Request::Order(request) => Self::Order(NewOrder { request, options, are_options_valid }),
             Request::OrderWith(_) | Request::With(_) => unreachable!("options do not nest"),
             _ if !are_options_valid => Self::Malformed,
+            Request::Confirm(step) if options.pending().is_some() => Self::ConfirmExchange(step),
             Request::Confirm(step) if let Some(refund) = options.refund() => Self::RecordRefund(step, refund),
             Request::Confirm(step) if let Some(passes) = options.honour() => Self::Honour(step, passes),
             Request::Confirm(step) => Self::Confirm(step),

@@ -44,7 +44,7 @@ impl Inventory {
         let content = self.checked_content(&found.record, step, options.seats()).filter(|_| !self.is_too_old(cx, &found, options));
         let order = content.map(Ended::from).ok_or(Outcome::Refused(Refusal::UnknownOrder))?;
         self.validate_cancel(order.lines, options.seats()).map_err(Outcome::Refused)?;
-        self.validate_payments(cx, options).map_err(Outcome::Refused)?;
+        self.validate_payments(cx, step.order, options).map_err(Outcome::Refused)?;
         Ok((found.at, order))
     }
 

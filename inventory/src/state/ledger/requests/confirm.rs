@@ -18,9 +18,9 @@ use crate::state::entry::EntryContext;
 use crate::state::ledger::requests::batch::Proposer;
 use crate::state::selling::{Caller, Selling};
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::Phase;
+use crate::state::tables::records::{HeldOrder, Phase};
 use crate::state::{Hashes, Inventory};
-use crate::{EventKind, Fingerprint, Level, OrderOption, OrderOptions, Outcome, Refusal, Status, Transition};
+use crate::{EventKind, Fingerprint, Level, OrderOption, OrderOptions, OrderRef, Outcome, Refusal, Status, Transition};
 
 impl Inventory {
     pub(super) fn confirm(&mut self, cx: &mut EntryContext, proposer: Proposer, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
@@ -44,6 +44,8 @@ impl Inventory {
             self.validate_refunds_were_read(&found, options)?;
         }
         match found.record.phase {
+            // The node has not seen that the hold replaces a paid order.
+            Phase::Held if self.ledger.pending.get(found.at).is_some() => return Err(Refusal::OrderChanged),
             Phase::Held => self.confirm_hold(cx, &found)?,
             Phase::Expired if self.kept_payment(found.at, &found.record).is_some() => return Err(EXPIRED),
             Phase::Expired => self.confirm_late(cx, proposer, step, &found, options).inspect_err(|refusal| {
@@ -51,7 +53,7 @@ impl Inventory {
                     self.keep_payment(found.at, refunded);
                 }
             })?,
-            // The node has found that a call-off cancelled the order. It records its first payment, so that the list of refunds names it.
+            // The node has found that the refund of the order's first payment is arranged. The order records it, to tell it from a second.
             Phase::Cancelled if options.has(&OrderOption::InCallOff) => {
                 if let Some(first) = payment.filter(|_| self.kept_payment(found.at, &found.record).is_none()) {
                     self.amend(cx, found.at, first, Status::Cancelled, options);
@@ -82,18 +84,36 @@ impl Inventory {
     /// Confirms a live hold. One with goods that are called off is released instead, so that the shop refunds its payment at once.
     #[inline]
     fn confirm_hold(&mut self, cx: &mut EntryContext, found: &Found) -> Result<(), Refusal> {
-        if let Some(held) = found.held.as_ref().filter(|_| self.level >= Level::HALTS) {
-            if held.order.lines.iter().any(|line| self.selling(line.sku, Caller::Confirm, cx.clock) != Selling::Yes) {
-                self.end_hold(cx, found.at, Phase::Released);
-                return Err(Refusal::OrderState { status: Status::Released });
-            }
-            // A feature has moved the deadline without an event. Record the new one, or history would show a late confirm without an expiry.
-            if held.until <= cx.clock {
-                self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());
-            }
+        if found.held.as_ref().is_some_and(|held| self.level >= Level::HALTS && !self.may_confirm(cx, held)) {
+            self.end_hold(cx, found.at, Phase::Released);
+            return Err(Refusal::OrderState { status: Status::Released });
+        }
+        self.sell_held(cx, found);
+        Ok(())
+    }
+
+    #[inline]
+    pub(in crate::state) fn may_confirm(&self, cx: &EntryContext, held: &HeldOrder) -> bool {
+        held.order.lines.iter().all(|line| self.selling(line.sku, Caller::Confirm, cx.clock) == Selling::Yes)
+    }
+
+    #[inline]
+    fn sell_held(&mut self, cx: &mut EntryContext, found: &Found) {
+        // A feature has moved the deadline without an event. Record the new one, or history would show a late confirm without an expiry.
+        if let Some(held) = found.held.as_ref().filter(|held| held.until <= cx.clock && self.level >= Level::HALTS) {
+            self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());
         }
         self.end_hold(cx, found.at, Phase::Confirmed);
-        Ok(())
+    }
+
+    /// Confirms a validated pending exchange, whose paid order `old` has just ended.
+    pub(in crate::state) fn confirm_pending(&mut self, cx: &mut EntryContext, found: &Found, old: OrderRef, options: &OrderOptions) {
+        self.sell_held(cx, found);
+        if let Some(id) = options.payment() {
+            self.keep_payment(found.at, Hashes::new(*self.secret()).payment(id));
+        }
+        cx.annotate(found.at.order(), options);
+        cx.annotate(found.at.order(), &OrderOption::Replaces(old).into());
     }
 
     /// Handles the confirm of an order that was replaced. Records its payment if it is the order's first, and returns the refusal that the

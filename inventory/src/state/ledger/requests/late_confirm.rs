@@ -63,6 +63,10 @@ impl Inventory {
         if options.honour().is_none() && !order.lines.iter().all(|line| self.skus.get(line.sku).is_some_and(allowed)) {
             return Err(EXPIRED);
         }
+        // It would sell the whole order for a surcharge, and leave the paid one.
+        if self.has_mark(found.at, Marks::PENDING) {
+            return Err(EXPIRED);
+        }
         let checked = hooks::validate_seats(self, order.lines, seats, Use::Free);
         planted!(LateConfirmTakesSold if matches!(checked, Err(Refusal::Seats { .. })) => let checked = Ok(()));
         let reseated = match checked {

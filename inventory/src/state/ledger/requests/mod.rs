@@ -7,6 +7,7 @@
 //! | `order`, `basket` | a new order; the validation of its lines |
 //! | `confirm`, `late_confirm`, `release`, `extend`, `cancel` | one file for each step of an order |
 //! | `transition`, `audit` | what all steps share; their entries in the audit log |
+//! | `pending` | the units of a hold that waits to replace a paid order |
 //! | `refund` | the record of a refund |
 //! | `forgotten` | cancels at any age |
 //! | `return_units` | a node gives units of its slice back |
@@ -21,6 +22,7 @@ mod extend;
 mod forgotten;
 mod late_confirm;
 pub(in crate::state) mod order;
+pub(in crate::state) mod pending;
 pub(in crate::state) mod refund;
 mod release;
 mod return_units;
@@ -49,6 +51,7 @@ impl Inventory {
             Action::BoxOfficeSale(new) => self.sell_at_box_office(cx, proposer, new, hashes),
             Action::Change(new) => self.replace(cx, proposer, new, hashes),
             Action::Confirm(step) => self.confirm(cx, proposer, step, options),
+            Action::ConfirmExchange(step) => self.confirm_exchange(cx, step, options).unwrap_or_else(Outcome::Refused),
             Action::RecordRefund(step, refund) => self.record_refused(cx, step, options, refund).unwrap_or_else(Outcome::Refused),
             Action::Honour(step, passes) => self.honour(cx, proposer, step, options, passes).unwrap_or_else(Outcome::Refused),
             Action::Release(step) => self.release(cx, step, options),

@@ -100,17 +100,16 @@ impl Inventory {
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
         let Some(held) = self.ledger.held.remove(at) else { return };
         let (order, seats) = (Arc::clone(&held.order), self.ledger.held_seats.remove(at));
-        hooks::move_seats(
-            self,
-            seats.as_deref().unwrap_or_default(),
-            Use::Held,
-            if phase == Phase::Confirmed { Use::Confirmed } else { Use::Free },
-        );
-        if phase == Phase::Confirmed {
+        let taken = seats.as_deref().unwrap_or_default();
+        if let Some(pending) = self.ledger.pending.remove(at) {
+            self.end_pending(cx, &pending, &order, taken, phase);
+        } else if phase == Phase::Confirmed {
+            hooks::move_seats(self, taken, Use::Held, Use::Confirmed);
             for line in self.with_implied(&order.lines).iter() {
                 self.touch(cx, line.sku, |sku| sku.confirm(line.units.into()));
             }
         } else {
+            hooks::move_seats(self, taken, Use::Held, Use::Free);
             self.put_back(cx, at, &order.buyer, &order.lines, Taken::Held);
         }
         let Some(record) = self.set_phase(cx, at, phase, &order.lines, order.created) else { return };
@@ -151,7 +150,7 @@ impl Inventory {
         });
         if phase != Phase::Expired {
             self.ledger.presales.remove(at);
-            self.set_mark(at, Marks::NAMED_SEATS, false);
+            self.set_mark(at, Marks::OF_HOLDS, false);
         }
         hooks::phase_changed(self, at.order(), lines, phase);
         changed

@@ -121,6 +121,10 @@ impl PartsOnto<'_> {
         self.page(MARKS, first.0, records);
     }
 
+    pub(in crate::state) fn exchanges(&mut self, first: Packed, records: &[(Packed, Arc<Pending>)]) {
+        self.page(PENDING, first.0, records);
+    }
+
     pub(in crate::state) fn presales(&mut self, first: Packed, records: &[(Packed, Fingerprint)]) {
         self.page(PRESALES, first.0, records);
     }

@@ -14,6 +14,7 @@ mod key;
 mod marks;
 mod order;
 mod part;
+mod pending;
 
 pub(in crate::state) use adjustment::Adjustment;
 pub(in crate::state) use buyer::{Bought, Buyer};
@@ -23,3 +24,4 @@ pub(in crate::state) use key::KeyEntry;
 pub(in crate::state) use marks::Marks;
 pub(in crate::state) use order::{OrderRecord, Phase, key_kept_until};
 pub(in crate::state) use part::PartEntry;
+pub(in crate::state) use pending::Pending;

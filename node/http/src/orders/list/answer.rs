@@ -26,13 +26,15 @@ pub(super) fn answer<P: Port>(app: &App<P>, asked: &OrderSearch, page: &CurrentP
     };
     for (place, (Row { order, options, status, index, .. }, retired)) in page.orders.iter().zip(&retired).enumerate() {
         body.put_slice(if place == 0 { b"" } else { b"," });
-        let (id, names) = (id_codec.order_id(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
-        OrderView { options, retired, ..reply::view(app, &id, order, options.seats(), *status, *index) }.write(&mut body, &names);
+        let id = id_codec.order_id(order.at);
+        let view = OrderView { options, retired, ..reply::view(app, &id, order, options.seats(), *status, *index) };
+        view.write(&mut body, &view.names(app));
     }
     for (place, Row { order, options, status, index, .. }) in page.unknown.iter().enumerate() {
         body.put_slice(if place == 0 { b"],\"unknown\":[" } else { b"," });
-        let (id, names) = (id_codec.order_id(order.at), app.names.covering(&order.lines, options.seats(), || app.port.inventory()));
-        OrderView { options, ..reply::view(app, &id, order, options.seats(), *status, *index) }.write_unknown(&mut body, &names);
+        let id = id_codec.order_id(order.at);
+        let view = OrderView { options, ..reply::view(app, &id, order, options.seats(), *status, *index) };
+        view.write_unknown(&mut body, &view.names(app));
     }
     body.put_u8(b']');
     if !page.gaps.is_empty() {

@@ -9,9 +9,9 @@ use std::iter::successors;
 use std::sync::Arc;
 
 use axum::response::Response;
-use holdfast_api::{Halt, HaltKind, OrderSearch, ProblemType, Refund, RefundPage, RefundQuery, Time};
+use holdfast_api::{Halt, HaltKind, OrderSearch, ProblemType, Refund, RefundPage, RefundQuery, RefundRecord, Time};
 use holdfast_inventory::history::Ending;
-use holdfast_inventory::{Inventory, MAX_PATH, OrderLine, RefundId, Seated, SkuId, Status};
+use holdfast_inventory::{Inventory, MAX_PATH, OrderLine, RefundDue, Seated, SkuId, Status};
 use holdfast_node_export::refunds::is_of_earlier_call_off;
 use holdfast_storage::{OrderChange, OrderEvent};
 use http::StatusCode;
@@ -22,12 +22,15 @@ use crate::gate::Caller;
 use crate::limits::{MAX_REFUND_LINKS, MAX_REFUND_ORDERS};
 use crate::orders::chain::Side;
 use crate::orders::order_json::{NO_OPTIONS, lines_to_api};
-use crate::orders::refunds::Reading;
+use crate::orders::refunds::{Reading, add_money};
 use crate::orders::{facts, find};
 use crate::port::Port;
 use crate::reply::{Reply, json_answer, problem};
 use crate::request::params::{PathParam, QueryOf};
 use crate::skus::{command, upwards};
+
+/// A row, with its record.
+type Cancel = (Refund, Option<Arc<RefundDue>>);
 
 /// Lists the refunds of a sale.
 pub(crate) async fn list<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<RefundQuery>) -> Response {
@@ -76,11 +79,14 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, (name, pointer): (&str, &s
         let earlier = Side::back_from(caller, row.options.replaces()).await?;
         let order = of_order(caller, &row, &earlier)?;
         // A payment that came after a cancel has a record of its own, maybe under another order of the chain.
-        let has_unpaid = cancels.iter().any(|(_, id)| id.is_some_and(|id| id == id.unpaid()));
+        let has_unpaid = cancels.iter().any(|(_, record)| record.as_deref().is_some_and(RefundDue::awaits_payment));
         let books = if has_unpaid { Some(Reading::of(caller, row.order.at).await?.books) } else { None };
-        for (cancel, id) in cancels {
+        for (cancel, record) in cancels {
             let mut refund = complete(cancel, &order, page.call_off.as_ref());
-            refund.id = id.map(|id| books.as_ref().map_or(id, |books| books.paying(id)).to_string());
+            if let Some(record) = record {
+                refund.id = Some(books.as_ref().map_or(record.id, |books| books.paying(record.id)).to_string());
+                add_sums(&mut refund, &record);
+            }
             page.refunds.push(refund);
         }
         links += earlier.orders.len();
@@ -117,7 +123,7 @@ fn progress(inventory: &Inventory, sku: SkuId) -> RefundPage {
 /// Builds one refund for each full or partial cancel of the order in `row` that returned units of `sale`, newest first. `skus` are those
 /// in it now. `is_known` is false if lost history may hide a cancel. The order is then listed as cancelled, without a time,
 /// unless it was released or replaced.
-fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: &[SkuId]) -> io::Result<Vec<(Refund, Option<RefundId>)>> {
+fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: &[SkuId]) -> io::Result<Vec<Cancel>> {
     if row.sufficient.is_some() {
         return Ok(Vec::new());
     }
@@ -134,11 +140,11 @@ fn cancels<P: Port>(app: &App<P>, row: &Row, is_known: bool, sale: SkuId, skus: 
             let mut refund = of_cancel(app, lines, seats, event);
             refund.in_call_off = in_call_off;
             let record = event.and_then(|event| records.iter().find(|stored| stored.log_position > event.log_position));
-            let id = record.filter(|stored| Some(stored.log_position.0) == index).map(|stored| stored.refund.id);
+            let record = record.filter(|stored| Some(stored.log_position.0) == index).map(|stored| Arc::clone(&stored.refund));
             if is_of_part {
                 refund.note = "Due by another call-off, whose list has it too: refund it once.".into();
             }
-            found.push((refund, id));
+            found.push((refund, record));
         }
     };
     let (mut is_held, mut end) = (false, None);
@@ -194,6 +200,17 @@ fn of_order<P: Port>(app: &App<P>, row: &Row, earlier: &Side) -> Result<Refund, 
     let beyond = chain.get(earlier.orders.len()).and_then(|(_, oldest)| oldest.replaces());
     refund.unread.extend(beyond.map(|order| id_codec.order_id(order)));
     Ok(refund)
+}
+
+/// Adds the amount of its record to a row, and takes away the payments whose money has left.
+fn add_sums(refund: &mut Refund, record: &RefundDue) {
+    let mut shown = RefundRecord::default();
+    add_money(&mut shown, record);
+    (refund.amount, refund.settled) = (shown.amount, shown.settled);
+    refund.payments.retain(|payment| !shown.settled && shown.settled_parts.iter().all(|part| part.payment.as_ref() != Some(payment)));
+    if shown.settled {
+        refund.note = "The money had left already: refund nothing.".into();
+    }
 }
 
 fn complete(cancel: Refund, order: &Refund, call_off: Option<&Halt>) -> Refund {

@@ -10,7 +10,7 @@ use holdfast_storage::{OrderChange, OrderEvent, StoredOrderHistory, StoredRefund
 
 use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
-use crate::orders::chain::Chain;
+use crate::orders::chain::{self, Chain};
 use crate::orders::{facts, find};
 use crate::port::Port;
 use crate::reply::Reply;
@@ -65,19 +65,24 @@ impl Reading {
         let unheld =
             events(own).find(|event| matches!(event.change, OrderChange::Status(status) if !matches!(status, Status::Held { .. })));
         let cancel = events(own + chain.later.orders.len()).find(|event| is_plain_cancel(event));
+        let sold = events(own).find(|event| event.change == OrderChange::Status(Status::Confirmed)).map(|event| event.lines.clone());
+        let orders = chain.orders().map(|found| chain::link(app, found)).collect();
         let inventory = app.port.inventory();
         let books = Books {
-            orders: chain.orders().map(|found| found.link(&inventory)).collect(),
+            orders,
             own,
             has_first: chain.earlier.is_whole,
             has_last: chain.later.is_whole,
             records: records.iter().map(|stored| Arc::clone(&stored.refund)).collect(),
+            sold,
             has_history: !histories.is_empty(),
             ends_in_call_off: chain.newest().zip(cancel).is_some_and(|(last, cancel)| {
                 last.status == Status::Cancelled && facts::is_in_call_off(&inventory, &last.order.lines, cancel.log_position.0)
             }),
             is_called_off: chain.own.order.lines.iter().any(|line| inventory.is_under_call_off(line.sku)),
             predates_records: unheld.is_some_and(|event| Some(event.log_position.0) <= inventory.refunds_begin()),
+            is_entered_elsewhere: false,
+            level: inventory.level(),
             hashes,
         };
         Ok(Self { books, chain, records, read_at })

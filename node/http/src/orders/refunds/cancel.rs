@@ -1,82 +1,130 @@
-//! The refund of a cancel. Apply writes its record, from the payments that this node has read.
+//! The refund of a cancel or an exchange. Apply writes its record, from the [account](Account) that this node has read.
 
+use std::io;
 use std::sync::Arc;
 
-use holdfast_inventory::{ChainPayments, Doubt, OrderOption, Paid, Status};
-use holdfast_storage::{OrderChange, StoredOrderHistory, StoredRefund};
+use holdfast_api::{ProblemType, RefundRecord};
+use holdfast_inventory::books::Account;
+use holdfast_inventory::{KeyHash, OrderLine, OrderOption, OrderOptions, OrderRef, RefundDue, Status};
+use holdfast_storage::{OrderChange, OrderLog, StoredOrderHistory, StoredRefund};
 
-use super::to_api;
+use super::shown;
 use crate::app::MissingHistory;
 use crate::gate::Caller;
-use crate::orders::chain::Side;
+use crate::orders::chain::{self, Side};
 use crate::orders::find::{self, Found};
-use crate::orders::step::{StepBody, Stepped};
+use crate::orders::step::{Money, StepBody, Stepped};
 use crate::planted::{self, Planted};
 use crate::port::{Port, Unavailable};
-use crate::reply::{Reply, problem};
+use crate::reply::{Reply, problem, status_word};
 
-/// The option with the payments of a confirmed order, and of the paid orders that it has replaced. If the order is confirmed only
-/// after this read, apply refuses the cancel as outdated.
-pub(in crate::orders) async fn payments_for_cancel<P: Port>(
+/// The options with the money of a cancel of the `returned` units, or of all. If the order is confirmed only after this read, apply refuses
+/// the cancel as outdated.
+pub(in crate::orders) async fn for_cancel<P: Port>(
     caller: &Caller<P>,
     found: &Found,
-    is_part: bool,
-) -> Result<Option<OrderOption>, Reply> {
+    returned: Option<&[OrderLine]>,
+    money: &Money,
+) -> Result<OrderOptions, Reply> {
     if found.status != Status::Confirmed {
-        return Ok(None);
+        return Ok(OrderOptions::NONE);
     }
     let earlier = Side::before(caller, found).await?;
-    // A released order was replaced while it was only held, so neither it nor its predecessors were paid.
-    let paid = earlier.orders.iter().take_while(|found| found.status != Status::Released && !planted::is(Planted::RefundIgnoresChain));
-    let mut payments = ChainPayments::default();
-    if !earlier.is_whole && paid.clone().count() == earlier.orders.len() {
-        payments.doubt = Some(Doubt::Lost);
+    let (account, read) = account(caller, found, &earlier).await?;
+    let settled = match money {
+        Money::Due => None,
+        Money::Settled(payment) => Some(account.settled(payment.as_deref()).ok_or_else(|| other_payment(found))?),
+    };
+    let mut options = account.for_cancel(returned, settled);
+    options.extend(read);
+    Ok(options)
+}
+
+/// The refusal to cancel an order because of a payment that has not bought it.
+pub(in crate::orders) fn other_payment(found: &Found) -> Reply {
+    Reply::new(ProblemType::OrderState, "Another payment has bought this order, so the buyer keeps it.")
+        .at(found.index, found.stamp)
+        .with(|problem| (problem.pointer, problem.order_status) = (Some("/payment".to_owned()), Some(status_word(found.status))))
+}
+
+/// Reads the account of a confirmed order that has replaced the `earlier` ones. A return changes the order's lines, which apply checks. The
+/// option is for the one record that changes nothing: that of a late surcharge.
+pub(in crate::orders) async fn account<P: Port>(
+    caller: &Caller<P>,
+    found: &Found,
+    earlier: &Side,
+) -> Result<(Account, Option<OrderOption>), Reply> {
+    let links = earlier.orders.iter().rev().filter(|_| !planted::is(Planted::RefundIgnoresChain));
+    let (links, own) = (links.map(|found| chain::link(caller, found)).collect(), chain::link(caller, found));
+    let (level, read_at) = {
+        let inventory = caller.port.inventory();
+        (inventory.level(), inventory.last_index())
+    };
+    let mut account = Account::new(links, own, earlier.is_whole, level, caller.id_codec()?.hashes);
+    if !account.needs_last_record() {
+        return Ok((account, None));
     }
-    let first = paid.clone().last().unwrap_or(found);
-    for found in [found].into_iter().chain(paid) {
-        let order = found.order.at;
-        let is_known_unpaid = {
-            let inventory = caller.port.inventory();
-            inventory.order(order).is_some() && !inventory.has_payment(order)
-        };
-        match found.options().payment() {
-            Some(payment) if payments.paid.iter().any(|known| *known.payment == *payment) => {}
-            Some(payment) => payments.paid.push(Paid { order, payment: payment.into() }),
-            None if !is_known_unpaid && found.order.is_erased() => payments.doubt = Some(Doubt::Erased),
-            None if !is_known_unpaid && find::is_lost(caller, order) => payments.doubt = payments.doubt.or(Some(Doubt::Lost)),
-            None => payments.unpaid.push(order),
-        }
+    let orders: Vec<OrderRef> = account.orders().iter().map(|order| order.at).collect();
+    if !caller.port.await_applied(read_at).await || is_fetching_after(caller, orders[0]) {
+        return Err(find::behind());
     }
-    // A later notice of the first payment settles a whole cancel, and a return that has no payment yet. It settles nothing else.
-    let is_payable_part = is_part && !payments.paid.is_empty();
-    if first.options().payment().is_none() && (is_payable_part || caller.port.inventory().order(first.order.at).is_none()) {
-        payments.doubt = payments.doubt.or(Some(Doubt::FirstUnpaid));
-    }
-    Ok(Some(OrderOption::Payments(Arc::new(payments))))
+    let (log, is_chain) = (caller.port.orders().clone(), orders.len() > 1);
+    let read = move || orders.into_iter().map(|order| log.last_refund_of(order, |refund| !refund.is_whole)).collect::<io::Result<Vec<_>>>();
+    let last = find::blocking(read).await?.into_iter().flatten().max_by_key(|stored| stored.log_position);
+    account.last = last.map(|stored| stored.refund);
+    Ok((account, is_chain.then_some(OrderOption::BooksRead(read_at))))
 }
 
 /// Adds its record to the response to a cancel, also to a repeated one.
 pub(in crate::orders) async fn of_cancel<P: Port>(caller: &Caller<P>, stepped: Stepped, body: &StepBody) -> Result<Stepped, Reply> {
     // The cancel has been applied, so a failed read must not claim that the request had no effect.
-    let stored = read(caller, &stepped, body).await.map_err(|_| problem::of_unavailable(Unavailable::Unknown))?;
-    Ok(Stepped { refund: stored.map(|stored| to_api(caller, &stored).map(Box::new)).transpose()?, ..stepped })
+    let refund = read(caller, &stepped, body).await.map_err(|_| problem::of_unavailable(Unavailable::Unknown))?;
+    Ok(Stepped { refund: refund.map(Box::new), ..stepped })
 }
 
-async fn read<P: Port>(caller: &Caller<P>, stepped: &Stepped, body: &StepBody) -> Result<Option<StoredRefund>, Reply> {
+/// The record of the exchange that has ended the order `old`, if it has made one and this node can read it. The feed has it in any case.
+pub(in crate::orders) async fn of_exchange<P: Port>(caller: &Caller<P>, old: OrderRef) -> Option<Box<RefundRecord>> {
+    let (keeps_books, applied) = {
+        let inventory = caller.port.inventory();
+        (inventory.keeps_books(), inventory.last_index())
+    };
+    if !keeps_books || !caller.port.await_applied(applied).await {
+        return None;
+    }
+    let (app, id) = (Arc::clone(caller), caller.id_codec().ok()?.hashes.refund_of_exchange(old));
+    let read = move || {
+        let last = app.port.orders().last_refund_of(old, |refund| !refund.is_whole)?;
+        last.filter(|stored| stored.refund.id == id).map(|stored| shown::read(&app, stored)).transpose()
+    };
+    find::blocking(read).await.ok()??.ok().map(Box::new)
+}
+
+async fn read<P: Port>(caller: &Caller<P>, stepped: &Stepped, body: &StepBody) -> Result<Option<RefundRecord>, Reply> {
     if !caller.port.await_applied(stepped.index).await {
         return Err(find::behind());
     }
-    let (log, order, awaited) = (caller.port.orders().clone(), stepped.order.at, MissingHistory::of(caller).awaited());
-    let Some(StoredOrderHistory { events, mut refunds, .. }) = find::blocking(move || log.order_history(order)).await? else {
-        return Ok(None);
-    };
-    refunds.retain(|stored| !stored.refund.is_whole && stored.refund.earlier.is_empty());
-    let found = if let Some(part) = &body.part {
-        let key = part.key_hash(&caller.id_codec()?.hashes, &stepped.order.buyer);
-        refunds.into_iter().rfind(|stored| stored.refund.key == Some(key))
-    } else {
-        let end = events.iter().find(|event| event.change == OrderChange::Status(Status::Cancelled));
-        refunds.into_iter().find(|stored| end.is_some_and(|end| stored.log_position > end.log_position))
-    };
-    if found.is_none() && awaited.iter().any(|range| range.through >= order.index) { Err(find::behind()) } else { Ok(found) }
+    let hashes = &caller.id_codec()?.hashes;
+    let key = body.part.as_ref().map(|part| part.key_hash(hashes, &stepped.order.buyer));
+    let (app, order, is_fetching) = (Arc::clone(caller), stepped.order.at, is_fetching_after(caller, stepped.order.at));
+    let read = move || record_of(app.port.orders(), order, key)?.map(|stored| shown::read(&app, stored)).transpose();
+    match find::blocking(read).await? {
+        None if is_fetching => Err(find::behind()),
+        shown => shown.transpose(),
+    }
+}
+
+/// The record of the partial return that has this `key`, or else that of the order's cancel.
+fn record_of(log: &OrderLog, order: OrderRef, key: Option<KeyHash>) -> io::Result<Option<StoredRefund>> {
+    let is_of_goods = |refund: &RefundDue| !refund.is_whole && refund.earlier.is_empty();
+    if key.is_some() {
+        return log.last_refund_of(order, |refund| is_of_goods(refund) && refund.key == key);
+    }
+    let Some(StoredOrderHistory { events, refunds, .. }) = log.order_history(order)? else { return Ok(None) };
+    let end = events.iter().find(|event| event.change == OrderChange::Status(Status::Cancelled));
+    Ok(refunds.into_iter().find(|stored| is_of_goods(&stored.refund) && end.is_some_and(|end| stored.log_position > end.log_position)))
+}
+
+/// Whether this node is still fetching history that may have a record of the order.
+fn is_fetching_after<P: Port>(caller: &Caller<P>, order: OrderRef) -> bool {
+    MissingHistory::of(caller).awaited().iter().any(|range| range.through >= order.index)
 }

@@ -9,7 +9,7 @@ use holdfast_inventory::{LogIndex, SkuId};
 use holdfast_storage::{LogPosition, StoredRefund};
 use http::StatusCode;
 
-use super::{Reading, to_api};
+use super::{Reading, shown};
 use crate::app::{App, MissingHistory};
 use crate::gate::Caller;
 use crate::limits::REFUNDS_PAGE;
@@ -82,7 +82,9 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, asked: RefundSearch) -> Re
     if lacks.awaited().iter().any(|range| range.meets(scan.back_to, to)) {
         return Err(find::behind());
     }
-    page.refunds = scan.found.iter().map(|stored| to_api(caller, stored)).collect::<Result<_, _>>()?;
+    let (app, found) = (Arc::clone(caller), scan.found);
+    let read = move || found.into_iter().map(|stored| shown::read(&app, stored)).collect::<io::Result<Vec<_>>>();
+    page.refunds = find::blocking(read).await?.into_iter().collect::<Result<_, _>>()?;
     page.gaps = lacks.lost().iter().filter(|range| range.meets(scan.back_to, to)).map(|range| lacks.name(range)).collect();
     page.next = (!scan.is_last).then(|| EventId { index: scan.back_to.0.0, position: scan.back_to.1 }.to_string());
     page.history_begin = caller.history_begin().filter(|_| scan.is_last && caller.is_dropped(scan.back_to.0));

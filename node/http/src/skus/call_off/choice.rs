@@ -13,6 +13,7 @@ pub(super) struct Choice {
     items: Vec<(SkuId, CallOffItem)>,
     orders: Option<CallOffOrders>,
     whole_orders: bool,
+    is_settled: bool,
 }
 
 /// Refuses the options that would be ignored.
@@ -22,6 +23,7 @@ pub(super) fn validate_form(asked: &CallOff) -> Result<(), Reply> {
         ("refund", !asked.refund.is_empty()),
         ("spare", !asked.spare.is_empty()),
         ("whole_orders", asked.whole_orders),
+        ("settled", asked.settled.is_some()),
     ];
     match given.into_iter().find(|(_, is_given)| *is_given && asked.orders != Some(CallOffOrders::Refund)) {
         Some((field, _)) => Err(Reply::malformed_at(format!("/{field}"), format!("{field} needs \"orders\":\"refund\"."))),
@@ -50,7 +52,10 @@ pub(super) fn has_units(item: &CallOffItem) -> bool {
 impl Choice {
     pub(super) fn of(inventory: &Inventory, sku: SkuId, asked: &CallOff, now: Stamp) -> Result<Self, Reply> {
         let items = inventory.goods_with_retired(sku).map(|goods| (goods.id, item(inventory, goods, now))).collect();
-        let mut choice = Self { items, orders: asked.orders, whole_orders: asked.whole_orders };
+        // A plain repeat must not refund the rest of those whose money has left.
+        let is_settled = |goods: &Sku| inventory.decided(goods.id).is_some_and(|it| it.by == sku && it.ruling.is_settled());
+        let is_settled = asked.settled.unwrap_or_else(|| inventory.goods_with_retired(sku).any(is_settled));
+        let mut choice = Self { items, orders: asked.orders, whole_orders: asked.whole_orders, is_settled };
         let inner = |goods: SkuId| inventory.decided_under(sku, goods).map(fate_of);
         match asked.orders {
             Some(CallOffOrders::Refund) => {
@@ -76,7 +81,9 @@ impl Choice {
         let with = |fate: Option<ItemFate>| self.items.iter().filter(move |(_, item)| item.fate == fate && item.paid > 0);
         let undecided: Vec<&str> = with(None).map(|(_, item)| item.sku.as_str()).collect();
         let spared = with(Some(ItemFate::Spare)).map(|(goods, _)| *goods).collect();
-        if undecided.is_empty() { Ok(Decision::Refund { spared, whole_orders: self.whole_orders }) } else { Err(undecided) }
+        let whole_orders = self.whole_orders;
+        let decision = if self.is_settled { Decision::Settled { spared, whole_orders } } else { Decision::Refund { spared, whole_orders } };
+        if undecided.is_empty() { Ok(decision) } else { Err(undecided) }
     }
 
     /// Replaces the items and the numbers of `info` by those that the request would lead to.
