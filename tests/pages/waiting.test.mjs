@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { PROOF_TEXTS } from "../../node/http/src/pages/shop/proof/texts.js";
 import { ENGLISH } from "../../node/http/src/pages/shop/texts/en.js";
 import { TRANSLATIONS } from "../../node/http/src/pages/shop/texts/table.js";
 
@@ -14,6 +15,7 @@ const { waitingMoment } = await import("../../node/http/src/pages/shop/waiting.j
 
 const NOW = Date.parse("2040-03-01T10:00:00Z");
 const [PAST, SALE_OPENS, NIGHT_OPENS] = ["2040-02-01T10:00:00Z", "2040-03-05T10:00:00Z", "2040-04-09T10:00:00Z"];
+const GENERAL_SALE = "2041-03-01T10:00:00Z";
 const WAITING = 100;
 
 /** As a node writes them. A stop of the sale is one of its goods too. */
@@ -72,9 +74,9 @@ function situationOf(given) {
 
 /** @param {Situation} situation */
 function said(situation) {
-  const { head, text = "", number = "", details = [], fallbacks = [], until, turn } = waitingMoment(situation);
+  const { head, text = "", number = "", details = [], fallbacks = [], until, turn, go } = waitingMoment(situation);
   const ways = fallbacks.map(({ name }) => name);
-  return { head, text, number, until, turn, ways, all: [head, text, number, ...details.filter(Boolean)].join("\n") };
+  return { head, text, number, until, turn, go, ways, all: [head, text, number, ...details.filter(Boolean)].join("\n") };
 }
 
 const saidIn = (/** @type {Partial<Case>} */ given) => said(situationOf({ ...PLAIN, ...given }));
@@ -243,11 +245,108 @@ test("a single ticket beside a held one is offered to a pair, unless a pace or a
   }
 });
 
+/** The same line as that of a presale, a year before the general sale. @param {Case} given @returns {Situation} */
+function inPresale(given, closes_at = GENERAL_SALE) {
+  const { goods, sale, board, ...rest } = situationOf(given);
+  const later = (/** @type {{state: string, opens_at?: unknown}} */ { state, opens_at }) =>
+    opens_at === sale.opens_at ? { opens_at: GENERAL_SALE, state: state === "open" ? "not_open" : state } : {};
+  const presales = [{ name: "fans", opens_at: sale.opens_at ?? PAST, closes_at, available: board.available }];
+  const situation = {
+    ...rest,
+    goods: goods.map((one) => ({ ...one, ...later(one) })),
+    sale: { ...sale, ...later(sale), presales },
+    board: { ...board, presale: "fans", state: sale.state, closes_at },
+  };
+  return /** @type {Situation} */ (situation);
+}
+
+test("the line of a presale says what the sale's own would, except that the general sale follows", () => {
+  for (const one of CASES.filter(({ takesSaturday }) => !takesSaturday)) {
+    const { head, number, until, ways, all } = said(inPresale(one));
+    const expected = [one.head === "Sold out" ? "The presale is sold out" : one.head, one.number, one.until, one.ways];
+    assert.deepEqual([head, number, until, ways], expected, JSON.stringify(one));
+    assert.equal(all.includes("2041"), one.all.includes("Only cancellations"), JSON.stringify(one));
+    assert.doesNotMatch(all, /Only cancellations/);
+  }
+});
+
+test("a place in a presale that has ended promises nothing", () => {
+  for (const one of CASES.filter((one) => goesOn(one) && one.friday === "open" && one.saturday === "open")) {
+    const { all, ways } = said(inPresale(one, PAST));
+    assert.deepEqual([all, ways], ["The presale has ended\nYour place in the presale does not count in the general sale.\n", []]);
+  }
+});
+
+test("she is asked to stay before her place can lapse, and afterwards, but not while enough is left for her", () => {
+  for (const one of CASES.filter((one) => one.sale === "open" && one.saturday === "open" && one.friday === "open")) {
+    const withList = (/** @type {object} */ waiting_list, stays = false) => {
+      const { place, board, ...rest } = situationOf(one);
+      return said({ ...rest, place: { ...place, stays }, board: { ...board, waiting_list } });
+    };
+    const [coming, begun, about] = [withList({}), withList({ began_at: PAST }), JSON.stringify(one)];
+    assert.equal(Boolean(coming.go), coming.text.includes("only if you ask to stay"), about);
+    assert.doesNotMatch(coming.text, /You keep your place\./, about);
+    if (/sold out|not drawn/i.test(one.head)) assert.equal(coming.go, "Stay on the waiting list", about);
+    if (one.fridayStock === "plenty") assert.ok(!coming.go, about);
+    assert.deepEqual([begun.head, begun.go, begun.number], ["The waiting list has begun", "Stay on the waiting list", ""], about);
+    const staying = withList({ began_at: PAST, offer_ttl_ms: 7200000 }, true);
+    assert.deepEqual([staying.head, Boolean(staying.go)], [one.head, false], about);
+    assert.match(staying.text, /you have 2 hours to respond/, about);
+  }
+});
+
+/** She waits for the best that is left, like everybody else. @param {Partial<Case>} given @returns {Situation} */
+function forTheBest(given) {
+  const { place, goods, sale, board, time } = situationOf({ ...PLAIN, ...given });
+  const { available, held } = board;
+  const final = available + held < place.quantity;
+  const best = [{ sku: "tour", available, held, waiting: WAITING, final }];
+  const choices = board.choices?.map((one) => ({ ...one, waiting: 0 }));
+  const whole = { ...sale, available, held, final, name: "Best available", price: "" };
+  return { place: { ...place, choices: ["tour"] }, goods: [whole, ...goods], sale, board: { ...board, choices, best }, time };
+}
+
+test("a buyer who waits for the best that is left depends on all goods, and is offered none of them", () => {
+  const next = said(forTheBest({ fridayStock: "none" }));
+  assert.deepEqual([next.head, next.number], ["You are in line", "You are next"]);
+  assert.match(next.text, /you have 10 minutes to respond/);
+  assert.deepEqual(said(forTheBest({ rank: 99, fridayStock: "one", saturdayStock: "none" })).ways, []);
+  assert.equal(said(forTheBest({ fridayStock: "none", saturdayStock: "none" })).head, "Sold out");
+});
+
+test("those who wait for the best that is left may take her goods, and she can join them", () => {
+  const situation = forTheBest({ rank: 99, fridayStock: "one" });
+  situation.place.choices = ["Friday"];
+  assert.deepEqual(said(situation).ways, ["Add Best available", "Add Saturday"]);
+});
+
+test("a choice that a cached board lacks is not sold out", () => {
+  const { place, board, ...rest } = forTheBest({});
+  assert.equal(said({ ...rest, place: { ...place, index: 10 }, board: { ...board, best: [] } }).head, "You are in line");
+});
+
+test("the cutoff of a draw decides a middle rank", () => {
+  const situation = situationOf({ ...PLAIN, sale: "early", draw: "drawn", rank: 50, quantity: 2, saturdayStock: "none" });
+  const withCutoff = (/** @type {number | undefined} */ cutoff) => {
+    Object.assign(situation.board.choices?.[0] ?? {}, { available: 80, cutoff });
+    return said(situation);
+  };
+  const heads = [undefined, 51, 50].map((cutoff) => withCutoff(cutoff).head);
+  assert.deepEqual(heads, ["You are in line", "You were drawn", "You were not drawn so far"]);
+  assert.doesNotMatch(withCutoff(51).all, /side by side|may not be enough/);
+});
+
+test("a pause of another night that holds hers back is named", () => {
+  const situation = situationOf({ ...PLAIN, saturday: "paused" });
+  for (const choice of situation.board.choices ?? []) choice.held_back = true;
+  assert.deepEqual([said(situation).head, said(situation).number], ["Your choice is paused", ""]);
+});
+
 test("no translation asks for a value that the page does not give", () => {
   // `counted` gives both.
   const valuesOf = (/** @type {string} */ text) => text.replaceAll("{units}", "{count}").match(/\{\w+\}/g) ?? /** @type {string[]} */ ([]);
   for (const texts of Object.values(TRANSLATIONS)) {
-    for (const [name, english] of Object.entries(ENGLISH)) {
+    for (const [name, english] of Object.entries({ ...ENGLISH, ...PROOF_TEXTS })) {
       assert.deepEqual(valuesOf(texts[name]).filter((value) => value !== "{count}" && !valuesOf(english).includes(value)), [], name);
     }
   }

@@ -1,9 +1,9 @@
 // Draws the basket: a row with a counter for each of the goods, and above the button what the order will have.
 
 import { basketLines, changeCount, grouped, hasCategories, isGone, tradedFor, unitsOf } from "./basket.js";
-import { element, resize, show, write } from "./dom.js";
+import { element, resize, show, update, write } from "./dom.js";
 import { categoryOf } from "./goods.js";
-import { t } from "./language.js";
+import { joined, t } from "./language.js";
 import { stateText } from "./picker.js";
 import { allGoods, goodsName, goodsOf, isTrain, ownName, priceOf } from "./sale.js";
 import { journeyLeft, seatPicker, seatsText } from "./seating.js";
@@ -55,7 +55,7 @@ function drawKind(row, goods, lines) {
   write(name, ownName(goods.sku));
   const journey = hasCategories() ? journeyLeft() : undefined;
   const seatsLeft = journey?.sku === goods.sku && t("leftForJourney", { count: journey.available });
-  write(detail, [priceOf(goods), stateText(goods), seatsLeft].filter(Boolean).join(" · "));
+  write(detail, joined(" · ", priceOf(goods), stateText(goods), seatsLeft));
   write(count, String(quantity));
   row.classList.toggle("taken", quantity > 0);
   // The units of her offer may be among the held ones.
@@ -64,8 +64,7 @@ function drawKind(row, goods, lines) {
   const isFull = isGone(goods) || !hasRoom || quantity >= Math.min(goods.per_buyer_limit ?? Infinity, left);
   for (const [button, text, isBarred] of /** @type {const} */ ([[fewer, "oneFewer", !quantity], [more, "oneMore", isFull]])) {
     // Unlike `disabled`, this keeps the focus.
-    const wanted = { value: goods.sku, ariaLabel: t(text, { name: goodsName(goods.sku) }), ariaDisabled: String(isBarred) };
-    for (const [key, value] of Object.entries(wanted)) if (Reflect.get(button, key) !== value) Reflect.set(button, key, value);
+    update(button, { value: goods.sku, ariaLabel: t(text, { name: goodsName(goods.sku) }), ariaDisabled: String(isBarred) });
   }
 }
 

@@ -3,23 +3,23 @@
 import { basketLines, hasBasket, hasCategories, unitsOf } from "./basket.js";
 import { msOf, now } from "./clock.js";
 import { isOver, stopText } from "./goods.js";
-import { sentences, spanText, t, whenText } from "./language.js";
+import { sentences, spanText, t, timed } from "./language.js";
 import { buy } from "./purchase.js";
 import { allGoods, chosenGoods, comingPresales, isTrain, myPresale, openingOf, usablePresale } from "./sale.js";
 import { awaitsSeats, journeyLeft, withSeats } from "./seating.js";
-import { session } from "./session.js";
+import { linkedPresale, session } from "./session.js";
 import { shop } from "./settings.js";
 import { page } from "./state.js";
 
 /** @import { Availability, Moment, Offer } from "./types.js" */
 
 /** What a buyer who must wait for the opening should know about presales. */
-function presaleText() {
+export function presaleText() {
   const [first] = comingPresales();
   if (usablePresale()) return t("presaleYours");
   if (myPresale()) return t("presaleSoldOut");
-  if (!first) return "";
-  const when = msOf(first.opens_at) > now() ? t("presaleFrom", { time: whenText(msOf(first.opens_at)) }) : t("presaleRuns");
+  if (!first || linkedPresale === "") return "";
+  const when = msOf(first.opens_at) > now() ? timed("presaleFrom", msOf(first.opens_at)) : t("presaleRuns");
   return sentences(when, session.state === "out" ? t("presaleSignIn") : session.state === "in" && t("presaleNotYours"));
 }
 
@@ -39,7 +39,7 @@ export function byButton(sale) {
   const left = !stock || (stock.unlimited && count === stock.available) ? "" : t(journey ? "leftForJourney" : "left", { count });
   const until = openingOf(offer);
   if (until > now()) {
-    const head = t(presale && until === msOf(presale.opens_at) ? "presaleOpens" : "opens", { time: whenText(until) });
+    const head = timed(presale && until === msOf(presale.opens_at) ? "presaleOpens" : "opens", until);
     const inStock = left && allGoods().length === 1 && t("inStock", { count });
     const text = sentences(inStock, presaleText(), offer.stopped ? stopText(offer, "pausedEarly") : session.buyer && t("wakesUp"));
     return { head, text, until, go: t("notOpenYet"), choice };
@@ -58,7 +58,7 @@ export function byButton(sale) {
   // A sentence that came with the first ticket would move plan and basket under the finger.
   const isAlike = new Set(allGoods().map((goods) => goods.hold_ttl_ms)).size === 1;
   const [ttl] = (isAlike ? allGoods() : chosen).flatMap((goods) => goods.hold_ttl_ms || []).sort((a, b) => a - b);
-  const ends = presale && t("presaleUntil", { time: whenText(msOf(presale.closes_at)) });
+  const ends = presale && timed("presaleUntil", msOf(presale.closes_at));
   const text = sentences(ends, ttl && t(shop.checkout() ? "timeToPay" : "timeHeld", { span: spanText(ttl) }));
   // So would a figure.
   const hasFigure = allGoods().length === 1 || (journey && !(hasBasket() && hasCategories()));

@@ -28,7 +28,7 @@ function readable(rgb, ground, towards) {
 /** @param {string} colour As in CSS: a name, hex, rgb() or hsl(). */
 export function useColour(colour) {
   if (!colour) return;
-  const probe = document.head.appendChild(document.createElement("meta"));
+  const probe = document.body.appendChild(document.createElement("meta"));
   probe.style.color = colour;
   const rgb = probe.style.color ? /^rgba?\((\d+), (\d+), (\d+)/.exec(getComputedStyle(probe).color)?.slice(1).map(Number) : undefined;
   probe.remove();

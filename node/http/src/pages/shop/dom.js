@@ -7,16 +7,16 @@ export function element(id) {
   return found;
 }
 
-/** Leaves an unchanged text alone: a screen reader would read it again. @param {Element | string} to Or its id. @param {string} [text] */
-export function write(to, text = "") {
-  const target = typeof to === "string" ? element(to) : to;
-  if (target.textContent !== text) target.textContent = text;
+/** Leaves what is unchanged alone: a screen reader would read it again. @param {Element} target @param {object} properties */
+export function update(target, properties) {
+  for (const [key, value] of Object.entries(properties)) if (Reflect.get(target, key) !== value) Reflect.set(target, key, value);
 }
 
+/** @param {Element | string} to Or its id. @param {string} [textContent] */
+export const write = (to, textContent = "") => update(typeof to === "string" ? element(to) : to, { textContent });
+
 /** @param {string} id @param {unknown} isShown */
-export function show(id, isShown) {
-  if (element(id).hidden === Boolean(isShown)) element(id).hidden = !isShown;
-}
+export const show = (id, isShown) => update(element(id), { hidden: !isShown });
 
 /** Adds or removes children at the end. @param {Element} parent @param {number} count @param {() => Element} make */
 export function resize(parent, count, make) {

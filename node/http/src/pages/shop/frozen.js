@@ -1,26 +1,26 @@
-// Saves the board of a draw when its list of tickets is frozen, and compares each later board with it.
+// Saves the board of a draw when its list of tickets is frozen, compares each later board with it, and shows the check of the draw.
 
-import { t } from "./language.js";
+import { element, show, write } from "./dom.js";
+import { sentences, t } from "./language.js";
+import { readRoll } from "./line.js";
+import { isTyped } from "./line-moments.js";
+import { EXTRAS, loader } from "./loading.js";
 import { myPlace, mySavedBoard, page } from "./state.js";
+import { TEXTS } from "./translations.js";
 
-/** @import { TextName } from "./texts/table.js" */
+/** @import { Proof } from "./types.js" */
 
-/** By the keys of the board's `changes`. @type {Record<string, TextName | undefined>} */
-const CHANGES = {
-  hours: "changedHours",
-  stock: "changedStock",
-  items: "changedItems",
-  presales: "changedPresales",
-  limits: "changedLimits",
-  halts: "changedHalts",
-  removals: "changedRemovals",
-  units: "changedUnits",
-  returns: "changedStock",
-};
+/** No command changes these once they are set. */
 const FIXED = /** @type {const} */ (["roll", "drawn", "commitment", "beacon", "seed"]);
 
+/** @type {Proof | undefined} */
+let proof;
+/** @type {unknown} */
+let isWanted;
+const load = loader(EXTRAS);
+
 /** The first frozen board that this browser saw, if the buyer is in the draw. */
-export function savedBoard() {
+function savedBoard() {
   const saved = mySavedBoard();
   return saved?.place === myPlace()?.id ? saved?.board : undefined;
 }
@@ -30,25 +30,20 @@ export function saveBoard() {
   if (board && place && place.ticket < (board.draw?.drawn ?? 0) && !savedBoard()) mySavedBoard({ place: place.id, board });
 }
 
-/** Both boards, unless a cache has answered with one that is older than the saved one. */
-function boards() {
-  const [saved, board] = [savedBoard(), page.board];
-  return saved && board && board.as_of_ms >= saved.as_of_ms ? { saved, board } : {};
+/** The script has the check, and the warnings. */
+export async function loadProof() {
+  if (!isWanted) return;
+  await load(({ startProof }) => {
+    proof = startProof({ root: element("proof"), english: TEXTS.en, t, sentences, readRoll });
+  });
 }
 
-/** Whether the board differs from the saved one in a way that no command can cause. */
-export function contradictsSaved() {
-  const { saved, board } = boards();
-  if (!saved) return false;
-  const hasFallen = Object.entries(saved.changes ?? {}).some(([kind, count]) => (board.changes?.[kind] ?? 0) < count);
-  return (hasFallen && board.index > saved.index) || FIXED.some((part) => saved.draw?.[part] && saved.draw[part] !== board.draw?.[part]);
-}
-
-/** Empty for a draw that was left alone. */
-export function drawWarning() {
-  const { saved, board } = boards();
-  if (!saved) return "";
-  if (contradictsSaved()) return t("boardDiffers");
-  const names = Object.entries(board.changes ?? {}).flatMap(([kind, count]) => (count ? t(CHANGES[kind] ?? "changedOther") : []));
-  return names.length ? t("drawChanged", { names: [...new Set(names)].join(", ") }) : "";
+export function drawProof() {
+  const [board, saved, place] = [page.board, savedBoard(), myPlace()];
+  const differs = FIXED.some((part) => saved?.draw?.[part] && saved.draw[part] !== board?.draw?.[part]);
+  const mayWarn = saved && (differs || Object.keys({ ...saved.changes, ...board?.changes }).length);
+  // A winner has lost nothing by a change, so she reads of it only when she checks the draw.
+  isWanted = element("proof").hasAttribute("open") || (place?.status !== "served" && mayWarn);
+  show("proof", place && board?.draw?.seed && place.ticket < (board.draw.drawn ?? 0));
+  write("changed", isWanted && board && place ? proof?.({ board, place, saved, differs, isTyped: isTyped(board) }) : "");
 }

@@ -30,8 +30,8 @@ export const holdings = {
 export const myUnits = () => holdings.olderUnits + unitsIn(myOrders().filter(isLive));
 
 export async function readHoldings() {
-  const { draw, served } = page.board ?? {};
-  const stage = `${page.sku} ${waitingPlace() ? "" : [draw?.roll, draw?.seed, Boolean(served)]}`;
+  const { draw, served, presale } = page.board ?? {};
+  const stage = `${page.sku} ${presale} ${waitingPlace() ? "" : [draw?.roll, draw?.seed, Boolean(served)]}`;
   if (session.state !== "in" || !page.sale || (now() < holdings.due && stage === holdings.askedAt)) return;
   const { status, kind, body } = await call("GET", `me/${skuPath(page.sku)}`);
   const mayPass = kind !== "not-passed-on" && (status === 0 || status === 429 || status >= 500 || (status === 401 && !holdings.due));
@@ -43,8 +43,8 @@ export async function readHoldings() {
   /** @type {Order[]} */
   const orders = body.orders;
   for (const order of orders) keepOrder(order);
-  if (body.place) keepPlace(body.place);
-  else if ((myPlace()?.index ?? Infinity) <= body.index) myPlace({});
+  for (const place of [body.place, body.presale_place]) if (place) keepPlace(place);
+  if (!(page.board?.presale ? body.presale_place : body.place) && (myPlace()?.index ?? Infinity) <= body.index) myPlace({});
   const unlisted = myOrders().filter((kept) => isLive(kept) && !orders.some(({ id }) => id === kept.id));
   await Promise.all(unlisted.map(({ id }) => readOrder(id)));
   const counted = myOrders().filter((kept) => kept.status === "confirmed" && unlisted.some(({ id }) => id === kept.id));

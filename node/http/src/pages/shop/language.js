@@ -17,6 +17,7 @@ const formatsOf = (locale) => ({
 
 const NAMES = Object.keys(TEXTS.en);
 const PLURAL_FORMS = /** @type {const} */ (["zero", "one", "two", "few", "many", "other"]);
+const TURNED_BY_MINUTES = [-60, -30, 30, 60];
 const RIGHT_TO_LEFT = /Arab|Hebr|Thaa|Syrc|Nkoo|Adlm|Rohg/;
 
 /** Without script and region. */
@@ -106,17 +107,18 @@ export const counted = (name, count) => t(name, { count, units: unitsText(count)
 /** On a page from right to left, a name or a price keeps its own direction. @param {string} text */
 export const apart = (text) => (isRightToLeft && text ? `\u2068${text}\u2069` : text);
 
-/** Joins those that are there. Neighbours in English become one run from left to right. @param {unknown[]} all */
-export const sentences = (...all) => all.filter(Boolean).join(["zh", "ja"].includes(language) ? "" : " ").replaceAll("\u2069 \u2066", " ");
+/** Joins those that are there. @param {string} between @param {unknown[]} all */
+export const joined = (between, ...all) => all.filter(Boolean).join(between);
+
+/** Neighbours in English become one run from left to right. @param {unknown[]} all */
+export const sentences = (...all) => joined(["zh", "ja"].includes(language) ? "" : " ", ...all).replaceAll("\u2069 \u2066", " ");
 
 /** Lets a name in Hebrew or Arabic run from right to left, without moving the words and numbers around it. @param {string} name */
 export const isolated = (name) => (/[\u0590-\u08ff]/.test(name) ? `\u2068${name}\u2069` : apart(name));
 
 /** The offset from UTC, if the clocks show this time twice. @param {number} ms */
 function offsetText(ms) {
-  const behind = (/** @type {number} */ at) => new Date(at).getTimezoneOffset() * 60000;
-  const turnedBack = behind(ms + 86400000) - behind(ms - 86400000);
-  if (turnedBack <= 0 || behind(ms + turnedBack) === behind(ms - turnedBack)) return "";
+  if (TURNED_BY_MINUTES.every((by) => formats.day.format(ms + by * 60000) !== formats.day.format(ms))) return "";
   const parts = new Intl.DateTimeFormat(formats.locale, { timeZoneName: "shortOffset" }).formatToParts(ms);
   return ` ${parts.find(({ type }) => type === "timeZoneName")?.value}`;
 }
@@ -131,6 +133,9 @@ export function timeText(ms) {
 
 /** The same with its preposition. @param {number} ms */
 export const whenText = (ms) => t(isToday(ms) ? "atTime" : "onDay", { time: timeText(ms) });
+
+/** A text whose `{time}` has a preposition. @param {TextName} name @param {number} ms */
+export const timed = (name, ms) => t(name, { time: whenText(ms) });
 
 /** A length of time, rounded down. @param {number} ms */
 export function spanText(ms) {

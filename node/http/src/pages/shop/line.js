@@ -4,21 +4,20 @@
 // that the place may have been served. In a sale the front says nothing about that: one unloved size sends it past everybody.
 
 import { APPLY_WITHIN_MS, call, post, read, skuPath, syncClock } from "./calls.js";
-import { isOlder, now, pause } from "./clock.js";
+import { isOlder, msOf, now, pause } from "./clock.js";
 import { sentences, spanText, t } from "./language.js";
 import { goOn, keepOrder } from "./orders.js";
 import { refusalText } from "./refusals.js";
-import { chosenGoods, hasLine } from "./sale.js";
+import { chosenGoods, hasLine, isLined, linedPresale } from "./sale.js";
 import { session, signIn } from "./session.js";
-import { canHash, rankOf } from "./shuffle.js";
-import { myPlace, page, waitingPlace } from "./state.js";
+import { canHash, ROLL_PAGE, rankOf } from "./shuffle.js";
+import { myPlace, page, placeIn, waitingPlace } from "./state.js";
 import { prospectsOf } from "./turn.js";
 
 /** @import { Answer, Board, Fallback, KeptPlace, Place } from "./types.js" */
 
 const JOIN_TRIES = 6;
 const LONGEST_JOIN_PAUSE_MS = 10000;
-export const ROLL_PAGE = 1000;
 
 /** The `turnMark` for which a node has said that the place still waits. */
 let waitedAt = "";
@@ -26,7 +25,10 @@ let waitedAt = "";
 let removedSeen = 0;
 let removedChecked = 0;
 
-export const linePath = () => `${skuPath(page.sku)}/line`;
+const linePath = () => `${skuPath(page.sku)}/line`;
+
+/** A front caches only this order of the parameters. @param {Board} board @param {number} from */
+export const readRoll = ({ presale }, from) => read(`${linePath()}/roll?${presale ? `presale=${presale}&` : ""}from=${from}`);
 
 /** Returns whether the cluster answered. */
 export async function readBoard() {
@@ -34,8 +36,9 @@ export async function readBoard() {
     page.board = undefined;
     return true;
   }
-  const { status, body } = await read(linePath());
-  if (status === 200 && !isOlder(body, page.board)) page.board = body;
+  const presale = linedPresale();
+  const { status, body } = await read(presale ? `${linePath()}?presale=${presale}` : linePath());
+  if (status === 200 && presale === linedPresale() && !(presale === page.board?.presale && isOlder(body, page.board))) page.board = body;
   return status === 200;
 }
 
@@ -64,8 +67,8 @@ export async function followPlace() {
   const place = waitingPlace();
   if (board && !place) await followRemoval(board);
   if (!board || !place) return;
-  // A ticket that the board lacks is that of a removed SKU, or was lost in a restore.
-  const mayBeLost = board.index >= place.index && place.ticket >= board.joined;
+  // A ticket that the board lacks is that of an ended line or a removed SKU, or was lost in a restore.
+  const mayBeLost = board.index >= place.index && (place.ticket >= board.joined || place.line_number !== board.number);
   const needsRank = place.rank === undefined && board.draw?.seed;
   if (!(mayBeLost || needsRank || mayBeServed(board, place) || (await isRemoved(board, place.ticket)))) return;
   const answer = await call("GET", `places/${place.id}`);
@@ -93,11 +96,12 @@ async function learnRank() {
  * Searches the roll, which a cache serves too. It waits for one look after a removal, because the cached roll may be older than the board.
  * @param {Board} board @param {number} ticket
  */
-async function isRemoved({ removed = 0 }, ticket) {
+async function isRemoved(board, ticket) {
+  const { removed = 0 } = board;
   const isDue = removed === removedSeen && removed !== removedChecked;
   removedSeen = removed;
   if (!isDue) return false;
-  const { status, body } = await read(`${linePath()}/roll?from=${ticket - (ticket % ROLL_PAGE)}`);
+  const { status, body } = await readRoll(board, ticket - (ticket % ROLL_PAGE));
   const found = body.record?.some((/** @type {Place} */ told) => told.ticket === ticket && told.fate === "removed");
   if (status === 200 && !found) removedChecked = removed;
   return found;
@@ -105,13 +109,13 @@ async function isRemoved({ removed = 0 }, ticket) {
 
 /** Takes in a place and its order, unless a later answer is known. @param {Place} given */
 export function keepPlace({ order, ...place }) {
-  const old = myPlace();
+  const old = placeIn(place.presale);
   // A read of an ended place may cross the join that follows it, and have the later index.
   const isFormer = old?.status === "waiting" && place.status === "left" && place.ticket < old.ticket;
   if (isFormer || (old && place.ticket <= old.ticket && place.index < old.index)) return;
   const goesOn = old?.id === place.id && old.status === "waiting";
   const asksSame = goesOn && String([old.quantity, old.choices]) === String([place.quantity, place.choices]);
-  myPlace({ rank: goesOn ? old.rank : undefined, ...place, since: asksSame ? (old.since ?? old.index) : place.index });
+  placeIn(place.presale, { rank: goesOn ? old.rank : undefined, ...place, since: asksSame ? (old.since ?? old.index) : place.index });
   if (order) keepOrder(order);
 }
 
@@ -126,9 +130,15 @@ async function takePlace({ status, kind, body }) {
   return true;
 }
 
-export async function join() {
-  const choices = page.sale?.kind === "sale" ? chosenGoods().map(({ sku }) => sku) : undefined;
-  const json = { buyer: session.buyer, quantity: page.quantity, choices };
+/** @param {KeptPlace} [staying] Her place, if she asks to stay for the waiting list. */
+export async function join(staying) {
+  const picked = page.sale?.kind === "sale" ? chosenGoods().map(({ sku }) => sku) : undefined;
+  const [{ quantity, choices }, old, presale] = [staying ?? { quantity: page.quantity, choices: picked }, myPlace(), page.board?.presale];
+  // Her token would choose the line of its presale. Nodes of 0.8.0 refuse the field, but then no presale has a line.
+  const isPublic = (!presale && page.sale?.presales?.some(isLined)) || undefined;
+  const json = { buyer: session.buyer, quantity, choices, presale, public: isPublic, stay: staying && true };
+  // Until she leaves a paid place, every join returns it.
+  if (page.wantsMore && old?.status === "served" && !(await leave(old))) return;
   goOn();
   /** Until when an earlier attempt may still succeed. */
   let doubt = 0;
@@ -152,6 +162,8 @@ export async function join() {
 /** Empty if asking again may help. @param {Answer} answer @param {number} wait */
 function joinRefusal(answer, wait) {
   const { status, kind, body } = answer;
+  // The page's clock may be a moment ahead.
+  if (kind === "not-open" && msOf(body.opens_at) < now() + APPLY_WITHIN_MS) return "";
   if (kind === "line-full") return t(body.limit ? "joinedTooOften" : "lineFull");
   if (status === 429) return wait > LONGEST_JOIN_PAUSE_MS ? sentences(t("tooMany"), t("tryAgainIn", { span: spanText(wait) })) : "";
   return status >= 400 && status < 500 && !body.retry_after_ms ? refusalText(answer) : "";
@@ -169,7 +181,9 @@ export async function changePlace({ id }, json) {
   else page.note = t(status === 400 || status === 409 ? "cannotChange" : "mayHaveFailed");
 }
 
-/** @param {KeptPlace} place */
+/** Returns whether the answer was definite. @param {KeptPlace} place */
 export async function leave({ id }) {
-  if (!(await takePlace(await call("DELETE", `places/${id}`)))) page.note = t("mayHaveFailed");
+  const isDone = await takePlace(await call("DELETE", `places/${id}`));
+  if (!isDone) page.note = t("mayHaveFailed");
+  return isDone;
 }

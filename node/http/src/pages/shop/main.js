@@ -7,7 +7,7 @@ import { readsPauseUntil, syncClock } from "./calls.js";
 import { now, pause } from "./clock.js";
 import { element, write } from "./dom.js";
 import { restoreDraft } from "./draft.js";
-import { saveBoard } from "./frozen.js";
+import { loadProof, saveBoard } from "./frozen.js";
 import { holdings, readHoldings } from "./holdings.js";
 import { language, sentences, t } from "./language.js";
 import { changePlace, followPlace, leave, readBoard } from "./line.js";
@@ -15,13 +15,12 @@ import { moment } from "./moments.js";
 import { endChange, startChange } from "./offer.js";
 import { askForStep, extendOffers, isOffer, readOrders, urgentHold } from "./orders.js";
 import { watchPicker } from "./picker.js";
-import { checkDraw } from "./proof.js";
 import { buy, settle } from "./purchase.js";
-import { readSale } from "./sale.js";
+import { hasLine, linedPresale, readSale } from "./sale.js";
 import { readSeats } from "./seating.js";
 import { recallBuyer, session, signIn } from "./session.js";
 import { loadSettings } from "./settings.js";
-import { myPlace, myPurchase, page, waitingPlace } from "./state.js";
+import { myPurchase, page, placeIn, waitingPlace } from "./state.js";
 import { loadTranslations } from "./translations.js";
 import { draw, translate } from "./view.js";
 
@@ -59,7 +58,12 @@ async function look() {
   if (shopTrouble) page.trouble = shopTrouble;
   // A slow token address must not hold up a buyer who has a token.
   if (!session.buyer) await signedIn;
-  recallBuyer(() => waitingPlace() || (myPlace() && urgentHold()));
+  recallBuyer(() => {
+    const place = hasLine() && placeIn(linedPresale());
+    return place && (place.status === "waiting" || urgentHold());
+  });
+  // Only the token says which line is hers.
+  if (isAnswered && linedPresale() !== page.board?.presale) await readBoard();
   await readHoldings();
   // A node that has lost its majority still tells what is on sale, but not what has become of a hold.
   const [holdTrouble] = await Promise.all([readOrders(), followPlace()]);
@@ -71,6 +75,7 @@ async function look() {
   if (isKnown && !hasResumed && myPurchase().since) run(settle);
   hasResumed ||= isKnown;
   draw();
+  loadProof();
 }
 
 /** @param {() => unknown} action */
@@ -169,14 +174,7 @@ onClick("fallbacks", (button) => {
   return askFirst(place.id, way.name, sentences(way.effect, t("noUndo")), () => changePlace(place, way.change), t("back"), t("confirm"));
 });
 onClick("notify", () => Notification.requestPermission());
-element("check").addEventListener("click", async () => {
-  const [lots, place] = [page.board?.draw, myPlace()];
-  if (!lots || !place || element("check").ariaDisabled) return;
-  element("check").ariaDisabled = "true";
-  const tell = (/** @type {string} */ text) => write("checked", text);
-  tell(await checkDraw(lots, place, tell));
-  element("check").ariaDisabled = null;
-});
+element("proof").ontoggle = () => draw() && loadProof();
 watchPicker(draw);
 watchBasket(draw);
 document.addEventListener("visibilitychange", comeBack);

@@ -1,8 +1,8 @@
 //! The shop page. Its sources are JavaScript modules, which are bundled into one HTML file.
 //!
 //! With one file, each buyer makes one request, no cache mixes two builds, and a shop's saved copy still works after an upgrade. A proxy
-//! can also answer every path under `/shop/` with the page, as `shop.conf` does. The modules in `seats` become a second file, which the
-//! page loads only for a SKU with a seating plan. The translations are a third.
+//! can also answer every path under `/shop/` with the page, as `shop.conf` does. The modules in `seats` and `proof` become a second
+//! file, which the page loads only for a seating plan or to check a draw. The translations are a third.
 //!
 //! `.ci/bundle` makes these files with esbuild and terser. They are checked in, so that Cargo alone builds the program.
 

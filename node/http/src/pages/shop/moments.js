@@ -1,11 +1,11 @@
 // Decides what the page says and offers: first the buyer's own orders, then her place, then the sale.
 
-import { byButton } from "./button-moments.js";
+import { byButton, presaleText } from "./button-moments.js";
 import { msOf, now } from "./clock.js";
 import { isCalledOff, isOver } from "./goods.js";
 import { holdings, myUnits } from "./holdings.js";
-import { countdown, counted, sentences, t, timeText, whenText } from "./language.js";
-import { insideLine, outsideLine, placeNote } from "./line-moments.js";
+import { countdown, counted, sentences, t, timed, timeText } from "./language.js";
+import { insideLine, outsideLine, phaseText, placeNote } from "./line-moments.js";
 import { changeMoment } from "./offer.js";
 import { isOffer, pay, standsStill, unitsIn, urgentHold } from "./orders.js";
 import { buy } from "./purchase.js";
@@ -34,18 +34,20 @@ export function moment() {
   if (since) return { head: t("mayHaveOrdered"), text: t("notTwice"), go: t("askAgain"), action: buy };
   const paid = myOrders().filter((order) => order.status === "confirmed");
   if (isCalledOff(sale)) return { head: t("calledOff"), text: sentences(t("nothingMore"), myOrders().length && t("askForRefund")) };
-  const place = waitingPlace();
-  if (sale && board && place) return insideLine(sale, board, place);
+  const place = myPlace();
+  const inside = sale && board && place && insideLine(sale, board, place);
+  if (inside) return inside;
   if (paid.length && !(page.wantsMore && canOrderMore())) return paidMoment(paid);
   if (sale === null) return { head: t("notForSale"), text: t("checkLink") };
   if (!sale || (hasLine() && !board)) return { head: t("oneMoment") };
   if (isOver(sale)) return { head: t("saleClosed") };
   if (msOf(sale.opens_at) > NO_DATE && !usablePresale()) return { head: t("nothingYet"), text: t("keepsLooking") };
   const limit = limitNow();
-  const early = msOf(hasLine() ? usablePresale()?.opens_at : undefined);
-  const presale = early > now() && t("presaleFrom", { time: whenText(early) });
-  const terms = sentences(limit < Infinity && t("limit", { count: limit }), presale, presale && t("presaleYours"));
-  return { terms, ...forThisBuyer(board && hasLine() ? outsideLine(sale, board) : byButton(sale)) };
+  const terms = limit < Infinity ? t("limit", { count: limit }) : "";
+  if (!board || !hasLine()) return { terms, ...forThisBuyer(byButton(sale)) };
+  const early = msOf(usablePresale()?.opens_at);
+  const presale = board.presale ? phaseText(board) : sentences(early > now() && timed("presaleFrom", early), presaleText());
+  return { terms: sentences(terms, presale), ...forThisBuyer(outsideLine(sale, board)) };
 }
 
 /** What an order has, unless the page's title says it all. @param {Order} order */
@@ -93,9 +95,9 @@ function paidMoment(paid) {
 
 function canOrderMore() {
   const { sale } = page;
-  // A line gives a winner the same place again, but a buyer of the presale may join it.
-  const hasWay = hasLine() ? holdings.areKnown && myPlace()?.status !== "served" : sale?.available || allGoods().some(isTrain);
-  return Boolean(sale && hasWay && !isOver(sale) && !sale.stopped && myUnits() < (sale.per_buyer_limit ?? Infinity));
+  // A line can be joined during a pause, and when nothing is left.
+  const hasWay = hasLine() || (!sale?.stopped && (sale?.available || allGoods().some(isTrain)));
+  return Boolean(sale && hasWay && !isOver(sale) && myUnits() < (sale.per_buyer_limit ?? Infinity));
 }
 
 /** Puts the button to sleep for a visitor who cannot use it. @param {Moment} open @returns {Moment} */
@@ -106,7 +108,7 @@ function forThisBuyer(open) {
   if (session.state === "unknown" || session.state === "failing") return { ...open, go: t("waitingForSignIn"), action: undefined };
   if (!holdings.hasStanding) return barred(t("noStanding"));
   if (myUnits() < limitNow()) return open;
-  const later = myUnits() < (page.sale?.per_buyer_limit ?? Infinity) && t("everybodyAt", { time: whenText(msOf(page.sale?.opens_at)) });
+  const later = myUnits() < (page.sale?.per_buyer_limit ?? Infinity) && timed("everybodyAt", msOf(page.sale?.opens_at));
   return barred(sentences(t("limitReached", { limit: limitNow(), count: myUnits() }), later));
 }
 
@@ -126,11 +128,12 @@ export function remark() {
   dropOldNote();
   const [newest] = myOrders();
   const end = newest && newest.status !== "held" && newest.status !== "confirmed" && (newest.replaced_by ? "replaced" : newest.status);
-  const turn = end === "expired" && isOffer(newest) && t("turnCame", { time: whenText(msOf(newest.created_at)) });
+  const turn = end === "expired" && isOffer(newest) && timed("turnCame", msOf(newest.created_at));
   const ended = end && !newest.seen && !waitingPlace() && sentences(turn, t(end));
   const failing = session.state === "failing" && t("signInFailing");
-  const [opening, hold] = [msOf(page.sale?.opens_at), urgentHold()];
-  // A line makes no offer before the opening, so that has moved since.
-  const putOff = opening > now() && (page.isPutOff || (hold && isOffer(hold))) && !isCalledOff(page.sale) && t("putOff");
+  const hold = urgentHold();
+  // A line makes no offer before its opening, so that has moved since.
+  const isEarly = hold && isOffer(hold) && myPlace()?.status === "served" && msOf(page.board?.opens_at) > now();
+  const putOff = (isEarly || (page.isPutOff && msOf(page.sale?.opens_at) > now())) && !isCalledOff(page.sale) && t("putOff");
   return page.note || page.trouble || failing || (page.isReady && !hold && (ended || placeNote(Boolean(newest)))) || putOff || "";
 }

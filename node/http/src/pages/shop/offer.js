@@ -33,7 +33,7 @@ export const offeredUnits = (offer) => myPlace()?.quantity ?? unitsOf(offer.line
 export function mayChange(order) {
   const { sale, board } = page;
   if (!order || !sale || !board || !isOffer(order) || order.id === fixedOffer || session.state === "failing") return false;
-  if (sale.stopped || isOver(sale) || standsStill(order) || msOf(order.expires_at) <= now() || msOf(sale.opens_at) > now()) return false;
+  if (sale.stopped || isOver(sale) || standsStill(order) || msOf(order.expires_at) <= now() || msOf(board.opens_at) > now()) return false;
   if (allGoods().some((goods) => goods.seating)) return Boolean(seatPicker);
   return offeredUnits(order) > 1 || allGoods().filter((goods) => !isGone(goods)).length > 1;
 }

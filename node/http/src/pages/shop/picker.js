@@ -2,12 +2,12 @@
 
 import { hasBasket, isGone, linesBeside } from "./basket.js";
 import { now } from "./clock.js";
-import { element, resize, show, write } from "./dom.js";
+import { element, resize, show, update, write } from "./dom.js";
 import { endText, isOver, MOST_CHOICES, stopText } from "./goods.js";
 import { myUnits } from "./holdings.js";
-import { t, timeText } from "./language.js";
+import { joined, t, timeText } from "./language.js";
 import { offeredUnits } from "./offer.js";
-import { allGoods, chosenGoods, goodsName, hasLine, isTrain, limitNow, openingOf } from "./sale.js";
+import { chosenGoods, hasLine, isTrain, limitNow, openingOf, optionName, options } from "./sale.js";
 import { seatPicker } from "./seating.js";
 import { ownLook } from "./settings.js";
 import { page } from "./state.js";
@@ -38,7 +38,7 @@ export function watchPicker(changed) {
 
 /** @param {boolean} isChoosing */
 export function drawPicker(isChoosing) {
-  const all = allGoods();
+  const all = options();
   const isShown = isChoosing && !hasBasket();
   // The legend of a picture may offer all goods already, and one of its entries is always chosen.
   const hasOptions = isShown && all.length > 1 && (hasLine() || seatPicker?.folded().length !== all.length - 1);
@@ -67,8 +67,8 @@ function newOption() {
 function drawOptions(all, chosen) {
   const isRanked = hasLine();
   write("legend", t(isRanked ? "chooseUpTo" : "choose", { count: Math.min(all.length, MOST_CHOICES) }));
-  const prices = all.map(({ sku }) => ownLook("price", sku));
-  element("options").classList.toggle("long", prices.some(Boolean) || all.some(({ sku }) => LONG_NAME.test(goodsName(sku))));
+  const prices = all.map(({ sku, kind }) => (kind === "sale" ? t("anyPrice") : ownLook("price", sku)));
+  element("options").classList.toggle("long", prices.some(Boolean) || all.some(({ sku }) => LONG_NAME.test(optionName(sku))));
   for (const [at, option] of resize(element("options"), all.length, newOption).entries()) {
     const goods = all[at];
     const [first, name, detail, badge] = option.children;
@@ -77,11 +77,10 @@ function drawOptions(all, chosen) {
     // A line takes a choice that is sold out: cancellations go to those who wait.
     const isBarred = isRanked ? isOver(goods) || chosen.length >= MOST_CHOICES : isGone(goods);
     const type = isRanked ? "checkbox" : "radio";
-    const wanted = { type, name: "goods", value: goods.sku, checked: place > 0, disabled: isBarred && !place };
-    for (const [key, value] of Object.entries(wanted)) if (Reflect.get(input, key) !== value) Reflect.set(input, key, value);
+    update(input, { type, name: "goods", value: goods.sku, checked: place > 0, disabled: isBarred && !place });
     option.className = (goods.sold_out && !isTrain(goods)) || input.disabled ? "option gone" : "option";
-    write(name, goodsName(goods.sku));
-    write(detail, [prices[at], stateText(goods)].filter(Boolean).join(" · "));
+    write(name, optionName(goods.sku));
+    write(detail, joined(" · ", prices[at], stateText(goods)));
     write(badge, isRanked && place ? String(place) : "");
   }
 }

@@ -1,7 +1,7 @@
 // Why the cluster refused an order or a join, in the buyer's words.
 
 import { msOf } from "./clock.js";
-import { sentences, t, whenText } from "./language.js";
+import { sentences, t, timed } from "./language.js";
 import { goodsName } from "./sale.js";
 import { session } from "./session.js";
 import { page } from "./state.js";
@@ -17,7 +17,7 @@ const REFUSALS = {
   "no-plan": () => t("refused"),
   "buyer-limit": (problem) => t("limitReached", { limit: problem.limit, count: problem.bought }),
   "not-open": () => t("hadNotStarted"),
-  "presale-full": (problem) => sentences(t("presaleFull"), t("everybodyAt", { time: whenText(msOf(problem.opens_at)) })),
+  "presale-full": (problem) => sentences(t("presaleFull"), timed("everybodyAt", msOf(problem.opens_at))),
   "not-goods": () => t("refused"),
   "in-line": (problem) => t(problem.waiting ? "othersWait" : "soldByDraw"),
   closed: ({ rule }) => t(rule === "paused" ? "wasPaused" : "wasClosed"),

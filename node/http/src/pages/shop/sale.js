@@ -1,21 +1,27 @@
 // What is for sale, and on which terms for this buyer. A cache may have answered, so times are judged by the clock.
 
-import { basketLines, hasBasket, isGone } from "./basket.js";
+import { basketLines, grouped, hasBasket, isGone } from "./basket.js";
 import { read, skuPath, troubleOf } from "./calls.js";
 import { isOlder, msOf, now } from "./clock.js";
-import { isCalledOff, isOver, isPaused, MOST_CHOICES } from "./goods.js";
+import { categoryOf, isCalledOff, isOver, isPaused, MOST_CHOICES } from "./goods.js";
 import { myUnits } from "./holdings.js";
 import { apart, isolated, t } from "./language.js";
+import { isOffer, urgentHold } from "./orders.js";
 import { journeyLeft } from "./seating.js";
-import { session } from "./session.js";
+import { linkedPresale, session } from "./session.js";
 import { ownLook } from "./settings.js";
-import { page } from "./state.js";
+import { page, placeIn } from "./state.js";
 import { stored } from "./store.js";
 
-/** @import { Answer, Offer } from "./types.js" */
+/** @import { Answer, Offer, Presale } from "./types.js" */
 
 /** A buyer who comes back within this time after the opening that she saw still learns that it has moved. */
 const OPENING_LASTS_MS = 86400000;
+/** A line with more goods lists one kind of ticket for each category. */
+const MOST_LISTED_GOODS = 12;
+
+/** @param {{waiting?: number} | null} [phase] A sale, or a presale. */
+export const isLined = (phase) => phase?.waiting !== undefined;
 
 /** Returns why the cluster did not answer, or nothing. @returns {Promise<string>} */
 export async function readSale() {
@@ -24,8 +30,8 @@ export async function readSale() {
   if (isOlder(body, page.sale)) return "";
   if (kind === "unknown-sku" || kind === "malformed") page.sale = null;
   else if (status !== 200) return troubleOf(answer);
-  else if (body.top_sale && body.top_sale !== page.sku && body.waiting >= 0) {
-    // Only the top sale has the line.
+  else if (body.top_sale && body.top_sale !== page.sku && [body, ...(body.presales ?? [])].some(isLined)) {
+    // Only the top sale has lines.
     page.picked = body.kind === "sale" ? [] : [page.sku];
     page.sku = body.top_sale;
     return readSale();
@@ -71,11 +77,22 @@ function bySize(all) {
   return sorted;
 }
 
-/** Whether this buyer goes by a line. She passes it while she changes her offer, or her presale has room for her. @returns {boolean} */
+/** The name of her presale, if she goes by its line: until it ends, and then until her offer from it is settled. */
+export function linedPresale() {
+  const presale = page.sale?.presales?.find((one) => isMine(one) && isLined(one));
+  const hold = presale && urgentHold();
+  const hasOffer = hold && isOffer(hold) && placeIn()?.status !== "served";
+  return hasOffer || (linkedPresale ?? msOf(presale?.closes_at) > now()) ? presale?.name : undefined;
+}
+
+/**
+ * Whether this buyer goes by a line. She passes it while she changes her offer, or a presale without a line has room for her.
+ * @returns {boolean}
+ */
 export const hasLine = () =>
-  page.sale?.waiting !== undefined &&
   !page.changing &&
-  !(msOf(usablePresale()?.opens_at) <= now() && myUnits() < limitWith(usablePresale()));
+  (Boolean(linedPresale()) ||
+    (isLined(page.sale) && !(msOf(usablePresale()?.opens_at) <= now() && myUnits() < limitWith(usablePresale()))));
 
 /** Everything that can be ordered here. @returns {Offer[]} */
 export const allGoods = () => (page.sale?.kind === "sale" ? (page.sale.skus ?? []) : page.sale ? [page.sale] : []).filter(isGoods);
@@ -87,9 +104,27 @@ const isGoods = (/** @type {Offer} */ offer) => offer.kind !== "sale";
 /** The numbers of a train are those of its whole route. They say nothing about a shorter journey. @param {Offer} [offer] */
 export const isTrain = (offer) => Boolean(offer?.seating?.stops);
 
+/** The page's SKU, and all under it. @returns {Offer[]} */
+export const allSkus = () => (page.sale ? [page.sale, ...(page.sale.skus ?? [])] : []);
+
+/** What the buyer can choose. In a line, a sale stands for the best that is left of it. @returns {Offer[]} */
+export function options() {
+  const { choices, presale, best, ranking } = page.board ?? {};
+  if (!choices || !hasLine()) return allGoods();
+  const goods = allGoods().filter(({ sku }) => !presale || choices.some((one) => one.sku === sku));
+  // Seats are better or worse, but sizes are not.
+  const hasBest = best && (ranking || goods.some((one) => one.seating));
+  const hasLevels = (/** @type {Offer} */ { sku }) => grouped(goods.filter((one) => [one.sale, page.sku].includes(sku)), categoryOf)[1];
+  const firstKinds = grouped(goods, categoryOf).map((kinds) => kinds.find((kind) => !isOver(kind)));
+  return [
+    ...allSkus().filter((one) => hasBest && !isGoods(one) && hasLevels(one)),
+    ...goods.filter((one) => goods.length <= MOST_LISTED_GOODS || firstKinds.includes(one) || page.picked.includes(one.sku)),
+  ];
+}
+
 /** What the buyer has chosen, best first. A single SKU needs no choice. */
 export function chosenGoods() {
-  const all = allGoods();
+  const all = options();
   if (all.length === 1) return all;
   if (hasBasket()) return basketLines().flatMap(({ sku }) => goodsOf(sku) ?? []);
   return page.picked.flatMap((sku) => all.filter((goods) => goods.sku === sku)).slice(0, hasLine() ? MOST_CHOICES : 1);
@@ -112,18 +147,26 @@ export function goodsName(sku) {
   return sale && sale !== page.sku ? t("within", { sale: goodsName(sale), name: ownName(sku) }) : ownName(sku);
 }
 
+/** The name of one of `options`. @param {string} sku */
+export const optionName = (sku) =>
+  goodsOf(sku) ? goodsName(sku) : sku === page.sku ? t("best") : t("within", { sale: goodsName(sku), name: t("best") });
+
 /** Its own, or else that of its inner sale. @param {Offer} goods */
 export const priceOf = ({ sku, sale = "" }) => apart(ownLook("price", sku) || (sale === page.sku ? "" : ownLook("price", sale)));
 
 /** The presales that have not ended, earliest first. */
 export function comingPresales() {
   // Trains have no line, and `journeyLeft` asks `hasLine`, which asks this.
-  const { presales = [] } = (page.sale?.waiting === undefined ? journeyLeft() : undefined) ?? page.sale ?? {};
+  const { presales = [] } = (isLined(page.sale) ? undefined : journeyLeft()) ?? page.sale ?? {};
   const coming = presales.filter((presale) => msOf(presale.closes_at) > Math.max(now(), msOf(presale.opens_at)));
   return coming.sort((a, b) => msOf(a.opens_at) - msOf(b.opens_at));
 }
 
-const isMySale = () => session.sale === "*" || session.sale === (page.sale?.top_sale ?? page.sale?.sku);
+/** A guest's order names no presale, but her join does. @param {Presale} presale */
+const isMine = (presale) =>
+  presale.name === session.presale &&
+  ["*", page.sale?.top_sale ?? page.sku].includes(session.sale) &&
+  (session.token || isLined(presale));
 
 /** The presale, by name and opening, that has refused the buyer's token. In mode `open` no token is read. */
 let refusingPresale = "";
@@ -131,7 +174,7 @@ let refusingPresale = "";
 const ownOpenings = new Map();
 
 export const myPresale = () =>
-  comingPresales().find(({ name, opens_at }) => isMySale() && name === session.presale && `${name} ${opens_at}` !== refusingPresale);
+  comingPresales().find((one) => isMine(one) && linkedPresale !== "" && `${one.name} ${one.opens_at}` !== refusingPresale);
 
 /** Learns from a refusal why a running presale did not let the buyer in. @param {Answer} answer */
 export function learnOpening({ kind, body }) {
@@ -151,7 +194,8 @@ function ownOpeningOf(sku) {
 export function openingOf(offer) {
   const presale = myPresale();
   const own = ownOpeningOf(offer.sku);
-  const isEarly = presale && presale.available > 0 && offer.opens_at === page.sale?.opens_at && own < msOf(presale.closes_at);
+  const isSold = offer === page.sale || (presale?.goods?.some((sku) => [offer.sku, offer.sale].includes(sku)) ?? true);
+  const isEarly = presale && isSold && presale.available > 0 && offer.opens_at === page.sale?.opens_at && own < msOf(presale.closes_at);
   return (isEarly ? Math.max(msOf(presale.opens_at), own) : offer.state === "not_open" && msOf(offer.opens_at)) || 0;
 }
 
@@ -161,5 +205,5 @@ export const usablePresale = () => (myPresale()?.available ? myPresale() : undef
 const limitWith = (/** @type {{per_buyer_limit?: number}} */ presale = {}) =>
   Math.min(page.sale?.per_buyer_limit ?? Infinity, presale.per_buyer_limit ?? Infinity);
 
-/** Most units that the buyer may have of the page's SKU now. The limit of a presale does not hold in a line. */
-export const limitNow = () => limitWith(hasLine() ? {} : usablePresale());
+/** Most units that the buyer may have of the page's SKU now. The limit of a presale does not hold in the sale's own line. */
+export const limitNow = () => limitWith(page.board?.presale ? myPresale() : hasLine() ? {} : usablePresale());

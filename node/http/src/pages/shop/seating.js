@@ -5,25 +5,19 @@
 
 import { basketLines, grouped, hasBasket, hasCategories, isGone, linesBeside, unitsOf } from "./basket.js";
 import { read } from "./calls.js";
-import { pause } from "./clock.js";
 import { element, show, write } from "./dom.js";
 import { categoryOf } from "./goods.js";
-import { apart, phrase, sentences, t } from "./language.js";
+import { apart, joined, phrase, sentences, t } from "./language.js";
+import { EXTRAS, loader } from "./loading.js";
 import { isLive } from "./orders.js";
 import { allGoods, chosenGoods, goodsName, goodsOf, hasLine, isTrain, ownName, priceOf } from "./sale.js";
 import { linesOf, myOrders, myPurchase, page } from "./state.js";
 
 /** @import { Answer, Line, Moment, Offer, Order, SeatCategory, SeatPicker, SeatScene, Seating, Wish } from "./types.js" */
 
-const SEATS_SCRIPT = "/shop/page/seats.js";
-/** A look goes on without the script after this. */
-const SCRIPT_PATIENCE_MS = 1500;
-
 /** @type {SeatPicker | undefined} */
 export let seatPicker;
-/** @type {Promise<void> | undefined} */
-let seatsLoading;
-let failedLoads = 0;
+const load = loader(EXTRAS);
 
 const seatedLines = (/** @type {Order[]} */ orders) => orders.flatMap((order) => order.lines).filter((line) => line.seats?.length);
 
@@ -48,31 +42,19 @@ function showCategory(category) {
   if (!hasBasket() && !hasLine() && kinds[0] && !kinds.includes(chosenGoods()[0])) page.picked = [kinds[0].sku];
 }
 
-/** @param {() => void} changed */
-async function loadSeats(changed) {
-  try {
-    // A browser remembers that an address has failed.
-    const { startSeats } = await import(failedLoads ? `${SEATS_SCRIPT}?${failedLoads}` : SEATS_SCRIPT);
-    const parts = { root: element("seats"), quantity: element("choice"), goods: ["goods", "basket"].map(element) };
-    seatPicker = startSeats({ ...parts, draft: page.seatDraft, read, phrase, sentences, changed, showCategory });
-  } catch (error) {
-    console.error(`${SEATS_SCRIPT} cannot be loaded:`, error);
-    failedLoads++;
-    seatsLoading = undefined;
-  }
-}
-
 /** Whether the buyer has chosen seats that only the missing script can order. */
 const awaitsScript = () => !seatPicker && seatedOffer() && page.seatDraft?.chosen.some(([, { seats }]) => seats.length);
 
 /** Returns false if the button needs the script or a journey, and that cannot be read. @param {() => void} changed */
 export async function readSeats(changed) {
   const isWanted = allGoods().some((goods) => goods.seating) && (!hasLine() || myOrders().some(isLive));
-  if (isWanted && !seatPicker) {
-    seatsLoading ??= loadSeats(changed);
-    await Promise.race([seatsLoading, pause(SCRIPT_PATIENCE_MS)]);
-  }
-  return (seatPicker ? await seatPicker.refresh() : !failedLoads) || !(isTrain(seatedOffer()) || awaitsScript());
+  const parts = { root: element("seats"), quantity: element("choice"), goods: ["goods", "basket"].map(element) };
+  const failures =
+    isWanted &&
+    (await load(({ startSeats }) => {
+      seatPicker = startSeats({ ...parts, draft: page.seatDraft, read, phrase, sentences, changed, showCategory });
+    }));
+  return (seatPicker ? await seatPicker.refresh() : !failures) || !(isTrain(seatedOffer()) || awaitsScript());
 }
 
 /** The train that is shown, unless the buyer only looks at it: then it says nothing about her order. */
@@ -131,7 +113,7 @@ export function seatsText(lines) {
     const plain = seats.length ? [t("seatNames", { count: seats.length, names: seats.join(", ") })] : [];
     return [journey !== before && journey, ...(seatPicker?.labels(seats, Boolean(from), goodsOf(sku) ?? {}) ?? plain)];
   });
-  return texts.filter(Boolean).join("\n");
+  return joined("\n", ...texts);
 }
 
 /** @param {Offer[]} kinds @param {Line[]} lines of the buyer's orders @returns {SeatCategory} */

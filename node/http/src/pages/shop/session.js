@@ -15,16 +15,20 @@ const LONGEST_PAUSE_MS = 900000;
 const URGENT_BACKOFF_MS = 15000;
 const LAST_BUYER = "\nlast buyer";
 const LAST_TOKEN = "holdfast token";
+const NOBODY = { buyer: "", ends: 0, presale: "" };
+
+/** The presale whose line the link asks for. It is empty for the general sale, and `null` leaves the choice to the page. */
+export const linkedPresale = new URLSearchParams(location.search).get("presale");
 
 export const session = {
   /** `failing`: the token's address gives neither a token nor a no. @type {"unknown" | "guest" | "in" | "out" | "failing"} */
   state: "unknown",
   buyer: "",
   token: "",
-  /** The presale that the token entitles to. */
-  presale: "",
+  /** The presale that the token entitles to. A guest has only the word of her link. */
+  presale: linkedPresale ?? "",
   /** The sale that has this presale. With `*`, every sale. */
-  sale: "",
+  sale: "*",
   ends: 0,
   /** When to ask the shop next. */
   due: 0,
@@ -79,8 +83,8 @@ function tabToken(token) {
  */
 export function recallBuyer(isInLine) {
   if (session.state !== "failing" || session.buyer) return;
-  session.buyer = stored(LAST_BUYER)?.buyer ?? "";
-  if (!isInLine()) session.buyer = "";
+  Object.assign(session, stored(LAST_BUYER));
+  if (!isInLine()) Object.assign(session, NOBODY);
   else if (tabToken() && claimsOf(tabToken()).buyer === session.buyer) session.token = tabToken();
 }
 
@@ -114,8 +118,8 @@ export async function signIn(need) {
 async function askShop() {
   try {
     const token = await fetchToken(shop.tokenUrl());
-    const claims = token ? claimsOf(token) : { buyer: "", ends: 0, presale: "" };
-    stored(LAST_BUYER, { buyer: claims.buyer });
+    const claims = token ? claimsOf(token) : NOBODY;
+    stored(LAST_BUYER, { ...claims, ends: undefined });
     tabToken(token);
     // Nothing of one buyer may stay on the screen of the next.
     if (session.buyer && claims.buyer !== session.buyer) return location.reload();

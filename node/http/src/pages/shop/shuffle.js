@@ -1,14 +1,12 @@
 // The arithmetic of a draw, as docs/reference/draw-proof.md gives it. Browsers have SHA-256 only with https.
 
 const SHUFFLE_ROUNDS = 90;
+export const ROLL_PAGE = 1000;
 
 export const canHash = () => Boolean(crypto.subtle);
 
 /** @param {string} hex */
 export const bytesOf = (hex) => hex.match(/../g)?.map((pair) => Number.parseInt(pair, 16)) ?? [];
-
-/** @param {Iterable<number>} bytes */
-export const hexOf = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 
 /** @param {number[]} bytes */
 export const sha256 = async (bytes) => new Uint8Array(await crypto.subtle.digest("SHA-256", Uint8Array.from(bytes)));

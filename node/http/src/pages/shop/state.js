@@ -11,7 +11,7 @@ export const page = {
   sku: namedSku(),
   /** `null`: there is no such SKU. @type {Availability | null | undefined} */
   sale: undefined,
-  /** @type {Board | undefined} */
+  /** Of the line that she goes by: the sale's own, or that of her presale. @type {Board | undefined} */
   board: undefined,
   /** The goods that the buyer has chosen, best first. @type {string[]} */
   picked: [],
@@ -52,13 +52,19 @@ export const linesOf = ({ goods = page.sku, quantity = 0, wish, more = [] }) => 
 export const myOrders = (next) => own("\norders", next) ?? [];
 
 /** @type {(next?: SavedBoard) => SavedBoard | undefined} */
-export const mySavedBoard = (next) => own("\nboard", next);
+export const mySavedBoard = (next) => own(`\nboard${page.board?.presale ?? ""}`, next);
 
-/** @param {KeptPlace | Record<string, never>} [next] @returns {KeptPlace | undefined} */
-export function myPlace(next) {
-  const place = own("\nplace", next);
+/**
+ * Her place in the line of this presale, or in the sale's own.
+ * @param {string} [presale] @param {KeptPlace | Record<string, never>} [next] @returns {KeptPlace | undefined}
+ */
+export function placeIn(presale = "", next = undefined) {
+  const place = own(`\nplace${presale}`, next);
   return place?.id ? place : undefined;
 }
+
+/** Her place in the line that is shown. @param {Parameters<typeof placeIn>[1]} [next] */
+export const myPlace = (next) => placeIn(page.board?.presale, next);
 
 export function waitingPlace() {
   const place = myPlace();

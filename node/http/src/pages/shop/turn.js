@@ -14,8 +14,11 @@ const MINUTE_MS = 60000;
 /** Nobody is served before this time. @param {Board} board */
 export const lineOpening = (board) => Math.max(msOf(board.opens_at) || 0, msOf(board.draw?.draw_at) || 0);
 
-/** @param {Board} board @param {Pick<Place, "choices">} place @returns {Prospect[]} */
-export const prospectsOf = (board, { choices }) => (choices ? (board.choices ?? []).filter(({ sku }) => choices.includes(sku)) : [board]);
+/** @param {Board} board @returns {Prospect[]} */
+export const allProspects = (board) => [...(board.choices ?? [board]), ...(board.best ?? [])];
+
+/** @param {Board} board @param {Pick<Place, "choices">} place */
+export const prospectsOf = (board, { choices }) => allProspects(board).filter(({ sku }) => choices?.includes(sku) ?? true);
 
 /** The most that one place could get now. @param {Pick<Prospect, "available" | "together">} one */
 export const roomOf = ({ available, together = available }) => Math.min(available, together);
@@ -41,7 +44,7 @@ export const leastAhead = (board, rank, of) => of.waiting - 1 - board.aside - Ma
 
 /** No offer comes before this time, at the line's pace. @param {Situation} situation @param {number} rank */
 export function pacedTurn({ board, goods, time }, rank) {
-  const supplies = (board.choices ?? [board]).map(({ sku, waiting, available, together = Infinity }) => {
+  const supplies = allProspects(board).map(({ sku, waiting, available, together = Infinity }) => {
     const isServed = serves(goods.find((one) => one.sku === sku), Math.max(lineOpening(board), time)) && together >= board.max_quantity;
     return { waiting, offers: isServed ? Math.floor(available / board.max_quantity) : 0 };
   });

@@ -1,6 +1,7 @@
 // The shop page's names for the API's types, and its own records.
 
 import type { Api, Counts, Sent } from "../types.js";
+import type { TextName } from "./texts/table.js";
 
 export type Availability = Sent<Api.Availability>;
 export type Board = Omit<Sent<Api.LineBoard>, "changes"> & { changes?: Counts };
@@ -8,6 +9,7 @@ export type Draw = Sent<Api.Draw>;
 export type Line = Sent<Api.CreateLine>;
 export type Order = Sent<Api.Order>;
 export type Place = Sent<Api.LinePlace>;
+export type Presale = Sent<Api.PresaleAvailability>;
 export type Seating = Sent<Api.Seating>;
 
 /** A SKU, or one that its sale lists. */
@@ -107,7 +109,7 @@ export type NamedGoods = Offer & { name: string; price: string };
 /** All that decides what the page says to a waiting buyer. */
 export interface Situation {
   place: KeptPlace;
-  /** All goods of the sale. */
+  /** All that she has chosen, or can choose. */
   goods: NamedGoods[];
   sale: Availability;
   board: Board;
@@ -227,6 +229,30 @@ export interface SeatPicker {
   /** Makes these seats the whole choice. */
   startFrom(parties: { seating?: Seating; seats: string[] }[]): void;
 }
+
+/** What the page lends to the check of a draw. */
+export interface ProofHost {
+  root: HTMLElement;
+  /** The page's English texts, to which the check adds its own. */
+  english: Record<string, string>;
+  t(name: TextName, values?: Record<string, string | number>): string;
+  sentences(...all: unknown[]): string;
+  readRoll(board: Board, from: number): Promise<Answer>;
+}
+
+export interface ProofScene {
+  board: Board;
+  place: Place;
+  /** The first frozen board that this browser saw. */
+  saved?: Board;
+  /** A field of its draw that never changes has another value now. */
+  differs: boolean;
+  /** The number of the draw is only the merchant's word. */
+  isTyped: unknown;
+}
+
+/** Draws the check, and returns a warning unless the draw was left alone. */
+export type Proof = (scene: ProofScene) => string;
 
 export interface Look {
   picture?: string;

@@ -8,21 +8,18 @@ import { msOf } from "./clock.js";
 import { useColour } from "./colour.js";
 import { element, resize, show, write } from "./dom.js";
 import { keepDraft } from "./draft.js";
-import { drawWarning, savedBoard } from "./frozen.js";
+import { drawProof } from "./frozen.js";
 import { isCalledOff } from "./goods.js";
-import { chooseLanguage, countdown, counted, ownText, sentences, speakOf, t, timeText, unitsText } from "./language.js";
-import { isTyped } from "./line-moments.js";
+import { chooseLanguage, countdown, counted, joined, ownText, sentences, speakOf, t, timeText, unitsText } from "./language.js";
 import { contentOf, moment, remark } from "./moments.js";
 import { dropStaleChange, mayChange } from "./offer.js";
 import { isLive, isShown, unitsIn } from "./orders.js";
 import { drawPicker } from "./picker.js";
-import { verifyCommand } from "./proof.js";
-import { allGoods, chosenGoods, goodsOf } from "./sale.js";
+import { allGoods, chosenGoods, goodsOf, hasLine, isLined } from "./sale.js";
 import { chosenLines, drawSeating, seatsText } from "./seating.js";
 import { session } from "./session.js";
 import { lookOf, shop } from "./settings.js";
-import { canHash } from "./shuffle.js";
-import { myOrders, myPlace, myPurchase, page } from "./state.js";
+import { myOrders, myPurchase, page, placeIn, waitingPlace } from "./state.js";
 import { amountText, totalText } from "./total.js";
 
 /** @import { Line, Look, Moment } from "./types.js" */
@@ -61,8 +58,14 @@ export function draw() {
   const { head, text, terms, until = 0, untilWhat, figure, go, action, order, place } = shown;
   const title = page.sale?.title || (page.sale === undefined ? "" : page.sku) || t("shop");
   const timer = countdown(until) || figure;
-  const texts = { title, terms, head, text, go, timer, until: timer && untilWhat, note: remark() };
-  for (const [id, value] of Object.entries(texts)) write(id, value);
+  write("title", title);
+  write("terms", terms);
+  write("head", head);
+  write("text", text);
+  write("go", go);
+  write("timer", timer);
+  write("until", timer && untilWhat);
+  write("note", remark());
   element("timer").classList.toggle("wordy", (timer ?? "").length > 11);
   announce(title, go ? order : undefined);
   drawLook(shown);
@@ -80,8 +83,9 @@ export function draw() {
   show("release", order && isKnown && !page.changing);
   write("release", order && counted("giveBack", unitsIn([order])));
   show("extend", order && go && !order.extended);
-  show("leave", place && isKnown);
+  show("leave", place && waitingPlace() && isKnown);
   show("notify", place && mayAskToNotify());
+  drawOtherPhase(order);
   main.classList.toggle("with-bar", needsBar());
   holdButtonStill(Boolean(shown.choice));
   // The result of a change is shown at the top, far from the end of the basket.
@@ -103,13 +107,24 @@ function drawWaiting({ number = "", progress, details = [], fallbacks = [], turn
   show("progress", progress);
   element("progress").setAttribute("value", String(progress || 0));
   show("details", details.some(Boolean));
-  write("facts", details.filter(Boolean).join("\n"));
+  write("facts", joined("\n", ...details));
   show("short", fallbacks.length && session.state !== "failing");
   write("short-text", sentences(number && t("notCertain"), t("keepsRank")));
   const buttons = resize(element("fallbacks"), fallbacks.length, () => document.createElement("button"));
   for (const [at, button] of buttons.entries()) write(button, fallbacks[at].name);
   keepAwake(turn);
   show("awake", place && turn && needsTap);
+}
+
+/**
+ * A fan may have a place in her presale and one in the general sale. The link opens a new tab, so that this one keeps following hers.
+ * @param {unknown} hold
+ */
+function drawOtherPhase(hold) {
+  const isEarly = page.board?.presale || (isLined(page.sale) && !hasLine());
+  show("phase", page.isReady && !hold && (isEarly || (session.presale && placeIn(session.presale))));
+  write("phase", t(isEarly ? "toGeneralSale" : "toPresale"));
+  element("phase").setAttribute("href", `?presale=${isEarly ? "" : session.presale}&${location.search.slice(1)}`);
 }
 
 /** In a wide window the plan stands beside the card, and the styles for seats place the button. */
@@ -140,7 +155,7 @@ function drawLook({ order, choice, place, action }) {
   const choices = place ? (place.choices ?? [page.sku]).map((sku) => ({ sku, quantity: place.quantity })) : [];
   const lines = choice || place ? [] : (order ? [order] : myOrders().filter(isLive)).flatMap((one) => one.lines);
   const goods = choice ? chosenGoods() : place ? choices : lines;
-  const own = [...choices, ...lines].filter(({ sku }) => goodsOf(sku));
+  const own = [...choices, ...lines.filter(({ sku }) => goodsOf(sku))];
   const amounts = (place ? own.map((line) => [line]) : [own]).map((some) => amountText(some.map(priced)));
   const amount = amounts.includes("") ? "" : (new Set(amounts).size > 1 ? amounts : amounts.slice(0, 1)).join(t("orElse"));
   // A basket has the prices in its rows.
@@ -177,29 +192,11 @@ function drawOrders({ place, choice, order: hold }) {
     const order = listed[at];
     const content = contentOf(order) || unitsText(unitsIn([order]));
     const head = t(order.status === "held" ? "listedHeld" : isLive(order) ? "listedConfirmed" : "listedEnded", { content });
-    write(item, [head, isLive(order) && seatsText(order.lines), t("order", { id: order.id })].filter(Boolean).join("\n"));
+    write(item, joined("\n", head, isLive(order) && seatsText(order.lines), t("order", { id: order.id })));
   }
   const about = hold ?? (all.length > listed.length && !myPurchase().since ? all[0] : undefined);
   const seats = about && seatsText(about.lines);
   const offered = page.changing && t("offerNow", { content: contentOf(page.changing) || unitsText(unitsIn([page.changing])) });
-  write("my-seats", [offered, seats].filter(Boolean).join("\n"));
+  write("my-seats", joined("\n", offered, seats));
   write("small", all.length > listed.length ? t("order", { id: all[0].id }) : "");
-}
-
-function drawProof() {
-  const { seed, drawn, beacon, number } = page.board?.draw ?? {};
-  const place = myPlace();
-  const tookPart = seed && drawn && place && place.ticket < drawn;
-  show("proof", tookPart);
-  // A winner has lost nothing by a change, so she reads of it only when she checks the draw.
-  write("changed", place?.status !== "served" || element("proof").hasAttribute("open") ? drawWarning() : "");
-  if (!tookPart) return;
-  const saved = savedBoard();
-  show("saved", saved && !saved.draw?.seed);
-  element("saved").setAttribute("href", `data:application/json,${encodeURIComponent(JSON.stringify(saved))}`);
-  const turn = place.rank !== undefined && t("proofTurn", { ticket: String(place.ticket), turn: place.rank + 1, count: drawn });
-  const source = beacon ? t("proofBeacon", { beacon, number: number ?? "" }) : t("proofNoBeacon");
-  write("proof-text", sentences(turn, page.board && isTyped(page.board) && t("wasTyped"), source));
-  write("command", verifyCommand(place));
-  show("check", canHash());
 }

@@ -5,8 +5,8 @@
 import { msOf } from "./clock.js";
 import { fallbacksOf } from "./fallbacks.js";
 import { endText, isCalledOff, isOver, isPaused, stopText } from "./goods.js";
-import { counted, sentences, spanText, t, timeText, unitsText, whenText } from "./language.js";
-import { isCounted, leastAhead, lineOpening, mostAhead, pacedTurn, prospectsOf, roomOf, sum } from "./turn.js";
+import { counted, sentences, spanText, t, timed, timeText, unitsText, whenText } from "./language.js";
+import { allProspects, isCounted, leastAhead, lineOpening, mostAhead, pacedTurn, prospectsOf, roomOf, sum } from "./turn.js";
 
 /** @import { Board, Moment, NamedGoods, Prospect, Situation } from "./types.js" */
 
@@ -28,8 +28,24 @@ export function crowd(board, least = 0) {
   return t("crowd", { people, units });
 }
 
-/** The first case that applies decides. @param {Situation} situation @returns {Moment} */
-export function waitingMoment(situation) {
+/** A presale may be sold out while the sale is not. @param {Pick<Situation, "sale" | "board">} situation */
+export const soldOutTexts = ({ sale, board }) =>
+  board.presale ? [t("presaleGone"), timed("everybodyAt", msOf(sale.opens_at))] : [t("soldOut"), t("hopeless")];
+
+/** Goods that open with their sale open with the line of its presale. @param {Situation} situation @returns {Situation} */
+function inPhase(situation) {
+  const { goods, sale, board } = situation;
+  const { opens_at, state } = board;
+  const early = (/** @type {NamedGoods} */ one) => ({ ...one, opens_at, state: one.state === "closed" ? one.state : state });
+  return { ...situation, goods: goods.map((one) => (board.presale && one.opens_at === sale.opens_at ? early(one) : one)) };
+}
+
+/**
+ * The first case that applies decides. Its button, if any, asks to stay for the waiting list.
+ * @param {Situation} given @returns {Moment}
+ */
+export function waitingMoment(given) {
+  const situation = inPhase(given);
   const { place, goods, sale, board, time, hasTurn, isAside, isSignInFailing } = situation;
   const { quantity, rank, choices } = place;
   // Only a node knows the offer, and it asks for a token.
@@ -41,6 +57,7 @@ export function waitingMoment(situation) {
   };
   if (hasTurn && !isAside) return lookingUp;
   if (isOver(sale, time)) return { head: t("saleClosed"), text: t("keepPlaceInCase") };
+  if (msOf(board.closes_at) <= time) return { head: t("presaleOver"), text: t("noHeadStart") };
 
   const mine = goods.filter(({ sku }) => choices?.includes(sku) ?? true);
   const live = mine.filter((one) => !isOver(one, time));
@@ -56,8 +73,15 @@ export function waitingMoment(situation) {
     return { head, text: sentences(news, t("keepPlaceInCase")), fallbacks };
   }
 
+  const list = board.waiting_list;
+  const go = list && !place.stays ? t("stay") : "";
+  const ifStaying = go && t("ifStaying");
+  if (go && (list?.began_at || place.fate === "lapsed")) return { head: t("listBegun"), text: sentences(news, ifStaying), go };
+
   const isSoon = (/** @type {number} */ at) => at - time < NEAR_MS;
-  const ttl = board.offer_ttl_ms ?? Math.min(...live.map((one) => one.hold_ttl_ms ?? 0));
+  // A sale has no time of its own.
+  const ownTtl = Math.min(...live.flatMap((one) => one.hold_ttl_ms ?? goods.flatMap((other) => other.hold_ttl_ms ?? [])));
+  const ttl = Math.max(board.offer_ttl_ms ?? ownTtl, (list?.began_at && list.offer_ttl_ms) || 0);
   const waits = ttl ? t("offerWaits", { span: spanText(ttl) }) : t("orderAtTurn");
   const stay = t(isSoon(until) ? "keepOpen" : "mayClose", { time: timeText(until), waits });
   // While one of her choices is paused, the line holds back the others too.
@@ -73,10 +97,16 @@ export function waitingMoment(situation) {
     const [head, text] = [t(rank === undefined ? "inDraw" : "behindDraw"), sentences(news, advice)];
     return { head, text, until, fallbacks, number: crowd(board, 1), details, turn: isSoon(until) ? "near" : undefined };
   }
-  if (rank === undefined) return { head: t("lineDrawn"), text: t("lookingUp") };
-
   const prospectsIn = (/** @type {NamedGoods[]} */ some) => prospectsOf(board, { choices: choices && some.map(({ sku }) => sku) });
   const prospects = prospectsIn(live);
+  // The board lists an inner sale only once somebody has chosen it.
+  const isUnlisted = prospects.length < live.length && !isCounted(board, place);
+  if (rank === undefined || isUnlisted) return { head: t(isUnlisted ? "inLine" : "lineDrawn"), text: t("lookingUp") };
+  // Another night may be paused that competes with hers.
+  if (until <= time && prospects.length && prospects.every((one) => one.held_back)) {
+    return { head: t("choicePaused"), text: sentences(news, t("keepPlace"), stay), fallbacks };
+  }
+
   const wasInDraw = place.ticket < (board.draw?.drawn ?? 0);
   // Choices share the capacity of their sale, which counts nothing of stopped goods.
   const total = (/** @type {"available" | "held"} */ part) => Math.min(stop ? Infinity : board[part], sum(prospects, (one) => one[part]));
@@ -88,33 +118,40 @@ export function waitingMoment(situation) {
   // `final` speaks only of the places that the board has counted.
   if (prospects.every((one) => (one.final && isCounted(board, place)) || one.available + one.held === 0)) {
     if (hasTurn && !isScattered) return lookingUp;
-    const head = available && isShort ? together : t(wasInDraw ? "notDrawn" : board.available ? "choiceSoldOut" : "soldOut");
+    const [soldOut, hope] = soldOutTexts(situation);
+    const head = available && isShort ? together : wasInDraw ? t("notDrawn") : board.available ? t("choiceSoldOut") : soldOut;
     const gone = wasInDraw && choices && t("choicesGone", { count: prospects.length });
     const why = longest || (available ? t("onlyLeft", { count: available }) : gone);
-    return { head, text: sentences(news, why, ...(fallbacks.length ? [] : [t("hopeless"), t("keepPlace")])), until, fallbacks };
+    const keeps = place.stays ? stay : ifStaying || (!fallbacks.length && !board.presale && t("keepPlace"));
+    return { head, text: sentences(news, why, !fallbacks.length && hope, keeps), until, fallbacks, go };
   }
 
   const before = mostAhead(board, place, rank);
-  // A presale sells before the line does.
-  const early = sum(sale.presales ?? [], (presale) => (msOf(presale.closes_at) > time ? presale.available : 0));
+  // Other presales sell before the line does, or beside it.
+  const early = sum(sale.presales ?? [], ({ name, opens_at, closes_at, available }) =>
+    msOf(closes_at) > time && name !== board.presale && !(msOf(opens_at) >= msOf(board.closes_at)) ? available : 0,
+  );
   const needed = early + before * board.max_quantity + quantity;
-  const enough = prospectsIn(unstopped).filter((one) => needed <= one.available);
+  const enough = prospectsIn(unstopped).filter((one) => needed <= one.available || rank < (one.cutoff ?? 0));
   // Those before may take any seats, so a party can count only on one row that is long enough for all.
-  const isSure = enough.some((one) => quantity === 1 || needed <= roomOf(one));
+  const isSure = enough.some((one) => quantity === 1 || needed <= (one.together ?? Infinity));
   // Those who wait for her goods may get another of their choices instead.
   const supply = (/** @type {Prospect} */ one) =>
-    sum(board.choices ?? [board], (other) => Math.min(other.available + other.held, other === one ? Infinity : other.waiting));
-  const isOutOfReach = wasInDraw && !enough.length && prospects.every((one) => leastAhead(board, rank, one) >= supply(one));
+    sum(allProspects(board), (other) => Math.min(other.available + other.held, other === one ? Infinity : other.waiting));
+  const isMissed = (/** @type {Prospect} */ one) => rank >= (one.cutoff ?? Infinity) || leastAhead(board, rank, one) >= supply(one);
+  const isOutOfReach = wasInDraw && !enough.length && prospects.every(isMissed);
+  const mayMiss = isShort || isOutOfReach;
   const wasPassed = choices ? prospects.some((one) => one.available > 0 || (one.served_to ?? -1) > rank) : true;
   const needsMore = isScattered || (quantity > 1 && rank < board.front && isShort && wasPassed);
-  const result = t(!wasInDraw ? "inLine" : isShort || isOutOfReach ? "notDrawnYet" : enough.length ? "drawn" : "inLine");
+  const result = t(!wasInDraw ? "inLine" : mayMiss ? "notDrawnYet" : enough.length ? "drawn" : "inLine");
   const doubt = !isSure && t(isOutOfReach ? "outOfReach" : enough.length ? "ifTogether" : "notCertain", { count: quantity });
   const at = Math.max(until, pacedTurn(situation, rank));
   const isNear = isSoon(at) && prospects.some((one) => leastAhead(board, rank, one) < one.available + one.held);
   const isResult = wasInDraw && !isShort && (isOutOfReach || enough.length || !fallbacks.length);
   return {
     head: needsMore ? together : result,
-    text: sentences(news, longest, !before && !available && t("firstButHeld"), isResult && doubt, advice),
+    text: sentences(news, longest, !before && !available && t("firstButHeld"), isResult && doubt, advice, mayMiss && ifStaying),
+    go: mayMiss ? go : "",
     until,
     fallbacks,
     // "You are next" would promise too much while too few are free for her, or a choice does not sell.

@@ -33,9 +33,9 @@ export const SEAT_STYLE = `
 #plan > div { position: relative; display: flex; flex-direction: column }
 #plan canvas { width: 100%; height: min(360px, 55vh); direction: ltr; cursor: pointer; user-select: none }
 #plan-loading { position: absolute; inset: 40% 0 auto; text-align: center }
-#plan-bar { display: flex; justify-content: space-between; align-items: center; gap: 6px; padding: 8px 12px }
-#plan-bar ul { display: flex; flex-wrap: wrap; gap: 0 10px }
-#plan-bar div { display: flex; flex: none; gap: 6px }
+#plan-bar { display: flex; flex-wrap: wrap; justify-content: space-between; align-items: center; gap: 6px; padding: 8px 12px }
+#plan-bar ul { display: flex; flex: 1 1 min-content; flex-wrap: wrap; gap: 0 10px; overflow-wrap: normal }
+#plan-bar div { display: flex; flex: none; gap: 6px; margin-inline-start: auto }
 #plan-bar button { min-width: 44px; margin: 0; padding: 8px 10px }
 #plan-bar li { display: flex; align-items: center; gap: 5px; margin: 0 }
 
@@ -43,7 +43,7 @@ export const SEAT_STYLE = `
 #seat-legend button { flex-wrap: wrap; row-gap: 0; border-color: transparent }
 #seat-legend button[aria-pressed="true"] { background: var(--bg); border-color: var(--soft) }
 #seats-outside:not(:empty) { padding: 6px 12px; font-size: 14px }
-#seat-legend b { max-width: 45%; font-weight: 600; overflow-wrap: break-word }
+#seat-legend b { max-width: max(45%, 10em); font-weight: 600; overflow-wrap: break-word }
 #seat-legend small { flex: 1 0 auto; color: var(--soft); font-size: 13px }
 #seat-legend button > span { margin-inline-start: auto; text-align: end; font-variant-numeric: tabular-nums }
 #seat-legend span span { display: inline-block; white-space: pre-wrap }

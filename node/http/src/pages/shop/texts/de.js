@@ -1,8 +1,9 @@
 // The texts in German, machine-translated from English.
 
+/** @import { PROOF_TEXTS } from "../proof/texts.js" */
 /** @import { ENGLISH } from "./en.js" */
 
-/** @type {typeof ENGLISH & Record<string, string>} */
+/** @type {typeof ENGLISH & typeof PROOF_TEXTS & Record<string, string>} */
 export const GERMAN = {
   translated: "Maschinell übersetzt",
   shop: "Shop",
@@ -90,6 +91,13 @@ export const GERMAN = {
   presaleSoldOut: "In Ihrem Vorverkauf ist nichts mehr übrig.",
   presaleFull: "Im Vorverkauf sind zu wenige übrig.",
   everybodyAt: "Start des allgemeinen Verkaufs: {time}.",
+  inPresale: "Sie sind im Vorverkauf. Ende: {time}.",
+  presaleOpensAt: "Start Ihres Vorverkaufs: {time}.",
+  presaleGone: "Der Vorverkauf ist ausverkauft",
+  presaleOver: "Der Vorverkauf ist beendet",
+  noHeadStart: "Ihr Platz im Vorverkauf gilt nicht für den allgemeinen Verkauf.",
+  toGeneralSale: "Zum allgemeinen Verkauf",
+  toPresale: "Zum Vorverkauf",
   ordering: "Bestellung läuft",
   notTwice: "Sie bestellen nicht doppelt, auch wenn Sie neu laden.",
   mayHaveOrdered: "Ihre Bestellung ist vielleicht angekommen",
@@ -156,6 +164,11 @@ export const GERMAN = {
   giveUp: "Aufgeben",
   joinDraw: "An der Verlosung teilnehmen",
   joinLine: "Anstellen",
+  joinList: "Auf die Warteliste",
+  joinFrom: "Anstellen ab {time}",
+  best: "Das Beste, was frei ist",
+  anyPrice: "Jeder Preis",
+  kindsLater: "Die Ticketarten können Sie ändern, wenn Sie an der Reihe sind.",
   soldInTurn: "Verkauf der Reihe nach",
   peopleWait: "{count} Person wartet|{count} Personen warten",
   heldUnits: "{count} reservierten Artikel, der zurückkommen kann|{count} reservierte Artikel, die zurückkommen können",
@@ -224,6 +237,10 @@ export const GERMAN = {
   hopeless: "Nur Stornierungen oder neue Ware können helfen.",
   keepPlace: "Sie behalten Ihren Platz.",
   keepPlaceInCase: "Sie behalten Ihren Platz, falls er weitergeht.",
+  listBegun: "Die Warteliste hat begonnen",
+  ifStaying: "Ihren Platz für Rückläufer behalten Sie nur, wenn Sie auf der Warteliste bleiben.",
+  stay: "Auf der Warteliste bleiben",
+  stays: "Sie bleiben auf der Warteliste.",
   leaveLine: "Platz aufgeben",
   notifyMe: "Benachrichtigen",
   keepAwake: "Bildschirm anlassen",

@@ -5,6 +5,6 @@
 import { GERMAN } from "./de.js";
 import { CHINESE } from "./zh.js";
 
-/** @typedef {keyof typeof import("./en.js").ENGLISH} TextName */
+/** @typedef {keyof typeof import("./en.js").ENGLISH | keyof typeof import("../proof/texts.js").PROOF_TEXTS} TextName */
 
 export const TRANSLATIONS = { de: GERMAN, zh: CHINESE };

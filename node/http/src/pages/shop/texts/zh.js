@@ -1,8 +1,9 @@
 // The texts in simplified Chinese, machine-translated from English.
 
+/** @import { PROOF_TEXTS } from "../proof/texts.js" */
 /** @import { ENGLISH } from "./en.js" */
 
-/** @type {typeof ENGLISH & Record<string, string>} */
+/** @type {typeof ENGLISH & typeof PROOF_TEXTS & Record<string, string>} */
 export const CHINESE = {
   translated: "本页文字为机器翻译",
   shop: "商店",
@@ -94,6 +95,13 @@ export const CHINESE = {
   presaleSoldOut: "您的预售已无余量。",
   presaleFull: "预售余量不足。",
   everybodyAt: "公开发售于 {time} 开始。",
+  inPresale: "您正在参加预售，预售于 {time} 结束。",
+  presaleOpensAt: "您的预售于 {time} 开始。",
+  presaleGone: "预售已售罄",
+  presaleOver: "预售已结束",
+  noHeadStart: "您在预售中的位置不适用于公开发售。",
+  toGeneralSale: "前往公开发售",
+  toPresale: "前往预售",
   ordering: "正在下单",
   notTwice: "即使刷新页面，也不会重复下单。",
   mayHaveOrdered: "您的订单可能已提交",
@@ -162,6 +170,11 @@ export const CHINESE = {
   giveUp: "确定放弃",
   joinDraw: "参加抽签",
   joinLine: "加入排队",
+  joinList: "加入候补名单",
+  joinFrom: "{time} 起可以加入",
+  best: "剩余最佳",
+  anyPrice: "任意价位",
+  kindsLater: "轮到您时可以更改票种。",
   soldInTurn: "按顺序发售",
   peopleWait: "{count} 人在等待",
   heldUnits: "{count} 件已被保留，可能会被释放",
@@ -231,6 +244,10 @@ export const CHINESE = {
   hopeless: "只有出现退单或补货才有机会。",
   keepPlace: "您的位置仍会保留。",
   keepPlaceInCase: "如果发售恢复，您的位置仍然有效。",
+  listBegun: "候补已开始",
+  ifStaying: "只有选择留在候补名单，才能保留您的位置以等待退回的名额。",
+  stay: "留在候补名单",
+  stays: "您已留在候补名单。",
   leaveLine: "退出排队",
   notifyMe: "通知我",
   keepAwake: "保持屏幕常亮",

@@ -1,0 +1,25 @@
+// The English texts of the check of a draw. Their translations are with those of the page.
+
+export const PROOF_TEXTS = {
+  proofTurn: "You got turn {turn} of {count}.",
+  proofBeacon: "The order follows from a public number ({beacon}). Look up that it was: {number}",
+  proofNoBeacon: "The draw used no public number, so you must trust the shop not to have steered it.",
+  checkHere: "Compute it in this browser",
+  checking: "Reading ticket {done} of {count} …",
+  checkPassed: "Correct: your receipt is in the list, and the public data give you turn {turn}.",
+  checkFailed: "The public data do not agree with your result. Please tell the shop.",
+  checkUnanswered: "The list could not be read. Please try again.",
+  checkCommand: "To check the winners too, without trusting this page:",
+  savedBoard: "Download what this browser saw before the draw, for the option --frozen",
+  boardDiffers: "The public data of this draw contradict what this browser saved earlier. Please tell the shop.",
+  drawChanged: "The sale was changed after the draw closed: {names}. That can affect who wins.",
+  changedHours: "opening hours",
+  changedStock: "stock",
+  changedItems: "items",
+  changedPresales: "presales",
+  changedLimits: "limits",
+  changedHalts: "pauses or stops",
+  changedRemovals: "removed buyers",
+  changedUnits: "orders that bypassed the line",
+  changedOther: "other terms",
+};
