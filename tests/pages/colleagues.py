@@ -99,7 +99,7 @@ def a_time_in_the_past_is_asked_about(stage: Stage) -> None:
     act(page, "Save the presale")
     says(page, "The presale fans is saved")
     follow(page, "Queue")
-    says(page, "Buyers can join the queue or raffle during a presale")
+    says(page, "The presale fans has no queue of its own.")
 
     visit(page, "sales", "demo", "settings")
     enter(page, {"Closes": "2020-01-01T10:00"})

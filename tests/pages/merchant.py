@@ -100,7 +100,7 @@ def it_is_scheduled_in_a_named_zone(stage: Stage) -> None:
 def a_presale_lets_in_only_its_buyers(stage: Stage) -> None:
     page = merchant(stage, "sales/court")
     follow(page, "Settings")
-    follow(page, "Presales")
+    follow(page, "Phases")
     act(page, "Add a presale")
     enter(page, {"Name": "fans", "Time zone": "UTC", "Begins": "2041-01-01T00:00", "Ceiling": "2", "Most units for one buyer": "1"})
     act(page, "Save the presale")
@@ -111,7 +111,7 @@ def a_presale_lets_in_only_its_buyers(stage: Stage) -> None:
     tick(page, "Yes, it begins in the past")
     stage.look(page, "merchant-presale")
     act(page, "Save the presale")
-    says(page, "presale fans")
+    says(page, "Presale fans")
     expect(page.locator("[data-key=fans] .chip")).to_have_text("begun")
     stage.look(page, "merchant-presales")
     assert refusal(buy(stage, "ann", "court-eu-41")) == "not-open"
@@ -121,7 +121,7 @@ def a_presale_lets_in_only_its_buyers(stage: Stage) -> None:
     act(page, "Edit: fans")
     enter(page, {"Ceiling": "3"})
     act(page, "Save the presale")
-    expect(page.locator("[data-key=fans] .amount").first).to_have_text("3")
+    expect(page.locator("[data-key=fans]")).to_contain_text("3 units")
     assert buy(stage, "cy", "court-eu-41", presale="fans").status == 201
     act(page, "Remove: fans", "Remove the presale")
     says(page, "This sale has no presale")
@@ -243,6 +243,10 @@ def a_line_is_set_up_and_ended(stage: Stage) -> None:
     act(page, "Set it up", "Let buyers join")
     says(page, "in the order in which they joined")
     assert stage.call("GET", "/v1/skus/demo/line")["order"] == "arrival"
+    act(page, "End the queue", "End the queue")
+    says(page, "The queue of this sale was ended")
+    act(page, "Set it up", "Let buyers join")
+    says(page, "in the order in which they joined")
     act(page, "End the queue", "End the queue")
     says(page, "The queue of this sale was ended")
 

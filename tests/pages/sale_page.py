@@ -55,7 +55,7 @@ def a_new_sale_has_its_tabs_by_importance(stage: Stage) -> None:
     expect(page.locator("#sales button[data-key=stop]")).to_have_text(["Stop item"] * 2)
     stage.look(page, "sale-overview")
     follow(page, "Settings")
-    expect(page.get_by_role("navigation", name="Settings").get_by_role("link")).to_have_text(["General", "Presales", "Copy"])
+    expect(page.get_by_role("navigation", name="Settings").get_by_role("link")).to_have_text(["General", "Phases", "Copy"])
     stage.look(page, "sale-settings")
 
 

@@ -106,7 +106,7 @@ def a_presale_and_a_later_draw_are_set_in_one_sitting(stage: Stage) -> None:
     act(page, "Set it up", "Let buyers join")
     office.says(page, "The raffle is saved")
     follow(page, "Settings")
-    follow(page, "Presales")
+    follow(page, "Phases")
     expect(page.get_by_role("button", name="Add a presale")).to_be_visible()
 
     fan = device(stage, url, "fan", presale="fans", presale_of="*")

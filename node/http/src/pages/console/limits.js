@@ -60,7 +60,6 @@ export const MAX_TITLE_CHARS = 500;
 export const MAX_STOCK = 1e12;
 export const MAX_BUYER_LIMIT = 2 ** 32 - 1;
 export const MAX_SALE_SKUS = 256;
-export const MAX_LINE_SKUS = 64;
 export const MAX_PRESALES = 8;
 export const MAX_PLACE_UNITS = 16;
 export const DEFAULT_PLACES = 1_000_000;

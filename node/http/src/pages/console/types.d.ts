@@ -56,6 +56,20 @@ export type Lines = Line[];
 /** Both are absent for a hall. */
 export type Journey = Pick<Line, "from" | "to">;
 
+/** Without `presale`, the SKU's own line. */
+export interface LineName {
+  sku: string;
+  presale?: string;
+}
+
+/** A presale or the public sale, whether or not it has a line. */
+export interface Phase extends LineName {
+  opens_at?: string | null;
+  closes_at?: string | null;
+  /** One buyer cannot have any number of units. */
+  isLimited: boolean;
+}
+
 /** Ids of other orders. */
 export type Links = Pick<Order, "replaces" | "replaced_by">;
 

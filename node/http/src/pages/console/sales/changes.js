@@ -28,9 +28,13 @@ export async function listSkus(sale) {
   return all;
 }
 
-const PRESALES_ARE_FIXED =
-  "Buyers have joined the queue, so a presale cannot end later than it does now. To move the opening and the presales together, " +
-  "press “Stop sale”, and choose “Postpone”. Every place stays.";
+/** By the rule that refuses a change. @type {Record<string, string | undefined>} */
+const REFUSALS = {
+  "presale-with-line":
+    "Buyers have joined the queue, so a presale cannot end later than it does now. To move the opening and the presales together, " +
+    "press “Stop sale”, and choose “Postpone”. Every place stays.",
+  "presale-has-line": "The presale has a queue. End that first, on its page.",
+};
 export const CHANGED_MEANWHILE = "Somebody else has changed this meanwhile. Reload the page to see how.";
 
 /**
@@ -38,8 +42,10 @@ export const CHANGED_MEANWHILE = "Somebody else has changed this meanwhile. Relo
  * @template {object} T @param {T} seen when the form was opened @param {T} wanted @param {T} present @returns {Partial<T>}
  */
 export function ownChanges(seen, wanted, present) {
+  // An answer leaves an empty list out.
+  const fieldsOf = (/** @type {object} */ one) => Object.entries(one).filter(([, part]) => part?.length !== 0);
   const written = (/** @type {unknown} */ value) =>
-    JSON.stringify(Array.isArray(value) ? value.map((one) => Object.entries(one).sort()) : (value ?? null)).replace(/^\[\]$/, "null");
+    JSON.stringify(Array.isArray(value) ? value.map((one) => fieldsOf(one).sort()) : (value ?? null)).replace(/^\[\]$/, "null");
   const differ = (/** @type {T} */ one, /** @type {T} */ other, /** @type {keyof T} */ name) => written(one[name]) !== written(other[name]);
   const names = /** @type {(keyof T)[]} */ (Object.keys(wanted));
   const changed = names.filter((name) => differ(wanted, seen, name) && differ(wanted, present, name));
@@ -57,7 +63,8 @@ export async function saveSettings(seen, wanted, more) {
   const changes = ownChanges(/** @type {Settings} */ (seen), wanted, present);
   if (Object.keys(changes).length === 0) return;
   await call(skuPath(seen.sku), { method: "PATCH", body: { ...changes, ...more }, headers: { "If-Match": etag } }).catch((error) => {
-    throw isFailure(error) && error.problem.rule === "presale-with-line" ? new Wrong(PRESALES_ARE_FIXED) : error;
+    const refusal = isFailure(error) && REFUSALS[error.problem.rule ?? ""];
+    throw refusal ? new Wrong(refusal) : error;
   });
 }
 

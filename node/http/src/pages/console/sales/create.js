@@ -2,7 +2,7 @@
 
 import { address, go } from "../address.js";
 import { insist, unless } from "../api.js";
-import { MAX_LINE_SKUS, MAX_SALE_SKUS, MAX_STOCK, MAX_TITLE_CHARS } from "../limits.js";
+import { MAX_SALE_SKUS, MAX_STOCK, MAX_TITLE_CHARS } from "../limits.js";
 import { aboutPrices, importCommand, isBesideSeats, wholeSale } from "../seats/hazards.js";
 import { seatingFields } from "../seats/new.js";
 import { itemsInput } from "../sheet/input.js";
@@ -175,7 +175,6 @@ export async function addTab(row, sale) {
   const seatless = lacksSeats && notice("warn", h("p", {}, `New items get no seats, so each needs its units. ${aboutPrices(whole)}`));
   const items = itemsInput(() => ({ prefix: sale.sku, mayLackUnits: !isLimitless(sale) && !lacksSeats }), compare);
   const hold = holdField(present.find(({ kind }) => !kind)?.hold_ttl_ms, true);
-  const most = row.line ? MAX_LINE_SKUS : MAX_SALE_SKUS;
   const effect = isIncomplete(sale)
     ? "Give the whole list. Afterwards the sale is a draft."
     : !isDraft(row) && "New items are on sale whenever the sale is.";
@@ -186,7 +185,8 @@ export async function addTab(row, sale) {
     async () => {
       const shared = { hold_ttl_ms: hold.read() ?? undefined };
       const entries = await items.read();
-      if (present.length + entries.length > most) throw new Wrong(`This sale can have ${most} items, and has ${present.length}.`);
+      if (present.length + entries.length > MAX_SALE_SKUS)
+        throw new Wrong(`This sale can have ${MAX_SALE_SKUS} items, and has ${present.length}.`);
       if (entries.length === 0 && !(isIncomplete(sale) && present.length > 0)) throw new Wrong("The list has no item to create.");
       const schedule = isIncomplete(sale) ? { opens_at: DRAFT } : undefined;
       start({ label: `the items of ${quoted(nameOf(sale))}`, sale: sale.sku, schedule, shared, items: entries.map(itemOf) });

@@ -1,13 +1,14 @@
 // The public number of a draw: the ways in which it can be spelled, and entering it.
 
 import { go } from "../address.js";
-import { call, may, skuPath } from "../api.js";
+import { call, may } from "../api.js";
 import { ask } from "../ui/acts.js";
 import { download, h } from "../ui/dom.js";
 import { form, textField } from "../ui/forms.js";
 import { card } from "../ui/parts.js";
 import { counted, quoted } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
+import { linePath } from "./board.js";
 
 /** @import { Board } from "../types.js" */
 
@@ -71,27 +72,30 @@ export function roundOf(board) {
   return round ? { round, due: fullMoment(new Date(FIRST_ROUND_MS + PERIOD_MS * (Number(round) - 1)).toISOString()) } : undefined;
 }
 
-/** @param {string} sku @param {string} beacon */
-async function draw(sku, beacon) {
-  await call(skuPath(sku, "/line/draw"), { method: "POST", body: { beacon } });
+/** @param {Board} board @param {string} beacon */
+async function draw(board, beacon) {
+  await call(linePath(board, "/draw"), { method: "POST", body: { beacon } });
   go();
   return "The raffle is drawn.";
 }
 
-/** The console may call only its node, so the merchant brings the round. @param {string} sku @param {{round: string, due: string}} drand */
-function roundForm(sku, { round, due }) {
+/**
+ * The console may call only its node, so the merchant brings the round.
+ * @param {Board} board @param {{round: string, due: string}} drand
+ */
+function roundForm(board, { round, due }) {
   const link = h("a", { href: `${QUICKNET}/public/${round}`, target: "_blank", rel: "noreferrer" }, `Open round ${round} of drand`);
   const pasted = textField("The text of the round", { hint: "Paste all that its page shows. Holdfast accepts only the true number." });
   return form("Check and draw", [h("p", {}, link, `. It is published ${due}.`), pasted.element], () => {
     const beacon = /\b[0-9a-f]{96}\b/.exec(pasted.text())?.[0];
     if (!beacon) throw pasted.wrong("This text has no signature. Is the round published yet?");
     const effect = "A raffle is drawn once, and that cannot be undone.";
-    ask({ question: "Draw with this round?", effect, confirm: "Draw", run: () => draw(sku, beacon) });
+    ask({ question: "Draw with this round?", effect, confirm: "Draw", run: () => draw(board, beacon) });
   });
 }
 
-/** @param {string} sku @param {Board} board */
-function numberForm(sku, board) {
+/** @param {Board} board */
+function numberForm(board) {
   const { rule, fits } = spellingOf(board);
   const number = textField("The public number", { hint: `Write ${rule}.` });
   return form("Check and draw", [number.element], () => {
@@ -102,15 +106,15 @@ function numberForm(sku, board) {
       effect: `Compare it once more with ${quoted(board.draw?.beacon ?? "")}. A raffle is drawn once, and that cannot be undone.`,
       confirm: "Draw",
       fields: [h("p", "number", beacon)],
-      run: () => draw(sku, beacon),
+      run: () => draw(board, beacon),
     });
   });
 }
 
-/** The card of a draw whose list is frozen. @param {string} sku @param {Board} board */
-export function numberCard(sku, board) {
+/** The card of a draw whose list is frozen. @param {Board} board */
+export function numberCard(board) {
   const round = roundOf(board);
-  const entering = round ? roundForm(sku, round) : numberForm(sku, board);
+  const entering = round ? roundForm(board, round) : numberForm(board);
   const save = h(
     "button",
     { type: "button", onclick: () => download("frozen.json", [JSON.stringify(board)], "application/json") },

@@ -1,18 +1,19 @@
 // The notice that a merchant posts to the buyers in a line.
 
-import { call, may, skuPath } from "../api.js";
+import { call, may } from "../api.js";
 import { MAX_NOTICE_CHARS } from "../limits.js";
 import { offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
 import { field } from "../ui/forms.js";
 import { card } from "../ui/parts.js";
 import { fullMoment } from "../ui/zones.js";
+import { linePath } from "./board.js";
 
 /** @import { Act, Board } from "../types.js" */
 
-/** @param {string} sku @param {Board} board */
-export function noticeCard(sku, { notice }) {
-  const path = skuPath(sku, "/line/notice");
+/** @param {Board} board */
+export function noticeCard(board) {
+  const [{ notice }, path] = [board, linePath(board, "/notice")];
   const shown = notice
     ? [h("p", { dir: "auto" }, notice.text), h("p", "soft", `Posted ${fullMoment(notice.posted_at)}.`)]
     : h("p", "soft", "There is no notice.");

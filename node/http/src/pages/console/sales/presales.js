@@ -1,26 +1,19 @@
 // The presales of a sale: earlier openings for buyers whom the shop has entitled.
 
 import { go, saleAddress } from "../address.js";
-import { caller, may } from "../api.js";
+import { caller } from "../api.js";
 import { now } from "../cluster/watch.js";
 import { MAX_PRESALES, MAX_STOCK } from "../limits.js";
-import { offer } from "../ui/acts.js";
-import { h, patch } from "../ui/dom.js";
-import { Wrong, numberField, option, pair, textField } from "../ui/forms.js";
-import { amount, button, card, chip, notice, table, unseenHeading } from "../ui/parts.js";
+import { h } from "../ui/dom.js";
+import { Wrong, numberField, option, pair, radios, textField } from "../ui/forms.js";
+import { button, notice } from "../ui/parts.js";
 import { timeField, zoneField } from "../ui/times.js";
-import { fullMoment, moment, zoneName } from "../ui/zones.js";
+import { fullMoment } from "../ui/zones.js";
 import { saveSettings } from "./changes.js";
 import { limitField } from "./settings.js";
-import { isDraft } from "./state.js";
+import { isDraft, nameOf } from "./state.js";
 
-/** @import { Act, Presale, Row, Sku, Tab } from "../types.js" */
-
-const ABOUT = "A presale lets chosen buyers order before the opening, from the same stock. Your shop names the presale when they sign in.";
-
-export const BESIDE_LINE =
-  "Buyers can join the queue or raffle during a presale, and get the rest from the opening on. Orders in a presale skip the queue. " +
-  "Once somebody has joined, the presales can end later only if you postpone the whole sale.";
+/** @import { Act, Offer, Presale, Sku } from "../types.js" */
 
 /** Outside mode `keys` nobody checks who a buyer is. @param {string} consequence */
 export function anyNameOption(consequence) {
@@ -34,58 +27,8 @@ export function anyNameOption(consequence) {
   return { element: made.element, read };
 }
 
-/** @param {Row} _ @param {Sku} sku @returns {Tab} */
-export function presalesTab(_, sku) {
-  const element = h("div", "narrow");
-  const presales = sku.presales ?? [];
-
-  /** @param {Row} row */
-  function refresh(row) {
-    const rows = presales.map((presale) => {
-      const ends = [presale.closes_at, sku.opens_at].flatMap((time) => time ?? []).sort()[0];
-      const state =
-        Date.parse(ends) <= now()
-          ? chip("over", "quiet")
-          : Date.parse(presale.opens_at) > now()
-            ? chip("to come", "info")
-            : chip("begun", "good");
-      const buttons = [offer("Edit", presale.name, () => edit(sku, presale)), offer("Remove", presale.name, () => remove(sku, presale))];
-      return h(
-        "tr",
-        { "data-key": presale.name },
-        h("th", { scope: "row" }, presale.name, h("p", "soft", `${moment(presale.opens_at)} to ${moment(ends)}`)),
-        h("td", "wide", state),
-        [amount("ceiling", presale.up_to ?? "none"), amount("per buyer", presale.per_buyer_limit ?? "any")],
-        may("patchSku") && h("td", "actions", h("div", "buttons", buttons)),
-      );
-    });
-    const headings = ["Presale", "State", "Ceiling#", "Per buyer#", ...(may("patchSku") ? [unseenHeading("Actions")] : [])];
-    const list =
-      rows.length > 0
-        ? [table("Presales", headings, rows) || "", h("p", "soft", `Times are in ${zoneName()}.`)]
-        : h("p", {}, "This sale has no presale.");
-    patch(
-      element,
-      card(
-        "Presales",
-        h("p", "soft", ABOUT, row.line && ` ${BESIDE_LINE}`),
-        list,
-        may("patchSku") &&
-          (obstacle(sku) ??
-            h(
-              "div",
-              {},
-              offer("Add a presale", "", () => edit(sku)),
-            )),
-      ),
-    );
-  }
-
-  return { element, refresh };
-}
-
 /** Why no presale can be added. @param {Sku} sku */
-function obstacle(sku) {
+export function presaleObstacle(sku) {
   const because = (/** @type {string} */ text) => notice("info", h("p", {}, text));
   if ((sku.presales?.length ?? 0) >= MAX_PRESALES) return because(`A sale can have at most ${MAX_PRESALES} presales.`);
   if (sku.opens_at && !isDraft(sku) && Date.parse(sku.opens_at) > now()) return undefined;
@@ -96,8 +39,32 @@ function obstacle(sku) {
   );
 }
 
-/** @param {Sku} sku @param {Presale} [old] @returns {Act} */
-function edit(sku, old) {
+/** @param {Offer[]} under all SKUs of the sale @param {string[]} chosen */
+function goodsFields(under, chosen) {
+  /** @type {[string, string, string][]} */
+  const ways = [
+    ["all", "All items", "Also those that you add later."],
+    ["some", "Only some", "The others wait for the public sale."],
+  ];
+  const way = radios("What does it sell?", ways, chosen.length > 0 ? "some" : "all");
+  const boxes = under.map((one) =>
+    option(nameOf(one), one.kind === "sale" ? "With all its items." : one.sku, { value: one.sku, checked: chosen.includes(one.sku) }),
+  );
+  const list = h("fieldset", {}, h("legend", {}, "Items"), h("div", "options", boxes.map(({ element }) => element)));
+  way.watch((value) => {
+    list.hidden = value === "all";
+  });
+  function read() {
+    const ticked = way.value() === "all" ? [] : boxes.filter(({ control }) => control.checked).map(({ control }) => control.value);
+    if (way.value() === "some" && ticked.length === 0) throw way.wrong("Tick at least one item.");
+    // Without the field, the presale keeps its items.
+    return ticked.length > 0 || chosen.length > 0 ? ticked : undefined;
+  }
+  return { elements: under.length > 1 ? [way.element, list] : [], read };
+}
+
+/** @param {Sku} sku @param {Offer[]} under all SKUs of the sale @param {Presale} [old] @returns {Act} */
+export function editPresale(sku, under, old) {
   const others = sku.presales?.filter((presale) => presale !== old) ?? [];
   const name = textField("Name", {
     value: old?.name,
@@ -110,21 +77,28 @@ function edit(sku, old) {
   const hint = "It stops when this many units are taken, by all presales together.";
   const ceiling = numberField("Ceiling", 1, MAX_STOCK, { isOptional: true, value: old?.up_to, hint });
   const limit = limitField("The limit of the sale counts too.", old?.per_buyer_limit);
+  const goods = goodsFields(under, old?.goods ?? []);
   const anyName = anyNameOption("anyone who knows the name can order in the presale");
   const opening = sku.opens_at ?? "";
   return {
     question: old ? `Edit the presale ${old.name}` : "Add a presale",
     effect: `It ends at the latest when the sale opens: ${fullMoment(opening)}.`,
     confirm: "Save the presale",
-    fields: [pair(name, zoneField(opens, closes)), pair(opens, closes), pair(ceiling, limit), ...(old ? [] : [anyName.element])],
+    fields: [
+      pair(name, zoneField(opens, closes)),
+      pair(opens, closes),
+      pair(ceiling, limit),
+      ...goods.elements,
+      ...(old ? [] : [anyName.element]),
+    ],
     run: async () => {
       if (!/^[\w.-]+$/.test(name.text())) throw name.wrong("Use letters from a to z, digits, dots, hyphens and underscores.");
       if (others.some((other) => other.name === name.text())) throw name.wrong("Another presale has this name.");
       const [opens_at, closes_at] = [opens.read() ?? "", closes.read()];
       if (opens_at >= opening) throw opens.wrong("It must begin before the sale opens.");
       if (closes_at && closes_at <= opens_at) throw closes.wrong("It must end after it begins.");
-      const bounds = Object.entries({ closes_at, up_to: ceiling.read(), per_buyer_limit: limit.read() }).filter(([, value]) => value);
-      const presale = { name: name.text(), opens_at, ...Object.fromEntries(bounds) };
+      const bounds = Object.entries({ closes_at, up_to: ceiling.read(), per_buyer_limit: limit.read(), goods: goods.read() });
+      const presale = { name: name.text(), opens_at, ...Object.fromEntries(bounds.filter(([, value]) => value)) };
       const presales = old ? sku.presales?.map((other) => (other === old ? presale : other)) : [...others, presale];
       await saveSettings(sku, { presales }, old ? {} : anyName.read());
       go();
@@ -134,7 +108,7 @@ function edit(sku, old) {
 }
 
 /** @param {Sku} sku @param {Presale} presale @returns {Act} */
-const remove = (sku, presale) => ({
+export const removePresale = (sku, presale) => ({
   question: `Remove the presale ${presale.name}?`,
   effect: "Its buyers then wait for the opening like everybody else. Their orders stay.",
   confirm: "Remove the presale",

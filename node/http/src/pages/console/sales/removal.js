@@ -1,7 +1,7 @@
 // Removes many buyers from a line for good, or takes that back. Preview and change send the same pieces, which may be repeated.
 
-import { saleAddress } from "../address.js";
-import { call, insist, isFailure, skuPath, unless } from "../api.js";
+import { parameters } from "../address.js";
+import { call, insist, isFailure } from "../api.js";
 import { now } from "../cluster/watch.js";
 import { MAX_LISTED_BUYERS, MAX_REMOVED_AT_ONCE, NAMED_BUYERS } from "../limits.js";
 import { offer } from "../ui/acts.js";
@@ -11,6 +11,7 @@ import { slug } from "../ui/names.js";
 import { button, card, notice } from "../ui/parts.js";
 import { counted, number } from "../ui/words.js";
 import { fullMoment } from "../ui/zones.js";
+import { lineAddress, linePath, readBoard } from "./board.js";
 import { buyersIn, textOf } from "./buyers.js";
 import { buyersWith, groupsCard } from "./tags.js";
 
@@ -71,8 +72,9 @@ function summary(sku, run) {
 
 /** @param {Row} row @returns {Promise<Tab>} */
 export async function removalTab({ sku }) {
-  const board = await /** @type {Promise<Board>} */ (call(skuPath(sku, "/line"))).catch(unless("no-line"));
-  if (!board || board.ended) return { element: h("div", "narrow", card("Remove buyers", h("p", {}, "This sale has no queue."))) };
+  const line = { sku, presale: parameters().presale };
+  const board = await readBoard(line);
+  if (!board) return { element: h("div", "narrow", card("Remove buyers", h("p", {}, "This sale has no queue."))) };
   const [back, shown] = [wayBack.bind(null, board), h("div", { id: "removal", class: "unless-empty", tabindex: -1 })];
   /** @type {[string, string, string][]} */
   const choices = [
@@ -84,7 +86,7 @@ export async function removalTab({ sku }) {
   const pasted = field("Buyers", h("textarea", { rows: 5, spellcheck: "false" }), { hint });
   const file = field("Or choose a file", h("input", { type: "file", accept: ".csv,.tsv,.txt,text/*" }));
   const fields = h("fieldset", "stack", step.element, pasted.element, file.element);
-  const groups = groupsCard(sku, previewGroup);
+  const groups = groupsCard(line, previewGroup);
   let isShown = true;
 
   /** Goes on where the run stands. @param {Run} run */
@@ -98,7 +100,7 @@ export async function removalTab({ sku }) {
         patch(shown, h("div", "card stack", bar, h("p", {}, text)));
         const body = { buyers: buyers.slice(results.length, results.length + MAX_REMOVED_AT_ONCE), undo, dry_run };
         /** @type {{results: string[]}} */
-        const answer = await insist(() => call(skuPath(sku, "/line/removals"), { method: "POST", body }));
+        const answer = await insist(() => call(linePath(line, "/removals"), { method: "POST", body }));
         results.push(...answer.results);
       }
       show(run);
@@ -118,7 +120,7 @@ export async function removalTab({ sku }) {
     fill(shown, h("p", "card", "Reading the buyers of this group…"));
     shown.focus();
     try {
-      await send({ buyers: await buyersWith(sku, tag), undo: false, dry_run: true, results: [], tag });
+      await send({ buyers: await buyersWith(line, tag), undo: false, dry_run: true, results: [], tag });
     } catch (error) {
       fields.disabled = false;
       fill(shown, h("div", { role: "alert" }, notice("warn", h("p", {}, `${explained(error)} Nothing was changed.`))));
@@ -140,7 +142,7 @@ export async function removalTab({ sku }) {
     const note = h("p", "soft", count > 0 ? "Nothing is changed yet." : "This list would change nothing.");
     const last = run.dry_run
       ? h("div", "top", note, count > 0 && offer(name, "", () => act(run, name)))
-      : h("div", "buttons start", button(saleAddress(sku, "line"), "Show the queue"), !run.undo && count > 0 && undoButton(run));
+      : h("div", "buttons start", button(lineAddress(line), "Show the queue"), !run.undo && count > 0 && undoButton(run));
     const group = run.tag && h("p", {}, `The buyers with the tag ${run.tag}. Others can still join with it.`);
     fill(shown, card(run.dry_run ? "Preview" : "Done", group, summary(sku, run), last));
   }
@@ -186,5 +188,6 @@ export async function removalTab({ sku }) {
   const end = () => {
     isShown = false;
   };
-  return { element: h("div", "stack narrow", groups.element, card("Remove buyers from the queue", checking.element), shown), end };
+  const title = `Remove buyers from the queue${line.presale ? ` of the presale ${line.presale}` : ""}`;
+  return { element: h("div", "stack narrow", groups.element, card(title, checking.element), shown), end };
 }

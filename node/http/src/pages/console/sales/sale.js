@@ -19,7 +19,7 @@ import { jobAddress } from "./handover.js";
 import { unfinishedJobs } from "./job.js";
 import { lineTab } from "./line.js";
 import { haltNotice } from "./pause.js";
-import { presalesTab } from "./presales.js";
+import { phasesTab } from "./phases.js";
 import { removalTab } from "./removal.js";
 import { settingsTab } from "./settings.js";
 import { bar, isDraft, isIncomplete, leftText, nameOf, stateChip, stoppedItems } from "./state.js";
@@ -51,7 +51,7 @@ const PAGES = [
   { part: "remove", tab: "Queue", name: "Remove buyers", isUnlisted: true, has: canRemoveBuyers, open: removalTab },
   { part: "report", tab: "Report", has: () => may("readReport"), open: reportTab },
   { part: "settings", tab: "Settings", name: "General", has: () => may("patchSku"), open: settingsTab },
-  { part: "presales", tab: "Settings", name: "Presales", has: (row) => !row.sale, open: presalesTab },
+  { part: "presales", tab: "Settings", name: "Phases", has: (row) => !row.sale, open: phasesTab },
   { part: "copy", tab: "Settings", name: "Copy", has: (row) => canAddItems(row) && !row.sale && !isIncomplete(row), open: copyTab },
 ];
 
@@ -101,7 +101,7 @@ export async function saleView(name, part = "") {
       top,
       heading(nameOf(row), { back, beside: stateChip(row), below, actions: stopButtons(row) }),
       haltNotice(row, part),
-      part === "" && nextStep(row, job && jobAddress(job.id, job.plan)),
+      part === "" && nextStep(row, sku, job && jobAddress(job.id, job.plan)),
     );
     await tab.refresh?.(row);
     const hazards = part === "" ? await hazardsOf(first.sku) : [];
@@ -114,8 +114,11 @@ export async function saleView(name, part = "") {
   return { title, element, refresh, end: tab.end, followsParameters: part === "" };
 }
 
-/** What the sale waits for. @param {Row} row @param {string} [job] the address of the job that creates it, if this browser has one */
-function nextStep(row, job) {
+/**
+ * What the sale waits for.
+ * @param {Row} row @param {Sku} sku @param {string} [job] the address of the job that creates it, if this browser has one
+ */
+function nextStep(row, sku, job) {
   /** @type {(tone: string, text: string, needs: string, href: string, action: string) => HTMLElement} */
   const step = (tone, text, needs, href, action) => notice(tone, h("p", {}, text), may(needs) && button(href, action, true));
   if (row.closedItems === "stopped" && row.state !== "closed" && !isDraft(row)) {
@@ -143,7 +146,8 @@ function nextStep(row, job) {
       "Schedule it",
     );
   const text = "The raffle waits for its public number.";
-  return row.awaits_number && row.halt?.kind !== "called_off" && step("warn", text, "drawLine", saleAddress(row.sku, "line"), "Enter the number");
+  const href = saleAddress(row.sku, sku.presales?.length ? "presales" : "line");
+  return row.awaits_number && row.halt?.kind !== "called_off" && step("warn", text, "drawLine", href, "Enter the number");
 }
 
 /** @param {Row} first @returns {Tab} */

@@ -1,12 +1,14 @@
 // The largest groups of places that share a tag. A node counts them by reading the whole line, so they are read only on request.
 
-import { call, insist, skuPath, withQuery } from "../api.js";
+import { call, insist } from "../api.js";
 import { LARGEST_PAGE } from "../limits.js";
 import { h, patch } from "../ui/dom.js";
 import { explained } from "../ui/forms.js";
 import { amount, card, table, unseenHeading } from "../ui/parts.js";
 import { counted } from "../ui/words.js";
+import { linePath } from "./board.js";
 
+/** @import { LineName } from "../types.js" */
 /** @typedef {{groups: {tag: string, places: number, waiting: number, served: number}[], tagged: number}} Groups */
 
 /** @param {Groups} found */
@@ -15,13 +17,13 @@ function explanation({ tagged }) {
   return `Your shop has tagged ${counted(tagged, "place")}, not counting removed buyers. A large group may also be an office or a mobile network.`;
 }
 
-/** @param {string} sku @param {(tag: string) => unknown} choose */
-export function groupsCard(sku, choose) {
+/** @param {LineName} line @param {(tag: string) => unknown} choose */
+export function groupsCard(line, choose) {
   const shown = h("div", { id: "groups", class: "stack" }, h("p", "soft", "Counting…"));
   async function refresh() {
     try {
       /** @type {Groups} */
-      const found = await insist(() => call(skuPath(sku, "/line/tags")));
+      const found = await insist(() => call(linePath(line, "/tags")));
       const rows = found.groups.map(({ tag, places, waiting, served }) => {
         const preview = h("button", { type: "button", "aria-label": `Preview removal: ${tag}`, onclick: () => choose(tag) }, "Preview removal");
         const numbers = [amount("places", places), amount("waiting", waiting), amount("got an offer", served)];
@@ -38,12 +40,12 @@ export function groupsCard(sku, choose) {
   return { element: card("The largest groups", shown, again), refresh };
 }
 
-/** Each buyer who has a place with this tag. @param {string} sku @param {string} tag */
-export async function buyersWith(sku, tag) {
+/** Each buyer who has a place with this tag. @param {LineName} line @param {string} tag */
+export async function buyersWith(line, tag) {
   const buyers = /** @type {Set<string>} */ (new Set());
   for (let from = /** @type {number | undefined} */ (0); from !== undefined; ) {
     /** @type {{places: {buyer: string}[], next?: number}} */
-    const page = await insist(() => call(withQuery(skuPath(sku, "/line/places"), { tag, from, limit: LARGEST_PAGE })));
+    const page = await insist(() => call(linePath(line, "/places", { tag, from, limit: LARGEST_PAGE })));
     for (const { buyer } of page.places) buyers.add(buyer);
     from = page.next;
   }
