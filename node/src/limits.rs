@@ -66,6 +66,10 @@ pub(crate) const DEMO_DRAW_AFTER: Duration = Duration::from_secs(45);
 pub(crate) const DEMO_DRAW_JOINED_WITHIN: Duration = Duration::from_secs(20);
 /// Others who join each draw of the demo.
 pub(crate) const DEMO_RIVALS: u32 = 12;
+/// Others who wait in the queue of the demo's presale when a visitor comes. It serves one a second.
+pub(crate) const DEMO_FANS: u32 = 25;
+/// Time from the first start of the demo to the end of that presale. A kept directory may be started again much later.
+pub(crate) const DEMO_PRESALE_LASTS: Duration = Duration::from_hours(10_000);
 /// The buyers in the demo's rush. They want a tenth more seats than its hall has.
 pub(crate) const DEMO_BUYERS: usize = 6_000;
 /// So many of them arrive together.

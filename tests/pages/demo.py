@@ -64,6 +64,16 @@ def a_visitor_gets_a_print_in_the_end(stage: Stage) -> None:
     pay(stage, page, "draw", "1 × Harbour at Dusk", "€90")
 
 
+def a_fan_waits_in_the_presale_of_the_premiere(stage: Stage) -> None:
+    page = visit(stage, "Go to the presale")
+    expect(page.locator("#options b")).to_have_text(["Best available", "Premium", "Front"])
+    page.get_by_role("checkbox", name="Best available").check()
+    choose(page, "Join the line")
+    expect(page.locator("#number")).to_contain_text("ahead of you")
+    stage.look(page, "demo-presale")
+    pay(stage, page, "premiere", "1 × Premium", "€120")
+
+
 def a_size_sells_with_a_node_down(stage: Stage) -> None:
     stage.kill(1)
     page = visit(stage, "Pick a size")
@@ -83,6 +93,7 @@ def main() -> None:
             a_parent_pays_for_three_seats,
             a_traveller_pays_for_a_journey,
             a_visitor_gets_a_print_in_the_end,
+            a_fan_waits_in_the_presale_of_the_premiere,
             a_size_sells_with_a_node_down,
         )
 

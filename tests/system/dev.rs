@@ -52,6 +52,8 @@ async fn the_demo_sells_with_a_node_down_and_sells_nothing_twice_after_a_restart
         for sku in prices["skus"].as_object().context("no prices")?.keys() {
             read(&paths::fill(paths::AVAILABILITY, sku)).await?;
         }
+        let presale = http::call(shop, &Call::post("/demo/presale", &json!({}))).await?;
+        ensure!(presale.header("location") == Some("/shop/premiere?presale=fans"), "the presale's queue cannot be joined");
         let report =
             async || http::call(dev.admin(2), &Call::get("/v1/skus/festival/report")).await.ok()?.expect(200).ok()?.get("report").cloned();
         let report = wait::until("the report of the festival", limits::READY_WITHIN, report).await?;

@@ -66,7 +66,7 @@ pub(super) async fn play(sales: &Sales) -> Result<JoinSet<Result<(), ClientError
     Ok(crowd(&sales.holdfast, Way::Late, 220..400))
 }
 
-fn after(time: Duration) -> Time {
+pub(super) fn after(time: Duration) -> Time {
     Time((SystemTime::now() + time).duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis().try_into().unwrap_or_default()))
 }
 

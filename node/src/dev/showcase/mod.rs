@@ -1,4 +1,4 @@
-//! `holdfast dev --demo`: a rush, four invented sales, one with invented buyers, and a stand-in for the shop around them.
+//! `holdfast dev --demo`: a rush, five invented sales, one with invented buyers, and a stand-in for the shop around them.
 //!
 //! The stand-in is a small web server in this process. It does what a real shop and its nginx do: it serves a start page and the prices, passes
 //! the shop page and its calls on to the nodes, and has a checkout. So the nodes have no code for the demo, and no stand-in payment.
@@ -6,11 +6,12 @@
 //! | file | holds |
 //! |---|---|
 //! | `rush` | a crowd, a killed leader, and the check of all receipts |
-//! | `sales`, `theatre` | what is on sale |
+//! | `sales`, `theatre`, `premiere` | what is on sale |
 //! | `festival` | a sale with invented buyers, for its report |
 //! | `site`, `pages` | the pages of the stand-in |
 
 mod festival;
+mod premiere;
 mod rush;
 mod sales;
 mod site;
@@ -39,6 +40,7 @@ impl Showcase {
     pub(super) async fn open(self, layout: &Layout) -> Result<(String, impl Future<Output = std::io::Result<()>> + use<>), Failure> {
         let sales = Sales::new(layout)?;
         let late_buyers = festival::play(&sales).await?;
+        premiere::announce(&sales).await?;
         sales.put_on_sale().await?;
         let address = format!("http://{}:{}", Ipv4Addr::LOCALHOST, self.listener.local_addr()?.port());
         let rush = Rush::new(layout, &self.revivals)?;

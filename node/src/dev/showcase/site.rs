@@ -9,10 +9,12 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use holdfast_api::paths;
+use holdfast_node_cli::failure::Failure;
 use holdfast_node_server::config::Member;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
+use super::premiere;
 use super::sales::Sales;
 use crate::dev::proxy::Proxy;
 
@@ -45,6 +47,7 @@ pub(super) fn router(members: &[Member], sales: Sales) -> Router {
     files
         .route("/demo/console", get(console))
         .route("/demo/draw", post(draw))
+        .route("/demo/presale", post(presale))
         .route("/shop/page/settings.json", get(settings))
         .fallback(async |State(site): State<Arc<Site>>, request: Request| site.proxy.pass(request).await)
         .with_state(Arc::new(Site { sales, proxy: Proxy::new(members), admins }))
@@ -65,8 +68,16 @@ async fn console(State(site): State<Arc<Site>>) -> Response {
 }
 
 async fn draw(State(site): State<Arc<Site>>) -> Response {
-    match site.sales.open_draw().await {
-        Ok(sku) => Redirect::to(&paths::fill(paths::SHOP, &sku)).into_response(),
+    lead_to(site.sales.open_draw().await.map(|sku| paths::fill(paths::SHOP, &sku)))
+}
+
+async fn presale(State(site): State<Arc<Site>>) -> Response {
+    lead_to(premiere::gather_fans(&site.sales).await)
+}
+
+fn lead_to(page: Result<String, Failure>) -> Response {
+    match page {
+        Ok(page) => Redirect::to(&page).into_response(),
         Err(failure) => (StatusCode::SERVICE_UNAVAILABLE, failure.to_string()).into_response(),
     }
 }
