@@ -172,7 +172,9 @@ async fn about_old<P: Port>(caller: &Caller<P>, old: OrderRef, new: &OrderReques
     let (at, keeps_books) = (|refusal: Reply| refusal.at(found.index, found.stamp), caller.port.inventory().keeps_books());
     let (is_paid, may_wait) = (found.status == Status::Confirmed, keeps_books && may_wait(caller, &found, new, terms));
     let is_exchange = is_paid && (may_wait || confirms(terms));
-    check_units(&found, terms.if_units.map(Into::into), keeps_books && is_exchange).map_err(at)?;
+    // An import is no form: it says what the order has in another shop.
+    let must_say = keeps_books && is_exchange && !terms.options.is_import();
+    check_units(&found, terms.if_units.map(Into::into), must_say).map_err(at)?;
     check_names(caller, &found, &new.lines).map_err(at)?;
     let earlier = Side::before(caller, &found).await?;
     if earlier.orders.len() + 1 >= MAX_CHAIN_ORDERS {
