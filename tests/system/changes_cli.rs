@@ -22,7 +22,7 @@ async fn every_output_shows_which_order_replaced_which_and_a_refund_finds_the_pa
     let cart = id_of(&shop, "buy m --buyer ann").await?;
     let paid = id_of(&shop, &format!("buy m:2 --buyer ann --replaces {cart}")).await?;
     shop.run(&format!("order confirm {paid} --payment pay-1")).await?;
-    shop.is_refused(&format!("buy l --buyer ann --replaces {paid}"), "that is --confirm").await?;
+    shop.is_refused(&format!("buy l --buyer bob --replaces {paid}"), "that is --confirm").await?;
     let swapped = id_of(&shop, &format!("buy m l --buyer ann --replaces {paid} --confirm --no-restock --any-age")).await?;
     ensure!(shop.run("sku show m").await?["stock"] == 4, "the unit that was given up stays off sale");
     let given = id_of(&shop, &format!("buy l:2 --buyer bob --replaces {swapped} --confirm")).await?;

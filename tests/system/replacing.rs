@@ -50,7 +50,7 @@ async fn race(apis: &[SocketAddr], number: usize) -> Result<Story> {
     let ways = [order(&buyer, "size-43", 1), order(&buyer, "size-42", 2), order(&friend, "size-42", 1)];
     let mut calls = vec![pay];
     for (way, mut body) in ways.into_iter().enumerate() {
-        (body["replaces"], body["confirm"]) = (json!(old), json!(was_paid));
+        (body["replaces"], body["confirm"], body["if_held"]) = (json!(old), json!(was_paid), json!(!was_paid));
         calls.push(Call::post("/v1/orders", &body).header("idempotency-key", format!("way-{way}")));
     }
     let mut answers = try_join_all(calls.iter().enumerate().map(|(at, call)| ask(apis, number + at, call))).await?;

@@ -4,6 +4,7 @@
 
 mod against_the_model;
 mod bench;
+mod books;
 mod changes;
 mod desk_gathering;
 mod desk_lines;

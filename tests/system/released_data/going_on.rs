@@ -53,8 +53,10 @@ pub(super) async fn ensure_pictures(cluster: &Cluster, written: &Written) -> Res
 /// A replaced order cannot be replaced again. Its successor can, although its buyer is at the limit or its seat is taken.
 pub(super) async fn replace_on(cluster: &Cluster, written: &Written) -> Result<()> {
     for successor in written.reads.values().filter(|order| order["replaces"].is_string()) {
+        let units: u64 = successor["lines"].as_array().into_iter().flatten().filter_map(|line| line["quantity"].as_u64()).sum();
         let replace = async |old: &Value| {
-            let order = json!({ "buyer": successor["buyer"], "lines": successor["lines"], "confirm": true, "replaces": old });
+            let order =
+                json!({ "buyer": successor["buyer"], "lines": successor["lines"], "confirm": true, "replaces": old, "if_units": units });
             let call = Call::post("/v1/orders", &order).header("idempotency-key", old.as_str().context("an order without an id")?);
             http::definite(cluster.api(1), &call, AGREED_WITHIN).await
         };

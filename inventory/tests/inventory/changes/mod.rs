@@ -124,7 +124,7 @@ impl Venue {
 
     /// Builds the option `Former`, which describes the order `old` as a node would read it now. With `any_age`, the option also works if
     /// the state has forgotten the order.
-    fn former(&self, old: OrderRef, any_age: bool) -> OrderOption {
+    pub(crate) fn former(&self, old: OrderRef, any_age: bool) -> OrderOption {
         let read = any_age.then(|| (self.state().last_index(), self.statuses[&old]));
         Former::option(&self.world.contents[&old], self.seats.get(&old).map_or(&[], |seats| seats), read)
     }

@@ -4,6 +4,7 @@
 //! the fixture ever changes: a new format adds lines.
 
 mod access;
+mod books;
 mod chains;
 mod changes;
 mod gaps;

@@ -126,9 +126,22 @@ async fn one_call_refunds_orders_of_every_kind_once() {
     assert_eq!(rows(&records(&shop).await, "order reason payments lines"), due);
     assert_eq!([status(&shop, &bob).await, status(&shop, &hold).await], ["confirmed", "released"]);
     assert_eq!((progress(&shop, "tee", "units_left units_total").await, alarms(&shop).await), (value!([0, 5]), String::new()));
-    for (order, payment) in [(&dee, "pay-dee"), (&hold, "pay-eve")] {
-        assert_eq!(pay(&shop, order, payment).await.body["refund"]["payments"], value!([payment]));
+    let for_a_person = records(&shop).await[3].take();
+    assert!(for_a_person["check"].is_string());
+    assert_eq!(pay(&shop, &dee, "pay-dee").await.body["refund"], for_a_person);
+    assert_eq!(pay(&shop, &hold, "pay-eve").await.body["refund"]["payments"], value!(["pay-eve"]));
+}
+
+#[tokio::test]
+async fn a_call_off_whose_money_has_left_pays_nothing_even_if_it_is_repeated_plainly() {
+    let shop = Shop::selling(9);
+    let ann = paid(&shop, "ann", &[("tee", 2)]).await;
+    for body in [r#"{"orders":"refund","settled":true}"#, REFUND] {
+        assert_eq!(send(&shop, "tee", "call-off", body).await.status, 200);
     }
+    work(&shop).await;
+    assert_eq!(rows(&records(&shop).await, "order settled payments check"), value!([[ann, true, [], null]]));
+    assert_eq!(rows(&shop.get("/v1/skus/tee/refunds").await.body["refunds"], "settled payments"), value!([[true, []]]));
 }
 
 #[tokio::test]

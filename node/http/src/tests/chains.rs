@@ -37,7 +37,7 @@ async fn a_stale_form_is_refused_and_a_retry_is_not() {
     let shop = shop();
     let old = bought(&shop, "ann", "tee", 2).await;
     assert_eq!(cancel(&shop, &old, "refund", ONE_UNIT).await.status, 200);
-    for seen in [0, 2] {
+    for seen in [Some(0), Some(2), None] {
         let refused = replace(&shop, &old, value!({ "confirm": true, "if_units": seen })).await;
         assert_eq!((refused.problem(), fields(&refused.body, "status pointer")), ("order-stale", value!([412, "/if_units"])));
     }

@@ -7,6 +7,7 @@ mod audits;
 mod backup;
 mod bad_input;
 mod batch;
+mod books;
 mod box_office;
 mod buying;
 mod call_offs;
@@ -47,6 +48,7 @@ mod overview;
 mod pages;
 mod paying;
 mod payments;
+mod pending;
 #[cfg(feature = "planted-bugs")]
 mod planted_bugs;
 mod policy_change;

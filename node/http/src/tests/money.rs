@@ -146,7 +146,8 @@ impl Buyer<'_> {
     async fn change(&mut self, wish: (usize, u64), twice: bool) {
         let (form, now) = (self.form.clone(), self.newest().await);
         let is_paid = form["status"] != "held";
-        let terms = value!({ "replaces": id(&form), "if_units": units(&form), "confirm": is_paid, "any_age": is_paid });
+        let terms =
+            value!({ "replaces": id(&form), "if_units": units(&form), "if_held": !is_paid, "confirm": is_paid, "any_age": is_paid });
         let new = self.order(wish, terms).await;
         if new.status != 201 {
             return;

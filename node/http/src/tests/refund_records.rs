@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use holdfast_inventory::Level;
-use holdfast_inventory::books::MAX_REFUSED_PAYMENTS;
 use http_body_util::BodyExt as _;
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -17,10 +16,10 @@ use super::paying::{MINUTE, hold, post, shop, with_cap};
 use super::sales::{basket, fields, rows};
 use super::{Shop, get};
 
-const ONE_CAP: &str = r#"{"any_age":true,"lines":[{"sku":"cap","quantity":1}]}"#;
+pub(super) const ONE_CAP: &str = r#"{"any_age":true,"lines":[{"sku":"cap","quantity":1}]}"#;
 
 /// Oldest first.
-async fn listed(shop: &Shop, query: &str) -> Vec<Value> {
+pub(super) async fn listed(shop: &Shop, query: &str) -> Vec<Value> {
     let page = shop.get(&format!("/v1/refunds{query}")).await;
     page.body["refunds"].as_array().unwrap_or_else(|| panic!("{page:?}")).iter().rev().cloned().collect()
 }
@@ -39,6 +38,7 @@ async fn feed(shop: &Shop, query: &str) -> Vec<Value> {
 async fn exchange(shop: &Shop, old: &str, units: u32) -> Option<String> {
     let mut body = basket("ann", &[("cap", units)]);
     (body["replaces"], body["confirm"]) = (old.into(), true.into());
+    body["if_units"] = shop.get(&format!("/v1/orders/{old}")).await.body["lines"][0]["quantity"].take();
     shop.buy(old, &body.to_string()).await.body["id"].as_str().map(str::to_owned)
 }
 
@@ -76,13 +76,33 @@ pub(super) async fn responses_the_list_and_the_feed_have_the_same_records() {
 }
 
 #[tokio::test]
-async fn a_first_payment_makes_the_payable_record_of_an_earlier_cancel() {
+async fn a_cancel_without_a_payment_reaches_a_person_and_its_payment_makes_no_second_record() {
     let shop = shop();
     let id = super::any_age::bought(&shop, "ann", "cap", 1).await;
     let unpaid = cancel(&shop, &id, "", WHOLE).await.body["refund"].take();
-    let payable = pay(&shop, &id, "p").await.body["refund"].take();
+    assert!(unpaid["check"].is_string(), "{unpaid}");
+    for _ in 0..2 {
+        assert_eq!(pay(&shop, &id, "p").await.body["refund"], unpaid);
+    }
+    let second = pay(&shop, &id, "second").await.body["refund"].take();
+    assert_eq!(fields(&second, "payments whole_payment check"), value!([["second"], true, null]));
+    assert_eq!(listed(&shop, "").await, [unpaid, second]);
+}
+
+#[tokio::test]
+async fn a_record_that_waits_since_level_15_is_paid_or_reaches_a_person() {
+    let shop = with_cap(Shop::of_old_data(Level::L15_PAYMENTS));
+    let (paid, cash) = (super::any_age::bought(&shop, "ann", "cap", 1).await, super::any_age::bought(&shop, "bob", "cap", 1).await);
+    let unpaid = cancel(&shop, &paid, "", WHOLE).await.body["refund"].take();
+    let payable = pay(&shop, &paid, "p").await.body["refund"].take();
     assert_eq!((&unpaid["payments"], fields(&payable, "payments earlier")), (&value!([]), value!([["p"], [unpaid["id"]]])));
-    assert_eq!(listed(&shop, "").await, [unpaid, payable]);
+    cancel(&shop, &cash, "", WHOLE).await;
+    let checked = async || listed(&shop, "").await.iter().map(|record| record["check"].is_string()).collect::<Vec<_>>();
+    assert_eq!(checked().await, [false; 3]);
+    shop.node.upgrade();
+    assert_eq!(checked().await, [false, false, true]);
+    pay(&shop, &cash, "late").await;
+    assert_eq!(checked().await, [false, false, false, true], "the person may have refunded it");
 }
 
 #[tokio::test]
@@ -97,15 +117,15 @@ async fn a_person_checks_what_holdfast_cannot_know() {
 }
 
 #[tokio::test]
-async fn one_order_gathers_a_bounded_number_of_refused_payments() {
+async fn each_of_many_refused_payments_has_its_record_and_can_be_searched_for() {
     let shop = shop();
     let id = hold(&shop, "ann", 1).await;
-    shop.node.pass(MINUTE);
-    for number in 0..=MAX_REFUSED_PAYMENTS {
-        let refund = pay(&shop, &id, &number.to_string()).await.body["refund"].take();
-        assert_eq!(refund["only_here"] == true, number == MAX_REFUSED_PAYMENTS, "{refund}");
+    for number in 0..20 {
+        post(&shop, &id, "confirm", &value!({ "payment": format!("pi_{number}"), "if_units": 2 })).await;
     }
-    assert_eq!(listed(&shop, &format!("?order={id}")).await.len(), MAX_REFUSED_PAYMENTS);
+    assert_eq!(pay(&shop, &id, "pi_19").await.body["refund_required"], true);
+    assert_eq!(listed(&shop, &format!("?order={id}")).await.len(), 20);
+    assert_eq!(rows(&shop.get("/v1/orders?q=pi_19").await.body["orders"], "id status"), value!([[id, "held"]]));
 }
 
 /// Every unit costs 1, and each of up to three payments is made for the three units of the first order.
@@ -148,14 +168,16 @@ async fn a_shop_that_refunds_each_record_once_keeps_exactly_the_price_of_the_goo
         let ((is_held, ops), shop) = (cases.new_tree(&mut runner).unwrap().current(), shop());
         let (units, records) = (play(&shop, is_held, &ops).await, listed(&shop, "").await);
         let mut left: BTreeMap<&str, i64> = [("0", 3), ("1", 3), ("2", 3)].into();
+        // A person refunds a record without a payment from the first one that comes.
+        let first = ops.iter().find_map(|op| if let Op::Notice(payment) = op { Some(*payment) } else { None }).unwrap_or(0).to_string();
         for record in &records {
-            let Some(payment) = record["payments"][0].as_str() else { continue };
+            let payment = record["payments"][0].as_str().unwrap_or(&first);
             *left.get_mut(payment).unwrap() -=
                 if record["whole_payment"] == true { 3 } else { record["lines"][0]["quantity"].as_i64().unwrap() };
         }
         let is_right = left.values().all(|left| *left >= 0) && u64::try_from(left.values().sum::<i64>()) == Ok(units);
         assert!(
-            is_right && records.iter().all(|record| record["check"].is_null()),
+            is_right && records.iter().all(|record| record["check"].is_string() == record["payments"][0].is_null()),
             "{left:?} for {units} units after {is_held} {ops:?}: {records:#?}"
         );
     }
@@ -174,7 +196,7 @@ async fn a_return_that_only_the_payment_of_a_difference_covers_needs_a_person() 
         if !returns_first {
             cancel(&shop, &second, "part", ONE_CAP).await;
         }
-        let record = listed(&shop, "").await.pop().unwrap();
-        assert!(record["payments"] == value!(["difference"]) && record["check"].is_string(), "{record}");
+        let (records, payments) = (listed(&shop, "").await, if returns_first { value!([]) } else { value!(["difference"]) });
+        assert!(records.len() == 1 && records[0]["payments"] == payments && records[0]["check"].is_string(), "{records:?}");
     }
 }

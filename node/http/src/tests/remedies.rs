@@ -197,7 +197,7 @@ async fn a_row_without_a_payment_takes_the_first_that_arrives_and_outlasts_its_s
     assert_eq!(pay(&shop, &bob, "old").await.body["refund_required"], false);
     assert_eq!(pay(&shop, &ann, "second").await.body["refund_required"], true);
     assert_eq!(act(&shop, "wed", "retire").await.status, 200);
-    assert_eq!(rows(&refunds(&shop, "wed").await, "in_call_off payments"), value!([[false, []], [true, []], [true, ["first"]]]));
+    assert_eq!(rows(&refunds(&shop, "wed").await, "in_call_off payments"), value!([[false, ["early"]], [true, []], [true, ["first"]]]));
 }
 
 #[tokio::test]

@@ -104,7 +104,7 @@ async fn a_repeated_partial_cancel_shows_that_the_rest_was_replaced() {
     let shop = shop();
     let old = bought(&shop, "ann", "tee", 2).await;
     assert_eq!(cancel(&shop, &old, "k", ONE_UNIT).await.status, 200);
-    let new = id(&shop.buy("swap", &cap(&old, &value!({ "confirm": true }))).await);
+    let new = id(&shop.buy("swap", &cap(&old, &value!({ "confirm": true, "if_units": 1 }))).await);
     assert_eq!(fields(&cancel(&shop, &old, "k", ONE_UNIT).await.body, "status replaced_by"), value!(["cancelled", new]));
 }
 
@@ -125,7 +125,7 @@ async fn a_payment_and_a_change_of_the_cart_exclude_each_other() {
     assert_eq!(fields(&shop.api(step(&old, "release")).await.body, "status replaced_by"), value!(["released", new]));
 
     assert_eq!(pay(&shop, &new, Some("pay-2")).await.status, 200);
-    let late = shop.buy("c", &cap(&new, &value!({}))).await;
+    let late = shop.buy("c", &cap(&new, &value!({ "if_held": true }))).await;
     assert_eq!((late.problem(), fields(&late.body, "order_status refund_required")), ("order-state", value!(["confirmed", null])));
     assert_eq!(sold(&shop).await, value!([[9, 0, 0], [9, 0, 1]]));
     age(&shop);

@@ -91,7 +91,9 @@ async fn an_export_has_every_returned_ticket_with_its_times_and_its_presale() {
         };
         csv.lines().skip(1).map(shown).collect()
     };
-    for (name, body) in [("release", seat("Stalls-A-1")), ("confirm", value!({ "payment": "p" })), ("cancel", seat("Stalls-A-12"))] {
+    for (name, body) in
+        [("release", seat("Stalls-A-1")), ("confirm", value!({ "payment": "p", "if_units": 2 })), ("cancel", seat("Stalls-A-12"))]
+    {
         shop.node.pass(1_000);
         step(&shop, &id, name, &body).await;
     }

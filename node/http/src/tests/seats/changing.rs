@@ -40,7 +40,7 @@ async fn a_house_seat_is_blocked_again_unless_its_return_says_otherwise() {
     let part = value!({ "lines": [chosen("adult", &["A-3"])], "restock": true }).to_string();
     assert_eq!(cancel(&shop, &moved, "part", &part).await.status, 200);
     assert_eq!(taken(&shop, "floor").await, ["A-1", "A-2", "A-4"]);
-    let last = sold("c", &["A-2", "A-3", "A-4"], value!({ "replaces": moved })).await;
+    let last = sold("c", &["A-2", "A-3", "A-4"], value!({ "replaces": moved, "if_units": 2 })).await;
     assert_eq!(cancel(&shop, &last, "", "{}").await.status, 200);
     assert_eq!(taken(&shop, "floor").await, ["A-1", "A-2"]);
     assert_eq!(fields(&shop.get("/v1/skus/floor").await.body, "stock available confirmed"), value!([5, 5, 0]));
