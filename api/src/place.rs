@@ -53,7 +53,7 @@ pub struct NewPlace {
 #[into_params(parameter_in = Query)]
 #[non_exhaustive]
 pub struct LeaveQuery {
-    /// Required to leave a place with `confirm` that has got its order. The order stays, and the buyer can join again.
+    /// Required to leave a place whose order was confirmed at once. The order stays, and the buyer can join again.
     #[serde(default, skip_serializing_if = "is_false")]
     pub keep_order: bool,
 }

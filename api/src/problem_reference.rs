@@ -12,7 +12,7 @@ fn description(kind: ProblemKind) -> (&'static str, &'static str) {
         ProblemKind::NotAChoice => ("a choice is not under the SKU whose line the buyer joins", "`sku`, `index`"),
         ProblemKind::PresaleFull => ("the order would exceed the `up_to` of its presale", "`sku`, `opens_at`, `index`"),
         ProblemKind::SaleRule => (
-            "the settings break a rule of sales: `not-a-sale`, `circle`, `sale-moves`, `too-deep`, `too-many-skus`, `no-limit`, `same-seats`, `leaves-rules`, `counts-forgotten`, `has-line`, `line-runs`, `line-in-sale`, `presale-in-sale`, `presale-without-opening`, `presale-before-line`, `presale-with-line`, `two-plans` or `line-on-train`. Or the state of a call-off forbids the call: `called-off`, `not-called-off`, `undecided-items` or `level`. With the last two, the sale has stopped",
+            "the settings break a rule of sales: `not-a-sale`, `circle`, `sale-moves`, `too-deep`, `too-many-skus`, `no-limit`, `same-seats`, `leaves-rules`, `counts-forgotten`, `has-line`, `line-runs`, `line-in-sale`, `too-many-lines`, `not-under`, `unknown-presale`, `presale-has-line`, `presale-in-sale`, `presale-without-opening`, `presale-before-line`, `presale-with-line`, `two-plans` or `line-on-train`. Or the state of a call-off forbids the call: `called-off`, `not-called-off`, `undecided-items` or `level`. With the last two, the sale has stopped",
             "`rule`, `sku`, `limit`, `opens_at`, `index`",
         ),
         ProblemKind::SkuActive => (

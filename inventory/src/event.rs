@@ -157,6 +157,17 @@ pub enum EventKind {
     RefundDue(Arc<RefundDue>),
     /// The form of [`RefundDue`](Self::RefundDue) for a record that has [sums](RefundDue::sums).
     RefundWithSums(#[serde(with = "crate::refund::with_sums")] Arc<RefundDue>),
+    /// The form of [`Drawn`](Self::Drawn) for the line of a presale.
+    PresaleDrawn {
+        /// The SKU that has the presale.
+        sku: SkuId,
+        /// The presale's name.
+        presale: Box<str>,
+        /// Number of tickets in the draw.
+        count: u32,
+        /// The seed of the [`Shuffle`](crate::Shuffle) that orders the tickets.
+        seed: [u8; 32],
+    },
 }
 
 impl EventKind {

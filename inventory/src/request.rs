@@ -111,6 +111,7 @@ impl Request<'_> {
             Request::ReleasePart(_) | Request::CancelPart(_) => Level::PARTIAL_RETURNS,
             Request::Join(_) | Request::Leave { .. } => Level::WAITING_LINES,
             Request::ChangePlace(ChangePlace { change: PlaceChange::Choose, .. }) => Level::CHOICES_CHANGE,
+            Request::ChangePlace(ChangePlace { change: PlaceChange::Finish, .. }) => Level::PAID_BUYERS_JOIN_AGAIN,
             Request::ChangePlace(_) => Level::PLACE_CHANGES,
             Request::With(with) => Level::OPTION_LISTS.max(with.request.since()).max(with.options.level()),
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::words::{of_decision, of_halt, of_member, of_params, of_terms, settings, utc};
+use super::words::{of_decision, of_halt, of_line, of_member, of_params, settings, utc};
 use super::{AuditAction, SetPolicy, Who};
 use crate::{
     AdjustStock, Block, BuyerErasure, Command, CreateSku, Decision, Erasure, Fingerprint, Gap, HaltChange, Label, Level, LineCommand,
@@ -279,9 +279,10 @@ impl OperatorCommand {
                 AuditAction::new(what, &command.node().to_string(), &detail)
             }
             Self::SetPolicy(set) => AuditAction::new(&set.action.what, &set.action.on, &set.action.detail),
-            Self::Line(LineCommand::Set { sku, terms, secret: _ }) => AuditAction::new("line set", &name(*sku), &of_terms(terms)),
-            Self::Line(LineCommand::Draw { sku, number }) => AuditAction::new("line draw", &name(*sku), number),
-            Self::Line(LineCommand::End { sku }) => AuditAction::new("line end", &name(*sku), ""),
+            Self::Line(command) => {
+                let (what, detail) = of_line(command, &name);
+                AuditAction::new(what, &name(command.sku()), &detail)
+            }
             Self::AcceptGaps(gaps) => {
                 let gaps: Vec<String> = gaps.iter().map(|gap| format!("index {} to {}", gap.from.0, gap.through.0)).collect();
                 AuditAction::new("history accept", "", &gaps.join(", "))

@@ -26,3 +26,4 @@ mod words;
 pub use audit_entry::*;
 pub use command::*;
 pub use policy::*;
+pub(crate) use words::in_presale;

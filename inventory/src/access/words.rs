@@ -1,8 +1,8 @@
 //! Formats the arguments of commands for the audit log. All replicas must write the same text, so changing a word requires a new level.
 
 use crate::{
-    Decision, HaltChange, LateConfirm, LineTerms, MAX_PRESALES, MemberCommand, MoreParamsPatch, ParamsPatch, Presale, RecordChange,
-    SettingsPatch, SkuId, SkuOption, SkuOptions, Stamp,
+    Decision, HaltChange, LateConfirm, LineCommand, LineTerms, MAX_PRESALES, MemberCommand, MoreParamsPatch, MoreTerms, ParamsPatch,
+    PhaseChange, Presale, PresaleGoods, RecordChange, SettingsPatch, SkuId, SkuOption, SkuOptions, Stamp,
 };
 
 pub(super) fn of_member(command: &MemberCommand) -> (&'static str, String) {
@@ -29,7 +29,7 @@ pub(super) fn of_decision(decision: &Decision, name: impl Fn(SkuId) -> String) -
     let settled = if matches!(decision, Decision::Settled { .. }) { ", settled=true" } else { "" };
     let whole = if *whole_orders { ", whole_orders=true" } else { "" };
     let spare = if spared.is_empty() { "" } else { ", spare=" };
-    format!("orders=refund{settled}{whole}{spare}{}", spared.iter().copied().map(name).collect::<Vec<_>>().join(" "))
+    format!("orders=refund{settled}{whole}{spare}{}", names(spared, name))
 }
 
 pub(super) fn of_halt(change: HaltChange) -> &'static str {
@@ -58,8 +58,39 @@ pub(super) fn of_params(patch: &ParamsPatch, more: &MoreParamsPatch) -> String {
     named.into_iter().filter_map(|(name, value)| Some(format!("{name}={}", value?))).collect::<Vec<_>>().join(", ")
 }
 
+pub(super) fn of_line(command: &LineCommand, name: impl Fn(SkuId) -> String) -> (&'static str, String) {
+    let (presale, change) = command.as_change();
+    let (what, detail) = match change {
+        PhaseChange::Set { terms, more, secret: _ } => {
+            ("line set", [vec![of_terms(&terms)], of_more_terms(&more, name)].concat().join(", "))
+        }
+        PhaseChange::Draw(number) => ("line draw", number.into()),
+        PhaseChange::End => ("line end", String::new()),
+        PhaseChange::Notice(text) => ("line notice", text.unwrap_or_default().into()),
+    };
+    (what, in_presale(presale, &detail))
+}
+
+/// Adds to the `detail` of an act on a line which presale that belongs to.
+pub(crate) fn in_presale(presale: Option<&str>, detail: &str) -> String {
+    presale.map_or_else(|| detail.to_owned(), |name| format!("presale={name}{}{detail}", if detail.is_empty() { "" } else { ", " }))
+}
+
+fn of_more_terms(MoreTerms { joins_at, ranking, waiting_list }: &MoreTerms, name: impl Fn(SkuId) -> String) -> Vec<String> {
+    let list = waiting_list.map(|list| {
+        let named = [list.opens_at.map(|at| format!("opens_at={}", utc(at))), list.offer_ttl.map(|ttl| format!("offer_ttl_ms={}", ttl.0))];
+        format!("waiting_list=[{}]", named.into_iter().flatten().collect::<Vec<_>>().join(" "))
+    });
+    let ranking = (!ranking.is_empty()).then(|| format!("ranking=[{}]", names(ranking, name)));
+    [joins_at.map(|at| format!("joins_at={}", utc(at))), list, ranking].into_iter().flatten().collect()
+}
+
+fn names(skus: &[SkuId], name: impl Fn(SkuId) -> String) -> String {
+    skus.iter().copied().map(name).collect::<Vec<_>>().join(" ")
+}
+
 /// Formats the terms of a waiting line, with their names in the HTTP API.
-pub(super) fn of_terms(terms: &LineTerms) -> String {
+fn of_terms(terms: &LineTerms) -> String {
     let named = [
         Some(terms.order.draw_at().map_or_else(|| "order=arrival".to_owned(), |at| format!("order=draw, draw_at={}", utc(at)))),
         terms.offer_ttl.map(|ttl| format!("offer_ttl_ms={}", ttl.0)),
@@ -101,6 +132,10 @@ fn of_option(option: &SkuOption, name: impl Fn(SkuId) -> String) -> (&'static st
         SkuOption::Plan(id) => ("plan", Some(id.to_string())),
         SkuOption::Picture(id) => ("picture", id.map(|id| id.to_string())),
         SkuOption::Stops(stops) => ("stops", Some(format!("[{}]", stops.join("; ")))),
+        SkuOption::PresaleGoods(all) => {
+            let of_one = |PresaleGoods { presale, skus }: &PresaleGoods| format!("{presale}: {}", names(skus, &name));
+            ("presale_goods", Some(format!("[{}]", all.iter().take(MAX_PRESALES).map(of_one).collect::<Vec<_>>().join("; "))))
+        }
         SkuOption::Presales(presales) => {
             ("presales", Some(format!("[{}]", presales.iter().take(MAX_PRESALES).map(of_presale).collect::<Vec<_>>().join("; "))))
         }

@@ -61,6 +61,7 @@ impl Ending {
             | EventKind::Acted(_)
             | EventKind::Served { .. }
             | EventKind::Drawn { .. }
+            | EventKind::PresaleDrawn { .. }
             | EventKind::Annotated { .. }
             | EventKind::Restocked { .. }
             | EventKind::Blocked { .. }

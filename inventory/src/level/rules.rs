@@ -225,4 +225,14 @@ impl Level {
     pub const PENDING_EXCHANGES: Self = Self::L16_DEFAULTS;
     /// A drop of history leaves their payments to the refund records that it keeps.
     pub const DROPS_KEEP_PAYMENTS: Self = Self::L16_DEFAULTS;
+    /// Each presale can have a line, and a line can be followed by a waiting list or by another line.
+    pub const LINES_OF_PHASES: Self = Self::L16_DEFAULTS;
+    /// A buyer can wait for the best goods that a sale has left.
+    pub const BEST_THAT_IS_LEFT: Self = Self::L16_DEFAULTS;
+    /// A sale can have a line however many SKUs it has.
+    pub const LINES_OF_LARGE_SALES: Self = Self::L16_DEFAULTS;
+    /// A presale can sell only some goods of its sale.
+    pub const PRESALES_OF_SOME_GOODS: Self = Self::L16_DEFAULTS;
+    /// A buyer who has paid can leave her place, and then join again.
+    pub const PAID_BUYERS_JOIN_AGAIN: Self = Self::L16_DEFAULTS;
 }

@@ -1,16 +1,22 @@
 //! The public state of a waiting line.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{LineTerms, LogIndex, MAX_NOTICE_CHARS, Millis, Rank, SkuId, Stamp};
+use crate::{LineTerms, LogIndex, MAX_NOTICE_CHARS, Millis, MoreTerms, Rank, SkuId, Stamp};
 
 /// The public state of a waiting line at one applied log index. It names no buyer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Board {
+    /// The presale that the line belongs to. `None` for the SKU's own line.
+    pub presale: Option<Box<str>>,
     /// The rules by which the line serves its buyers.
     pub terms: LineTerms,
+    /// Its other terms.
+    pub more: MoreTerms,
+    /// When its waiting list began.
+    pub list_began: Option<Stamp>,
     /// Number of tickets issued so far, one for each join.
     pub joined: u32,
     /// Number of places that still wait, including those counted in `aside`.
@@ -42,14 +48,18 @@ pub struct Board {
     pub ended: bool,
     /// The shortest hold time of any offer that the line has made since [`Level::L6_SAFEGUARDS`](crate::Level::L6_SAFEGUARDS).
     pub shortest_offer: Option<Millis>,
-    /// Free units of the SKU. For a sale, this is capped by the free units of its goods.
+    /// Free units of the SKU. For a sale, this is capped by the free units of its goods. A presale's line counts only what it may sell.
     pub available: u64,
     /// Held units of the SKU, which become available again if their holds end.
     pub held: u64,
     /// Whether only cancellations or new stock can help: nothing is held, and the free units are none or too few for each waiting place.
     pub is_final: bool,
-    /// All goods of a sale, ascending. Empty for any other SKU.
+    /// All goods of a sale that the line sells, ascending. Empty for any other SKU.
     pub choices: Vec<ChoiceBoard>,
+    /// The best that is left of a sale, and of each sale under it that a place has chosen. Empty below level 16.
+    pub best: Vec<ChoiceBoard>,
+    /// The goods and choices that the line does not serve because of a pause.
+    pub held_back: BTreeSet<SkuId>,
 }
 
 /// The public state of one SKU that buyers can choose in a sale's waiting line.

@@ -6,9 +6,10 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    BeaconFormat, LEAST_TICKET_SHARE, MAX_BEACON_BYTES, MAX_PER_SECOND, MAX_PLACE_UNITS, MAX_PLACES, MOST_TICKET_SHARE, TICKETS_PER_SHARE,
+    BeaconFormat, LEAST_TICKET_SHARE, MAX_BEACON_BYTES, MAX_PER_SECOND, MAX_PLACE_UNITS, MAX_PLACES, MOST_TICKET_SHARE, MoreTerms,
+    PhaseChange, TICKETS_PER_SHARE,
 };
-use crate::{Level, Millis, Params, PlaceRef, Settings, SkuId, Stamp};
+use crate::{Level, Millis, OperatorCommand, Params, PlaceRef, Settings, SkuId, Stamp};
 
 /// An operator's command on a line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,11 +30,20 @@ pub enum LineCommand {
         /// The number, spelled as the beacon's description says.
         number: Box<str>,
     },
-    /// End the line and forget all its places. Orders and the board stay. If anybody has joined, the SKU can never get another line,
-    /// because the ticket numbers are already used.
+    /// End the line and forget all its places. Orders and the board stay. If anybody has joined, only [`Phase`](Self::Phase) can give the SKU
+    /// another line, because the ticket numbers are already used.
     End {
         /// The SKU that has the line.
         sku: SkuId,
+    },
+    /// Any change of any line of a SKU. The other variants mean its own line.
+    Phase {
+        /// The SKU that has the line.
+        sku: SkuId,
+        /// The presale whose line is meant. `None` for the SKU's own.
+        presale: Option<Box<str>>,
+        /// What to do.
+        change: PhaseChange,
     },
 }
 
@@ -117,6 +127,8 @@ pub enum PlaceChange {
     /// Give the place the [choices](crate::OrderOption::Choices) of the request: its own in their order, without any that are finally sold
     /// out, followed by new ones. The place keeps its turn.
     Choose,
+    /// Leave a place whose order is paid. The order stays, and the buyer's next join gets a new ticket.
+    Finish,
 }
 
 impl LineCommand {
@@ -125,14 +137,37 @@ impl LineCommand {
         match self {
             Self::Set { terms, .. } => terms.level(),
             Self::Draw { .. } | Self::End { .. } => Level::WAITING_LINES,
+            Self::Phase { .. } => Level::LINES_OF_PHASES,
         }
     }
 
     /// The SKU of the line.
     pub fn sku(&self) -> SkuId {
         match *self {
-            Self::Set { sku, .. } | Self::Draw { sku, .. } | Self::End { sku } => sku,
+            Self::Set { sku, .. } | Self::Draw { sku, .. } | Self::End { sku } | Self::Phase { sku, .. } => sku,
         }
+    }
+
+    /// The presale whose line the command is about, and what it does.
+    pub(crate) fn as_change(&self) -> (Option<&str>, PhaseChange) {
+        match self {
+            Self::Set { terms, secret, .. } => (None, PhaseChange::Set { terms: terms.clone(), more: Box::default(), secret: *secret }),
+            Self::Draw { number, .. } => (None, PhaseChange::Draw(number.clone())),
+            Self::End { .. } => (None, PhaseChange::End),
+            Self::Phase { presale, change, .. } => (presale.as_deref(), change.clone()),
+        }
+    }
+
+    /// The same command in the form of the levels before [`Level::LINES_OF_PHASES`], if they have one.
+    pub fn older_form(&self) -> Option<OperatorCommand> {
+        let (sku, (None, change)) = (self.sku(), self.as_change()) else { return None };
+        Some(OperatorCommand::Line(match change {
+            PhaseChange::Set { terms, more, secret } if *more == MoreTerms::default() => Self::Set { sku, terms, secret },
+            PhaseChange::Set { .. } => return None,
+            PhaseChange::Draw(number) => Self::Draw { sku, number },
+            PhaseChange::End => Self::End { sku },
+            PhaseChange::Notice(text) => return Some(OperatorCommand::SetNotice { sku, text }),
+        }))
     }
 }
 

@@ -9,6 +9,16 @@ pub const MAX_PLACES: u32 = 50_000_000;
 /// Maximum number of waiting lines that run at the same time. Ended lines do not count.
 pub const MAX_LINES: usize = 65_536;
 
+/// Maximum number of lines that one SKU gets in its life: its own, those of its presales, and those that follow an ended one.
+pub const MAX_LINES_OF_SKU: u8 = 64;
+
+/// A sale counts as sold out, so that its waiting list begins, only when it has at least this many confirmed units for each held one.
+/// Absent buyers can keep the last few units held for hours.
+pub const SOLD_PER_HELD: u64 = 100;
+
+/// When a waiting list begins, this many places lapse at the cost of examining one.
+pub const LAPSES_PER_LOOK: u32 = 8;
+
 /// Highest pace that a line may set, in places served per second.
 pub const MAX_PER_SECOND: u32 = 1_000_000;
 

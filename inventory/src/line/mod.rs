@@ -9,6 +9,7 @@
 //! | file | holds |
 //! |---|---|
 //! | `command` | operators' commands and buyers' requests |
+//! | `phase`, `id` | the lines of presales, and waiting lists; which line of a SKU is meant |
 //! | `board`, `place` | the readable state of a line, and of one place |
 //! | `fate` | the public record of a ticket |
 //! | `format` | the one allowed spelling of a beacon's number |
@@ -19,7 +20,9 @@ mod board;
 mod command;
 mod fate;
 mod format;
+mod id;
 mod limits;
+mod phase;
 mod place;
 mod proof;
 mod shuffle;
@@ -28,7 +31,9 @@ pub use board::*;
 pub use command::*;
 pub use fate::*;
 pub use format::*;
+pub use id::*;
 pub use limits::*;
+pub use phase::*;
 pub use place::*;
 pub use proof::*;
 pub use shuffle::*;

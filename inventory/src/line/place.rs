@@ -13,7 +13,7 @@ pub const BY_THE_LINE: NodeId = NodeId(0);
 pub struct PlaceRef {
     /// The SKU of the line.
     pub sku: SkuId,
-    /// The place's number in the order of joining.
+    /// The place's number in the order of joining, with the number of [its line](Self::line) in the top bits. See [`in_line`](Self::in_line).
     pub ticket: Ticket,
 }
 
@@ -32,7 +32,7 @@ pub struct Place {
     pub quantity: u32,
     /// In the line of a sale: the goods that the buyer asks for, most preferred first.
     pub choices: Choices,
-    /// In the line of a sale: which of `choices` the buyer got, or the goods for which the order was later exchanged.
+    /// In the line of a sale: the goods that the buyer got, or the goods for which the order was later exchanged.
     pub goods: Option<SkuId>,
     /// Whether the place's order is confirmed at once instead of held.
     pub confirm: bool,
@@ -42,6 +42,8 @@ pub struct Place {
     pub is_final: bool,
     /// The public record of what happened to the place's ticket.
     pub mark: Mark,
+    /// What its buyer has asked for since joining.
+    pub flags: PlaceFlags,
     /// Who has changed the place's offer, or exchanged its order. An operator comes before a shop, and a shop before the buyer.
     pub exchanged_by: Option<Party>,
     /// The hash by which the buyer finds this place in the public roll.
@@ -49,6 +51,27 @@ pub struct Place {
     /// The order that the place got or, after an exchange, the order that replaced it. Known only while the state remembers the order's
     /// idempotency key.
     pub order: Option<OrderRef>,
+}
+
+/// What only a few places have. All are false below level 16.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct PlaceFlags {
+    /// The buyer has asked to stay for the waiting list.
+    pub stays: bool,
+    /// The waiting list has begun, and she had not. She gets her rank back by joining again.
+    pub has_lapsed: bool,
+    /// She has paid and left the place, so her next join gets a new one.
+    pub is_finished: bool,
+}
+
+impl PlaceFlags {
+    pub(crate) fn byte(self) -> u8 {
+        u8::from(self.stays) | u8::from(self.has_lapsed) << 1 | u8::from(self.is_finished) << 2
+    }
+
+    pub(crate) fn of_byte(byte: u8) -> Self {
+        Self { stays: byte & 1 != 0, has_lapsed: byte & 2 != 0, is_finished: byte & 4 != 0 }
+    }
 }
 
 /// The status of a place. Snapshots store the discriminants, so they must not change.
@@ -62,7 +85,7 @@ pub enum PlaceStatus {
     Served = 2,
     /// The buyer left, but may return to the place until its turn comes.
     Left = 3,
-    /// The place ended without an order: the buyer left and missed the turn, the place was removed, or its buyer was refused.
+    /// The place ended without an order: the buyer left and missed the turn, the place was removed or has lapsed, or its buyer was refused.
     Gone = 4,
     /// The place was skipped, because its order would have exceeded a limit of the buyer.
     OverLimit = 5,

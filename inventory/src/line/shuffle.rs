@@ -43,17 +43,44 @@ impl Shuffle {
         Rank(self.follow(ticket.0, (0..ROUNDS).rev()))
     }
 
+    /// The tickets of all shuffled ranks. This takes one hash for 256 positions, where [`ticket`](Self::ticket) takes one for each.
+    pub fn tickets(&self) -> Vec<Ticket> {
+        let mut all: Vec<Ticket> = (0..self.count).map(Ticket).collect();
+        for round in 0..ROUNDS {
+            let coins: Vec<_> = (0..self.count.div_ceil(256)).map(|block| self.coins(round, block)).collect();
+            for Ticket(at) in &mut all {
+                let partner = self.partner(*at, round);
+                let higher = partner.max(*at);
+                *at = if swaps(&coins[higher as usize / 256], higher) { partner } else { *at };
+            }
+        }
+        all
+    }
+
     fn follow(&self, from: u32, rounds: impl Iterator<Item = u8>) -> u32 {
         if from < self.count { rounds.fold(from, |at, round| self.swap_or_not(at, round)) } else { from }
     }
 
     fn swap_or_not(&self, at: u32, round: u8) -> u32 {
-        let pivot = self.pivots[usize::from(round)];
-        let partner = if at <= pivot { pivot - at } else { self.count - (at - pivot) };
+        let partner = self.partner(at, round);
         let higher = at.max(partner);
-        let bits = Sha256::new_with_prefix(self.seed).chain_update([round]).chain_update((higher / 256).to_le_bytes()).finalize();
-        if bits[higher as usize % 256 / 8] >> (higher % 8) & 1 == 1 { partner } else { at }
+        if swaps(&self.coins(round, higher / 256), higher) { partner } else { at }
     }
+
+    fn partner(&self, at: u32, round: u8) -> u32 {
+        let pivot = self.pivots[usize::from(round)];
+        if at <= pivot { pivot - at } else { self.count - (at - pivot) }
+    }
+
+    /// One bit for each of 256 positions.
+    fn coins(&self, round: u8, block: u32) -> [u8; 32] {
+        Sha256::new_with_prefix(self.seed).chain_update([round]).chain_update(block.to_le_bytes()).finalize().into()
+    }
+}
+
+/// Whether the pair with this `higher` position swaps.
+fn swaps(coins: &[u8; 32], higher: u32) -> bool {
+    coins[higher as usize % 256 / 8] >> (higher % 8) & 1 == 1
 }
 
 #[cfg(test)]
@@ -73,6 +100,14 @@ mod tests {
         for (first, ranks) in [(1, [0, 7, 8, 6, 3, 9, 4, 5, 2, 1]), (2, [0, 5, 2, 1, 6, 8, 7, 3, 4, 9])] {
             let shuffle = Shuffle::new(seed(first), 10);
             assert_eq!((0..10).map(|ticket| shuffle.rank(Ticket(ticket)).0).collect::<Vec<_>>(), ranks);
+        }
+    }
+
+    #[test]
+    fn all_tickets_at_once_are_those_of_each_rank() {
+        for count in [0, 1, 256, 600] {
+            let shuffle = Shuffle::new(seed(3), count);
+            assert!(shuffle.tickets().into_iter().eq((0..count).map(|rank| shuffle.ticket(Rank(rank)))), "{count}");
         }
     }
 

@@ -152,6 +152,10 @@ pub enum OrderOption {
     /// The units that a [pending](Self::Pending) exchange has taken, of goods and of sales. Appears only in the `Annotated` event that
     /// follows its acceptance.
     Reserved(Arc<[OrderLine]>),
+    /// A join is for the line of this presale.
+    InPresale(Arc<str>),
+    /// In a join: the buyer stays on the waiting list that follows the line.
+    Stay,
 }
 
 /// The options of a request or an event.
@@ -233,6 +237,8 @@ impl OrderOption {
             Self::BuyerRead(_) => Traits { rank: 43, level: Level::BOOKS, is_kept: false, is_personal: false },
             Self::Pending(_) => Traits { rank: 44, level: Level::PENDING_EXCHANGES, is_kept: true, is_personal: false },
             Self::Reserved(_) => Traits { rank: 45, level: Level::PENDING_EXCHANGES, is_kept: true, is_personal: false },
+            Self::InPresale(_) => Traits { rank: 46, level: Level::LINES_OF_PHASES, is_kept: false, is_personal: false },
+            Self::Stay => Traits { rank: 47, level: Level::LINES_OF_PHASES, is_kept: false, is_personal: false },
         }
     }
 }
@@ -253,7 +259,7 @@ impl Optional for OrderOption {
             Self::Payment(text) => (1..=MAX_PAYMENT_BYTES).contains(&text.len()),
             Self::By(Author::Operator(who)) | Self::Audited(who) => who.as_str().len() <= MAX_WHO_BYTES,
             Self::Tag(text) => (1..=MAX_TAG_BYTES).contains(&text.len()),
-            Self::Presale(name) => is_presale_name(name),
+            Self::Presale(name) | Self::InPresale(name) => is_presale_name(name),
             Self::Choices(goods) => {
                 (1..=MAX_CHOICES).contains(&goods.len()) && (1..goods.len()).all(|at| !goods[..at].contains(&goods[at]))
             }
@@ -282,6 +288,7 @@ impl Optional for OrderOption {
             | Self::Honoured
             | Self::BooksRead(_)
             | Self::Pending(_)
+            | Self::Stay
             | Self::By(_)
             | Self::Forgotten { .. }
             | Self::Seats(_)
@@ -337,7 +344,7 @@ impl OrderOption {
                 matches!(request, Request::Cancel(_) | Request::CancelPart(_) | Request::Order(OrderRequest { confirm: true, .. }))
             }
             Self::Choices(_) => matches!(request, Request::Join(_) | Request::ChangePlace(ChangePlace { change: PlaceChange::Choose, .. })),
-            Self::Tag(_) => matches!(request, Request::Join(_)),
+            Self::Tag(_) | Self::InPresale(_) | Self::Stay => matches!(request, Request::Join(_)),
             Self::Until { .. } => matches!(request, Request::Extend(_)),
             Self::Payment(_)
             | Self::PaymentHash(_)

@@ -53,6 +53,11 @@ impl OrderOptions {
         self.iter().find_map(|option| if let OrderOption::Choices(goods) = option { Some(&**goods) } else { None }).unwrap_or_default()
     }
 
+    /// See [`OrderOption::InPresale`].
+    pub fn joined_presale(&self) -> Option<&str> {
+        self.iter().find_map(|option| if let OrderOption::InPresale(name) = option { Some(&**name) } else { None })
+    }
+
     /// See [`OrderOption::Tag`].
     pub fn tag(&self) -> Option<&str> {
         self.iter().find_map(|option| if let OrderOption::Tag(text) = option { Some(&**text) } else { None })

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Optional, Options};
-use crate::sale::are_presales_in_bounds;
+use crate::sale::{are_presale_goods_in_bounds, are_presales_in_bounds};
 use crate::seat::are_stops_in_bounds;
-use crate::{Level, Millis, PlanId, Presale, SkuId, Stops};
+use crate::{Level, Millis, PlanId, Presale, PresaleGoods, SkuId, Stops};
 
 /// An optional setting of a SKU. In a command it is a change of that setting, and `None` removes the setting. The serialized layout is
 /// frozen: append variants, but never add a field.
@@ -25,6 +25,8 @@ pub enum SkuOption {
     Stops(Stops),
     /// A seat plan that pages draw as an overview of the whole venue. It is only displayed: no seats are tracked for it.
     Picture(Option<PlanId>),
+    /// The presales that sell only some goods. An empty list lets all sell everything.
+    PresaleGoods(Vec<PresaleGoods>),
 }
 
 /// The options of a SKU, or changes of them.
@@ -47,6 +49,7 @@ impl Optional for SkuOption {
             Self::Plan(_) => 4,
             Self::Stops(_) => 5,
             Self::Picture(_) => 6,
+            Self::PresaleGoods(_) => 7,
         }
     }
 
@@ -57,6 +60,7 @@ impl Optional for SkuOption {
             Self::Presales(_) => Level::PRESALES,
             Self::Plan(_) | Self::Stops(_) => Level::SEATS,
             Self::Picture(_) => Level::PLAN_UPKEEP,
+            Self::PresaleGoods(_) => Level::PRESALES_OF_SOME_GOODS,
         }
     }
 
@@ -66,6 +70,7 @@ impl Optional for SkuOption {
             Self::MaxHoldTtl(_) | Self::IsSale | Self::InSale(_) | Self::Plan(_) | Self::Picture(_) => true,
             Self::Stops(stops) => are_stops_in_bounds(stops),
             Self::Presales(presales) => are_presales_in_bounds(presales),
+            Self::PresaleGoods(all) => are_presale_goods_in_bounds(all),
         }
     }
 }
@@ -78,6 +83,7 @@ impl SkuOption {
             Self::InSale(sale) => sale.is_none(),
             Self::Picture(plan) => plan.is_none(),
             Self::Presales(presales) => presales.is_empty(),
+            Self::PresaleGoods(all) => all.is_empty(),
         }
     }
 }
@@ -104,6 +110,18 @@ impl SkuOptions {
     #[inline]
     pub fn presales(&self) -> &[Presale] {
         self.iter().find_map(|option| if let SkuOption::Presales(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    }
+
+    /// See [`SkuOption::PresaleGoods`].
+    #[inline]
+    pub fn limited_presales(&self) -> &[PresaleGoods] {
+        self.iter().find_map(|option| if let SkuOption::PresaleGoods(all) = option { Some(&**all) } else { None }).unwrap_or_default()
+    }
+
+    /// The goods and sales that the presale of this name is limited to, ascending. Empty if it sells all.
+    #[inline]
+    pub fn presale_goods(&self, name: &str) -> &[SkuId] {
+        self.limited_presales().iter().find(|goods| *goods.presale == *name).map_or_default(|goods| &*goods.skus)
     }
 
     /// See [`SkuOption::Plan`].

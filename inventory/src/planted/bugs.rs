@@ -255,6 +255,18 @@ pub enum Planted {
     ExchangeKeepsDifference,
     /// A pending exchange is confirmed although its paid order has returned units since.
     ExchangeUndoesReturn,
+    /// A direct order in a presale passes that presale's line.
+    SellPastPresaleLine,
+    /// The line of a presale makes offers beyond the presale's ceiling.
+    LinePastCeiling,
+    /// A presale of some goods sells the others too.
+    PresaleSellsAll,
+    /// A place that waits for the best that is left gets the worst.
+    BestIsWorst,
+    /// A waiting list keeps the places that did not ask to stay.
+    AbsentStay,
+    /// A repeated join gives a buyer who has paid a new place.
+    RepeatedJoinBuysAgain,
 }
 
 #[cfg(feature = "planted-bugs")]

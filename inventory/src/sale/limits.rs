@@ -6,7 +6,7 @@ pub const MAX_PATH: usize = 3;
 /// Most SKUs under a top sale, at any depth.
 pub const MAX_SALE_SKUS: u16 = 256;
 
-/// Maximum number of SKUs under a sale with a running waiting line, because examining a place reads all of them.
+/// Maximum number of SKUs under a sale with a running waiting line, below level 16.
 pub const MAX_LINE_SKUS: u16 = 64;
 
 /// Most presales of one SKU.

@@ -5,8 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{MAX_PRESALE_NAME_BYTES, MAX_PRESALES};
-use crate::Stamp;
+use super::{MAX_PRESALE_NAME_BYTES, MAX_PRESALES, MAX_SALE_SKUS};
+use crate::{SkuId, Stamp};
 
 /// A presale. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,6 +21,15 @@ pub struct Presale {
     pub up_to: Option<u64>,
     /// A presale order is refused if the buyer's units of the SKU would exceed this number.
     pub per_buyer_limit: Option<u32>,
+}
+
+/// All that one presale sells. The serialized layout is frozen: never add a field.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PresaleGoods {
+    /// The presale's name.
+    pub presale: Box<str>,
+    /// Goods, and sales that stand for their goods: ascending, and not empty.
+    pub skus: Vec<SkuId>,
 }
 
 impl Presale {
@@ -39,6 +48,13 @@ impl Presale {
 /// Whether a text has 1 to [`MAX_PRESALE_NAME_BYTES`] of `a-z A-Z 0-9 . _ -`.
 pub fn is_presale_name(text: &str) -> bool {
     (1..=MAX_PRESALE_NAME_BYTES).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
+}
+
+pub(crate) fn are_presale_goods_in_bounds(all: &[PresaleGoods]) -> bool {
+    let is_valid = |PresaleGoods { presale, skus }: &PresaleGoods| {
+        is_presale_name(presale) && (1..=usize::from(MAX_SALE_SKUS)).contains(&skus.len()) && skus.is_sorted_by(|one, next| one < next)
+    };
+    all.len() <= MAX_PRESALES && all.iter().all(is_valid)
 }
 
 pub(crate) fn are_presales_in_bounds(presales: &[Presale]) -> bool {

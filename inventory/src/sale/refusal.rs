@@ -81,4 +81,19 @@ pub enum SaleRefusal {
     /// The orders of a SKU would be decided on, although it is not called off itself.
     #[error("it is not called off")]
     NotCalledOff,
+    /// The SKU has no presale of the name that a new line gives.
+    #[error("it has no such presale")]
+    UnknownPresale,
+    /// A presale would be removed although its line has not ended and is not past.
+    #[error("the presale has a line")]
+    PresaleHasLine,
+    /// The goods of a presale, or the ranking of a line, name a SKU that is not under the sale.
+    #[error("a listed SKU is not under the sale")]
+    NotUnder {
+        /// The SKU that was listed.
+        sku: SkuId,
+    },
+    /// The SKU has had [`MAX_LINES_OF_SKU`](crate::MAX_LINES_OF_SKU) lines.
+    #[error("it has had too many lines")]
+    TooManyLines,
 }

@@ -176,7 +176,7 @@ fn hash_event(hash: &mut Keyed, kind: &EventKind, buffer: &mut Vec<u8>) {
         // No record in the state holds the data of these events, so the digest covers their whole encoding.
         EventKind::Noted { .. } => hash.u64(6).bytes(encoded(kind, buffer)),
         EventKind::Acted(_) => hash.u64(8).bytes(encoded(kind, buffer)),
-        EventKind::Served { .. } | EventKind::Drawn { .. } => hash.u64(9).bytes(encoded(kind, buffer)),
+        EventKind::Served { .. } | EventKind::Drawn { .. } | EventKind::PresaleDrawn { .. } => hash.u64(9).bytes(encoded(kind, buffer)),
         // The seats need no hashing here: the order's fingerprint covers them, and the map's hash covers which seats are taken.
         EventKind::Annotated { order, options } if options.iter().all(|option| matches!(option, OrderOption::Seats(_))) => {
             hash.u64(12).u64(order.index.0).u64(u64::from(order.position))

@@ -19,9 +19,16 @@ type AllLines<'a> = Cow<'a, [OrderLine]>;
 
 // What the core asks.
 
-/// Whether the SKU's waiting line gives this reason not to sell. With `taken`, only buyers who need those units count. Default: false.
-pub(super) fn line_claims(state: &Inventory, sku: &Sku, reason: Reason, clock: Stamp, taken: Option<&[OrderLine]>) -> bool {
-    state.line_claims(sku, reason, clock) && taken.is_none_or(|taken| state.is_awaited(sku.id, taken, reason == Reason::LeftWaiting))
+/// How many wait in a line, if it gives this reason not to sell. `line` is a SKU, with a presale unless its own line is meant. With `taken`,
+/// only buyers who need those units count. Default: None.
+pub(super) fn line_claims(
+    state: &Inventory,
+    line: (SkuId, Option<&str>),
+    reason: Reason,
+    clock: Stamp,
+    taken: Option<&[OrderLine]>,
+) -> Option<u32> {
+    state.line_claims(line, reason, clock, taken)
 }
 
 /// Since when the goods have not been served because other goods are paused. Default: None.

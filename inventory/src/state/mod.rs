@@ -64,6 +64,8 @@ mod tables;
 use std::sync::Arc;
 
 pub use features::lines::arrivals::TaggedPlaces;
+pub use features::lines::forecast::Forecast;
+pub use features::lines::phase::LineName;
 pub(crate) use features::seats::{Room, SeatParty};
 pub use fills::{Fill, Fills, Gauges};
 pub use hashes::{Hashes, reference_hash};

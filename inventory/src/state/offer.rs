@@ -39,7 +39,7 @@ impl Inventory {
             let between = self.upwards(goods.id).take_while(|sku| sku.id != sale.id);
             if between.clone().all(|sku| sku.settings.closes_at.is_none_or(|at| self.clock < at)) {
                 let is_stopped = between.clone().any(Sku::is_stopped);
-                has_units |= is_stopped && self.within_path(goods, Units::FreeOrHeld) > 0;
+                has_units |= is_stopped && self.within_path(goods, Units::FreeOrHeld, &|_| true) > 0;
                 is_whole = Some(is_stopped && is_whole.unwrap_or(true));
             }
         }
@@ -58,7 +58,7 @@ impl Inventory {
         if !terms.is_sale && terms.sale.is_none() {
             return Some(terms);
         }
-        let [pool, with_holds, stock] = [Units::Free, Units::FreeOrHeld, Units::All].map(|units| self.within_path(sku, units));
+        let [pool, with_holds, stock] = [Units::Free, Units::FreeOrHeld, Units::All].map(|units| self.within_path(sku, units, &|_| true));
         Some(SkuView { pool, held: with_holds - pool, stock, ..terms })
     }
 
@@ -82,17 +82,24 @@ impl Inventory {
         })
     }
 
-    fn within_path(&self, sku: &Sku, units: Units) -> u64 {
-        self.upwards(sku.id).map(|sku| units.of(sku)).fold(self.within_goods(sku, units), u64::min)
+    /// Like the `pool` of an [`offer`](Self::offer) and its sum with `held`, if only some goods count.
+    pub fn units_among(&self, sku: &Sku, is_counted: &dyn Fn(SkuId) -> bool) -> (u64, u64) {
+        (self.within_path(sku, Units::Free, is_counted), self.within_path(sku, Units::FreeOrHeld, is_counted))
+    }
+
+    fn within_path(&self, sku: &Sku, units: Units, is_counted: &dyn Fn(SkuId) -> bool) -> u64 {
+        self.upwards(sku.id).map(|sku| units.of(sku)).fold(self.within_goods(sku, units, is_counted), u64::min)
     }
 
     /// Counts a SKU's units. For a sale, that is the lesser of its own units and the sum over the SKUs under it that are not closed.
-    fn within_goods(&self, sku: &Sku, units: Units) -> u64 {
+    fn within_goods(&self, sku: &Sku, units: Units, is_counted: &dyn Fn(SkuId) -> bool) -> u64 {
         if !sku.is_sale() {
-            return units.of(sku);
+            return if is_counted(sku.id) { units.of(sku) } else { 0 };
         }
         let open = self.directly_under(sku.id).filter(|sku| sku.halt.is_none() && sku.closed_since(self.clock).is_none());
-        open.map(|sku| self.within_goods(sku, units).min(self.within_train(sku, units))).fold(0, u64::saturating_add).min(units.of(sku))
+        open.map(|sku| self.within_goods(sku, units, is_counted).min(self.within_train(sku, units)))
+            .fold(0, u64::saturating_add)
+            .min(units.of(sku))
     }
 
     /// Counts a train's seats from its seat map, because a train's stock is unlimited. Returns `u64::MAX` for any other SKU.

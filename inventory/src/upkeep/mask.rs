@@ -36,6 +36,7 @@ pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
         | EventKind::Acted(_)
         | EventKind::Blocked { sku: _, seats: _, blocked: _ }
         | EventKind::Drawn { sku: _, count: _, seed: _ }
+        | EventKind::PresaleDrawn { sku: _, presale: _, count: _, seed: _ }
         | EventKind::Restocked { sku: _, state: _ } => false,
     }
 }

@@ -25,6 +25,7 @@ mod pains;
 mod parts;
 mod paying;
 mod payments;
+mod phases;
 mod precedence;
 mod reconcile_policy;
 mod released_rules;

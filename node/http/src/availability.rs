@@ -22,12 +22,11 @@ use crate::app::builds::{BuildKind, News, SharedResponse};
 use crate::gate::Caller;
 use crate::gate::endpoints;
 use crate::limits::UNCACHED_BEFORE_OPENING;
-use crate::line::board;
 use crate::port::{Port, Unavailable};
 use crate::reply::{NO_STORE, Reply, problem, seat_problems};
 use crate::request::params::{PathParam, QueryOf};
 use crate::request::seats::Ends;
-use crate::skus::{command, halt, is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, seating};
+use crate::skus::{command, halt, is_large_sale, is_on_train, is_unlimited, kind, name_of, presales, sale_above, sale_state, seating};
 use crate::spec::response_headers::STAMP;
 use crate::spec::{Listener, Permission, json, query};
 
@@ -132,7 +131,11 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, complete_until: Stamp
     let of_that_name = || inventory.sku(inventory.sku_id(inventory.sku_or_removed(sku)?.name.as_str())?);
     let sku = inventory.sku(sku).or_else(of_that_name).ok_or_else(|| command::removed(&inventory, sku))?;
     let journey = asked_journey(&inventory, sku, ends)?;
-    let waiting = board::waiting(&inventory, sales_above(&inventory, sku).last().unwrap_or(sku));
+    let top = sales_above(&inventory, sku).last().unwrap_or(sku);
+    let waiting = top.waiting.and_then(|_| inventory.waiting_in(top.id));
+    let of_presales = top.waiting.into_iter().flat_map(|_| inventory.lines_of(top.id));
+    let of_presales: Vec<_> =
+        of_presales.filter_map(|line| Some((inventory.presale_of_line(line)?.to_owned(), inventory.waiting_in(line)?))).collect();
     let as_of_ms = complete_until.max(inventory.clock()).0;
     let mut shown = if sku.is_sale() && is_large_sale(&inventory, sku.id) {
         let (excerpt, sku) = (inventory.excerpt(sku.id), sku.clone());
@@ -142,6 +145,9 @@ fn read<P: Port>(app: &App<P>, sku: SkuId, ends: Ends<'_>, complete_until: Stamp
         with_related(&inventory, sku, journey, now)
     };
     (shown.waiting, shown.as_of_ms) = (waiting, as_of_ms);
+    for presale in &mut shown.presales {
+        presale.waiting = of_presales.iter().find(|(name, _)| *name == presale.name).map(|(_, waiting)| *waiting);
+    }
     Ok(shown)
 }
 
@@ -154,7 +160,8 @@ fn with_related(inventory: &Inventory, sku: &Sku, journey: Option<Journey>, now:
     // A presale overrides only the top sale's opening time. The opening times of the other SKUs on the path still apply.
     let others_open =
         [sku].into_iter().chain(path.iter().copied()).filter(|sku| sku.id != top.id).filter_map(|sku| sku.settings.opens_at).max();
-    shown.presales = top.settings.options.presales().iter().map(|one| presale(one, top, others_open, &shown, now)).collect();
+    let in_presale = |one: &Presale| limited(presale(one, top, others_open, &shown, now), one, (sku, top), inventory);
+    shown.presales = top.settings.options.presales().iter().filter_map(in_presale).collect();
     if sku.is_sale() {
         let under = inventory.skus_under(sku.id).into_iter().filter_map(|id| inventory.sku(id));
         shown.skus = under.map(|sku| offered(inventory, sku, journey, now).into()).collect();
@@ -245,6 +252,22 @@ fn presale(presale: &Presale, top: &Sku, others_open: Option<Stamp>, offer: &Ava
     let mut shown = PresaleAvailability::new(presale.name.to_string(), state, opens_at, closes_at, offer.available.min(room));
     shown.per_buyer_limit = presale.per_buyer_limit;
     shown
+}
+
+/// Limits the availability of `sku` in a presale to the goods that this sells. None if it sells nothing of that SKU.
+fn limited(
+    mut shown: PresaleAvailability,
+    presale: &Presale,
+    (sku, top): (&Sku, &Sku),
+    inventory: &Inventory,
+) -> Option<PresaleAvailability> {
+    shown.goods = presales::names_of_goods(presale, &top.settings.options, inventory);
+    if shown.goods.is_empty() {
+        return Some(shown);
+    }
+    let is_sold = |goods: SkuId| inventory.presale_sells(&presale.name, goods);
+    shown.available = shown.available.min(inventory.units_among(sku, &is_sold).0);
+    (sku.id == top.id || inventory.skus_under(sku.id).into_iter().chain([sku.id]).any(is_sold)).then_some(shown)
 }
 
 fn news(now: &AvailabilityInfo) -> News {

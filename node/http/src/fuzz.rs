@@ -210,6 +210,8 @@ pub fn query(bytes: &[u8]) {
         check::<api::PlaceQuery>,
         check::<api::RemovalQuery>,
         check::<api::RollQuery>,
+        check::<api::LineQuery>,
+        check::<api::LeaveQuery>,
         check::<api::MonitorQuery>,
         check::<api::RefundQuery>,
         check::<api::RefundExportQuery>,

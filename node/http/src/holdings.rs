@@ -40,16 +40,20 @@ async fn run<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<Holdings, 
     holdings.has_standing = caller.has_standing(sku);
     holdings.presale = caller.presale_of_token([sku].into_iter()).map(ToString::to_string);
     // Read the place before the orders. Otherwise the response could show the place as served, but lack the order that it was just offered.
-    let place = {
+    let [place, presale_place] = {
         let inventory = caller.port.inventory();
         holdings.sku = name_of(&inventory, sku);
         holdings.units = inventory.buyer_units(inventory.buyer_hash(&holdings.buyer), sku);
         holdings.index = inventory.last_index().0;
-        let place = inventory.path(sku).last().and_then(|top| inventory.place_of(*top, &holdings.buyer));
-        place.map(|at| PlaceView::in_state(&inventory, at)).transpose()?
+        let top = inventory.path(sku).last().copied().unwrap_or(sku);
+        let lines = [inventory.line_id(top, None), holdings.presale.as_deref().and_then(|presale| inventory.line_id(top, Some(presale)))];
+        lines.map(|line| Some(PlaceView::of(&inventory, inventory.place(inventory.place_of(line?, &holdings.buyer)?)?)))
     };
     if let Some(place) = place {
         holdings.place = Some(place.with_order(caller).await?);
+    }
+    if let Some(place) = presale_place {
+        holdings.presale_place = Some(place.with_order(caller).await?);
     }
     (holdings.orders, holdings.more) = list::live_orders(caller, &holdings.buyer, sku, MAX_HELD_SHOWN).await?;
     Ok(holdings)

@@ -192,6 +192,12 @@ pub const TICKETS_PER_LOCK: usize = 65_536;
 pub(crate) const COUNTED_TAGS: usize = 65_536;
 /// How many of those groups a response has.
 pub(crate) const LISTED_TAGS: usize = 20;
+/// Most places of a line whose board has cutoffs.
+pub(crate) const MAX_FORECAST_PLACES: u32 = 1_000_000;
+/// Cutoffs are kept a millisecond for this many places, which is about a hundred times as long as they take to compute.
+pub(crate) const FORECAST_PLACES_PER_MS: u32 = 30;
+/// The longest that they are kept. A reader may get them for a second more, while new ones are computed.
+pub(crate) const FORECAST_AGE: Millis = Millis(9_000);
 /// Most overdue draws that get their own alarm. One further alarm counts the rest.
 pub const MAX_DRAW_ALARMS: usize = 10;
 /// Most paused SKUs that get their own alarm. One further alarm counts the rest.

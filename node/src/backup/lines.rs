@@ -17,6 +17,8 @@ pub(super) struct Lines {
 #[derive(Serialize)]
 struct PendingDraw {
     sku: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    presale: Option<Box<str>>,
     draw_at: Time,
     /// Tickets that the backup has in the draw.
     tickets: u32,
@@ -28,13 +30,18 @@ impl Lines {
     /// `state` is that of the backup.
     pub(super) fn of(state: &Inventory) -> Self {
         let mut lines = Self::default();
-        for (sku, board) in state.skus().filter_map(|sku| Some((sku, state.board(sku.id).filter(|board| !board.ended)?))) {
-            let name = sku.name.as_str().to_owned();
-            if let (Some(at), None) = (board.terms.order.draw_at(), &board.drawn) {
-                let (tickets, frozen) = (board.frozen.unwrap_or(board.joined), board.frozen.is_some());
-                lines.pending_draws.push(PendingDraw { sku: name.clone(), draw_at: Time(at.0), tickets, frozen });
-            }
-            lines.stopped_sales.extend((!sku.is_stopped()).then_some(name));
+        let stopped = state.skus().filter(|sku| !sku.is_stopped() && state.lines_of(sku.id).any(|line| state.has_open_line(line)));
+        lines.stopped_sales.extend(stopped.map(|sku| sku.name.to_string()));
+        for (line, at) in state.pending_draws() {
+            let Some((sku, board)) = state.sku(line.sku).zip(state.board(line)) else { continue };
+            let (tickets, frozen) = (board.frozen.unwrap_or(board.joined), board.frozen.is_some());
+            lines.pending_draws.push(PendingDraw {
+                sku: sku.name.to_string(),
+                presale: board.presale,
+                draw_at: Time(at.0),
+                tickets,
+                frozen,
+            });
         }
         lines
     }
@@ -44,14 +51,15 @@ impl Lines {
             let sku = word(sku);
             ("stopped sale", format!("{sku} has a line: confirm its paid offers, then run `holdfast sku open {sku}`"))
         });
-        let pending = self.pending_draws.iter().map(|PendingDraw { sku, draw_at, tickets, frozen }| {
+        let pending = self.pending_draws.iter().map(|PendingDraw { sku, presale, draw_at, tickets, frozen }| {
             let (sku, tickets) = (word(sku), counted((*tickets).into(), "ticket"));
             let risk = if *frozen {
                 "if the old cluster has drawn it, enter the same number, or the winners change"
             } else {
                 "later joins are lost, so the winners may differ from those that the old cluster has drawn"
             };
-            ("pending draw", format!("{sku} at {draw_at}, with {tickets}: {risk}"))
+            let presale = presale.as_ref().map_or_default(|name| format!(" --presale {name}"));
+            ("pending draw", format!("{sku}{presale} at {draw_at}, with {tickets}: {risk}"))
         });
         stopped.chain(pending).collect()
     }

@@ -42,10 +42,10 @@ pub struct SkuLedger {
     pub adjustments: u64,
     /// Sum of the adjustments, in units.
     pub adjusted: i64,
-    /// The number of places in the SKU's waiting line that got an order.
-    served: u64,
-    /// The number of tickets and the seed of the latest draw of the SKU's waiting line.
-    drawn: Option<(u32, [u8; 32])>,
+    /// For each of the SKU's waiting lines, by its number, how many places got an order.
+    served: BTreeMap<u8, u64>,
+    /// The number of tickets of each draw of those lines, by its seed.
+    drawn: BTreeMap<[u8; 32], u32>,
     /// The stock after the latest adjustment.
     stock: Option<u64>,
 }
@@ -91,12 +91,13 @@ impl Ledger {
                     EventKind::Served { place, order, .. } => {
                         let distance = 1 + u16::from(follows_annotation == Some(order));
                         let follows_its_order = order.index == index && order.position.checked_add(distance) == Some(event.position);
-                        follows_its_order.then(|| ledger.skus.entry(place.sku).or_default().served += 1)
+                        follows_its_order
+                            .then(|| *ledger.skus.entry(place.sku).or_default().served.entry(place.line().number).or_default() += 1)
                     }
-                    EventKind::Drawn { sku, count, seed } => {
+                    EventKind::Drawn { sku, count, seed } | EventKind::PresaleDrawn { sku, count, seed, .. } => {
                         // A draw may be repeated only if it had no participants.
-                        let before = ledger.skus.entry(sku).or_default().drawn.replace((count, seed));
-                        before.is_none_or(|(count, _)| count == 0).then_some(())
+                        let before = ledger.skus.entry(sku).or_default().drawn.insert(seed, count);
+                        before.is_none_or(|count| count == 0).then_some(())
                     }
                     _ => Some(()),
                 }
@@ -148,7 +149,8 @@ impl Ledger {
         skus.try_for_each(|sku| {
             let sums = self.skus.get(&sku.id).unwrap_or(&none);
             sums.agrees_with(sku)?;
-            inventory.board(sku.id).map_or(Ok(()), |board| sums.agrees_with_board(sku, &board))
+            let mut boards = inventory.lines_of(sku.id).filter_map(|line| Some((line.number, inventory.board(line)?)));
+            boards.try_for_each(|(number, board)| sums.agrees_with_board(sku, number, &board))
         })
     }
 }
@@ -184,11 +186,12 @@ impl SkuLedger {
         follows.then_some(())
     }
 
-    fn agrees_with_board(&self, sku: &Sku, board: &Board) -> Result<(), String> {
-        if self.served != u64::from(board.served) {
-            return Err(format!("it serves {} places in the line of {}, but the state has served {}", self.served, sku.name, board.served));
+    fn agrees_with_board(&self, sku: &Sku, number: u8, board: &Board) -> Result<(), String> {
+        let served = self.served.get(&number).copied().unwrap_or(0);
+        if served != u64::from(board.served) {
+            return Err(format!("it serves {served} places in the line of {}, but the state has served {}", sku.name, board.served));
         }
-        if board.drawn.as_ref().is_some_and(|drawn| board.frozen.map(|count| (count, drawn.seed)) != self.drawn) {
+        if board.drawn.as_ref().is_some_and(|drawn| board.frozen != self.drawn.get(&drawn.seed).copied()) {
             return Err(format!("it does not have the draw of {} that the state has", sku.name));
         }
         Ok(())

@@ -374,6 +374,7 @@ impl Ledger {
             | EventKind::Restocked { .. }
             | EventKind::Served { .. }
             | EventKind::Drawn { .. }
+            | EventKind::PresaleDrawn { .. }
             | EventKind::Blocked { .. }
             | EventKind::RefundDue(_)
             | EventKind::RefundWithSums(_)

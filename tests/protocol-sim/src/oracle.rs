@@ -203,6 +203,7 @@ fn ledger_of(feed: &[(LogIndex, Stamp, Vec<Event>)], names: &mut Names) -> Ledge
                 | EventKind::Acted(_)
                 | EventKind::Served { .. }
                 | EventKind::Drawn { .. }
+                | EventKind::PresaleDrawn { .. }
                 | EventKind::Blocked { .. }
                 | EventKind::RefundDue(_)
                 | EventKind::RefundWithSums(_)

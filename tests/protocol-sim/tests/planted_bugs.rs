@@ -108,6 +108,12 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         | Planted::FeeIsKept
         | Planted::ExchangeKeepsDifference
         | Planted::ExchangeUndoesReturn
+        | Planted::SellPastPresaleLine
+        | Planted::LinePastCeiling
+        | Planted::PresaleSellsAll
+        | Planted::BestIsWorst
+        | Planted::AbsentStay
+        | Planted::RepeatedJoinBuysAgain
         | Planted::DropLiveChoice
         | Planted::NewChoiceNotQueued => &[],
         Planted::ReturnWithoutRefund | Planted::RefundMissesPayment => &[Invariant::OneRefund],

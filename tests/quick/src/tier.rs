@@ -49,6 +49,7 @@ pub const QUICK: Definition = Definition {
                 "inventory::lines::model::",
                 "inventory::members::removed_members_fill_the_records",
                 "inventory::pains::holds_that_end_all_at_once",
+                "inventory::phases::model::",
                 "inventory::sales::choices::the_line_of_a_sale_does_what",
                 "inventory::seats::model::",
                 "inventory::seats::moves::moves_in_a_full_",

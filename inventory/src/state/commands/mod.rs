@@ -99,7 +99,7 @@ impl Inventory {
             OperatorCommand::NoteCallOffStuck { decided, stuck } => CommandOutcome::Upkeep(self.note_call_off_stuck(*decided, stuck)),
             OperatorCommand::Postpone { sku, opens_at, if_version } => CommandOutcome::Sku(self.postpone(cx, *sku, *opens_at, *if_version)),
             OperatorCommand::Bar { sku, tickets, undo } => CommandOutcome::Sku(self.bar(cx, *sku, tickets, *undo)),
-            OperatorCommand::SetNotice { sku, text } => CommandOutcome::Sku(self.set_notice(cx, *sku, text.as_deref())),
+            OperatorCommand::SetNotice { sku, text } => CommandOutcome::Sku(self.set_notice(cx, *sku, None, text.as_deref())),
             OperatorCommand::RemovePlan { plan, forget_names } => CommandOutcome::Upkeep(self.remove_plan(*plan, *forget_names)),
             OperatorCommand::DropHistory { index, at } | OperatorCommand::DropHistoryWith { index, at, .. } => {
                 CommandOutcome::Upkeep(self.drop_history(cx, *index, *at))

@@ -56,8 +56,8 @@ impl Inventory {
             return Err(SkuRefusal::InUse { held: sku.held, confirmed: sku.confirmed });
         }
         self.validate_removal_by_sales(sku)?;
-        match sku.waiting {
-            Some(waiting @ 1..) if self.level >= Level::LINE_GUARDS_REMOVAL => Err(SkuRefusal::BuyersWait { waiting }),
+        match self.waiting_in_all_phases(id) {
+            waiting @ 1.. if self.level >= Level::LINE_GUARDS_REMOVAL => Err(SkuRefusal::BuyersWait { waiting }),
             _ => Ok(sku),
         }
     }

@@ -23,7 +23,22 @@ impl Inventory {
             sale.map_or(Ok(()), |sale| self.validate_entry(before, is_sale, sale))?;
             before.map_or(Ok(()), |sku| self.validate_move(sku))?;
         }
-        Ok(self.validate_presales(before, after)?)
+        self.validate_presales(before, after)?;
+        // Goods may have left the sale since an earlier command listed them.
+        let listed = before.map_or_default(|sku| sku.settings.options.limited_presales());
+        let mut changed = after.options.limited_presales().iter().filter(|goods| !listed.contains(goods));
+        Ok(changed.try_for_each(|goods| self.validate_under(before.map(|sku| sku.id), &goods.skus))?)
+    }
+
+    /// Checks that all `skus` are under `sale`, which is None for a SKU that does not exist yet.
+    pub(in crate::state) fn validate_under(&self, sale: Option<SkuId>, skus: &[SkuId]) -> Result<(), SaleRefusal> {
+        let foreign = skus.iter().find(|sku| !self.upwards(**sku).skip(1).any(|above| Some(above.id) == sale));
+        foreign.map_or(Ok(()), |&sku| Err(SaleRefusal::NotUnder { sku }))
+    }
+
+    /// The most SKUs under a sale with a running waiting line.
+    pub(in crate::state) fn most_skus_with_line(&self) -> u16 {
+        if self.level >= Level::LINES_OF_LARGE_SALES { MAX_SALE_SKUS } else { MAX_LINE_SKUS }
     }
 
     /// Checks that the rules for sales allow removing or retiring a SKU.
@@ -53,8 +68,8 @@ impl Inventory {
         if sku.sale().is_some() {
             return Err(SaleRefusal::LineInSale);
         }
-        if self.count_under(sku.id) > MAX_LINE_SKUS {
-            return Err(SaleRefusal::TooManySkus { most: MAX_LINE_SKUS });
+        if self.count_under(sku.id) > self.most_skus_with_line() {
+            return Err(SaleRefusal::TooManySkus { most: self.most_skus_with_line() });
         }
         let end = self.presales_end(&sku.settings).filter(|_| self.level < Level::PRESALES_BESIDE_LINES);
         end.map_or(Ok(()), |until| Err(SaleRefusal::PresaleBeforeLine { until }))
@@ -66,7 +81,7 @@ impl Inventory {
             return Err(SaleRefusal::NotASale { sku: sale }.into());
         }
         let (path, top) = (self.path(sale), self.top(sale));
-        let most = if self.has_running_line(top) { MAX_LINE_SKUS } else { MAX_SALE_SKUS };
+        let most = if self.has_running_line(top) { self.most_skus_with_line() } else { MAX_SALE_SKUS };
         let is_new_there = before.is_none_or(|sku| self.top(sku.id) != top);
         Err(SkuRefusal::Sale(match before {
             Some(sku) if path.contains(&sku.id) => SaleRefusal::Circle,

@@ -5,7 +5,7 @@
 //!
 //! | to | call | in |
 //! |---|---|---|
-//! | begin an order | `accept`, `carry_out_order` | `requests/order.rs` |
+//! | begin an order | `accept` | `requests/order.rs` |
 //! | end a hold | `end_hold` | `requests/transition.rs` |
 //! | begin and confirm a pending exchange | `accept_pending`; `confirm_pending` | `requests/pending.rs`, `requests/confirm.rs` |
 //! | confirm an expired order | `carry_out_late` | `requests/late_confirm.rs` |

@@ -72,7 +72,7 @@ pub struct Sku {
     /// Whether the SKU was retired. A retired SKU keeps its units, and its orders can still be cancelled. Any other removed SKU has no
     /// units.
     pub retired: bool,
-    /// How many places wait in the SKU's line. None if it never had a line. Cached here, so that an order need not look up the line.
+    /// How many places wait in the SKU's own line. None if it never had any line. Cached here, so that an order need not look up the line.
     pub waiting: Option<u32>,
     /// The sum of all slices, cached so that orders need not add them up.
     sliced: u64,

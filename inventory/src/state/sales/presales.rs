@@ -11,9 +11,23 @@ pub(in crate::state) fn running<'a>(sku: &'a Sku, name: Option<&str>, clock: Sta
     named(sku, name).filter(|presale| (presale.opens_at..presale.ends_at(sku.settings.opens_at)).contains(&clock))
 }
 
-/// Whether any presale of the SKU sells at `clock`.
-pub(in crate::state) fn any_runs(sku: &Sku, clock: Stamp) -> bool {
-    sku.settings.options.presales().iter().any(|presale| (presale.opens_at..presale.ends_at(sku.settings.opens_at)).contains(&clock))
+/// The SKU's presale of this name, whatever its hours, if the SKU has not opened by `clock`.
+pub(in crate::state) fn before_opening<'a>(sku: &'a Sku, name: Option<&str>, clock: Stamp) -> Option<&'a Presale> {
+    named(sku, name).filter(|_| sku.settings.opens_at > Some(clock))
+}
+
+/// The presales of the SKU that sell at `clock`.
+pub(in crate::state) fn all_running(sku: &Sku, clock: Stamp) -> impl Iterator<Item = &Presale> {
+    sku.settings
+        .options
+        .presales()
+        .iter()
+        .filter(move |presale| (presale.opens_at..presale.ends_at(sku.settings.opens_at)).contains(&clock))
+}
+
+/// The units that `up_to` lets the presale still sell.
+pub(in crate::state) fn room(sku: &Sku, presale: &Presale) -> u64 {
+    presale.up_to.map_or(u64::MAX, |most| most.saturating_sub(sku.held + sku.confirmed))
 }
 
 /// Whether the SKU has a presale that has not ended by `clock`.
@@ -47,6 +61,23 @@ pub(in crate::state) fn full(sku: &Sku) -> Refusal {
 }
 
 impl Inventory {
+    /// Whether goods are among those that the presale of this name sells, if their top sale has one.
+    pub fn presale_sells(&self, name: &str, goods: SkuId) -> bool {
+        let only = self.upwards(goods).last().map_or_default(|top| top.settings.options.presale_goods(name));
+        planted!(PresaleSellsAll => return true);
+        only.is_empty() || self.upwards(goods).any(|sku| only.binary_search(&sku.id).is_ok())
+    }
+
+    /// Refuses goods that the named presale does not sell, until their top sale opens.
+    #[inline]
+    pub(in crate::state) fn validate_presale_goods(&self, goods: &Sku, name: Option<&str>, clock: Stamp) -> Result<(), Refusal> {
+        if name.is_none_or(|name| goods.is_sale() || self.presale_sells(name, goods.id)) {
+            return Ok(());
+        }
+        let opening = self.upwards(goods.id).last().and_then(|top| top.settings.opens_at).filter(|at| clock < *at);
+        opening.map_or(Ok(()), |opens_at| Err(Refusal::NotOpen { sku: goods.id, opens_at }))
+    }
+
     /// Whether a late confirm may take units before the SKU's opening time. It must respect the limits of its order's presale, even if that
     /// presale has ended. Otherwise expired holds could bypass those limits. Below [`Level::HOLDS_KEEP_PRESALE`] the state does not record
     /// the order's presale, so any presale that has begun is accepted.

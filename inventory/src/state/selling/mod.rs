@@ -12,7 +12,7 @@ pub(super) use table::{Caller, Exception, Reason};
 use super::sales::presales;
 use super::{Inventory, Sku, hooks};
 use crate::planted::planted;
-use crate::{Level, OrderLine, SkuId, Stamp};
+use crate::{Level, OrderLine, Refusal, SkuId, Stamp};
 use table::{Cell, cell};
 
 /// Whether goods sell to a caller, and if not why.
@@ -53,9 +53,31 @@ impl Inventory {
         planted!(SellPastTheLine if caller != Caller::Exchange => return None);
         sku.waiting?;
         // The cell comes first, because asking the line costs more.
-        let stops =
-            |reason: &Reason| self.stops(*reason, caller, sku, clock, &is_met) && hooks::line_claims(self, sku, *reason, clock, None);
-        Reason::OF_LINE.into_iter().find(stops)
+        let claims = |reason: Reason| hooks::line_claims(self, (sku.id, None), reason, clock, None).is_some();
+        Reason::OF_LINE.into_iter().find(|reason| self.stops(*reason, caller, sku, clock, &is_met) && claims(*reason))
+    }
+
+    /// The refusal that the line of a running presale gives, by the same table as the SKU's own line after the presales. With a `name`,
+    /// only that presale counts. With `taken`, only buyers who need those units do.
+    #[inline]
+    pub(super) fn refusal_by_presale_line(
+        &self,
+        (sku, name): (&Sku, Option<&str>),
+        caller: Caller,
+        clock: Stamp,
+        taken: Option<&[OrderLine]>,
+        is_met: impl Fn(Exception) -> bool,
+    ) -> Option<Refusal> {
+        planted!(SellPastPresaleLine => return None);
+        sku.waiting?;
+        let mut running =
+            presales::all_running(sku, clock).map(|presale| &*presale.name).filter(|own| name.is_none_or(|name| name == *own));
+        let waiting = running.find_map(|name| {
+            let mut reasons = Reason::OF_LINE.into_iter().filter(|reason| self.is_stop(cell(*reason, caller, self.level), sku, &is_met));
+            reasons
+                .find_map(|reason| hooks::line_claims(self, (sku.id, Some(name)), reason, clock, taken.filter(|_| reason != Reason::Draw)))
+        })?;
+        Some(Refusal::InLine { sku: sku.id, waiting })
     }
 
     /// Whether a late confirm or an entered order passes this reason of a line, because no waiting buyer needs the units that it takes.
@@ -64,7 +86,7 @@ impl Inventory {
         self.level >= Level::LINES_JUDGE_BY_GOODS
             && reason.is_of_line()
             && reason != Reason::Draw
-            && !hooks::line_claims(self, sku, reason, self.clock, Some(taken))
+            && hooks::line_claims(self, (sku.id, None), reason, self.clock, Some(taken)).is_none()
     }
 
     /// Whether goods sell to a caller who has no exception, considering the sales above them too.
@@ -107,10 +129,17 @@ impl Inventory {
     #[inline]
     fn stops(&self, reason: Reason, caller: Caller, sku: &Sku, clock: Stamp, is_met: &impl Fn(Exception) -> bool) -> bool {
         match cell(reason, caller, self.level) {
+            Cell::During { after_presales: true, .. } if presales::any_to_end(sku, clock) => false,
+            cell => self.is_stop(cell, sku, is_met),
+        }
+    }
+
+    #[inline]
+    fn is_stop(&self, cell: Cell, sku: &Sku, is_met: &impl Fn(Exception) -> bool) -> bool {
+        match cell {
             Cell::Stops => true,
             Cell::Passes | Cell::ByRank => false,
             Cell::Unless(exceptions) => !exceptions.iter().copied().any(is_met),
-            Cell::During { after_presales: true, .. } if presales::any_to_end(sku, clock) => false,
             Cell::During { until_closed, .. } => !until_closed || sku.closed_since(self.clock).is_none(),
         }
     }

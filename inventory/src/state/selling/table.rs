@@ -17,7 +17,7 @@ pub(in crate::state) enum Reason {
     Closed,
     /// Its opening time is still to come.
     NotOpen,
-    /// Its units are kept for a pending draw, even if nobody has joined yet.
+    /// Its units are kept for a pending draw or until its line can be joined, even if nobody has joined yet.
     Draw,
     /// Its line would serve somebody but for a pause.
     HeldBack,

@@ -137,7 +137,7 @@ impl Model {
         let spot = self.spots.get_mut(place.ticket.0 as usize).ok_or(Refusal::UnknownPlace)?;
         let before = (spot.status, spot.quantity);
         match (change, spot.status) {
-            (PlaceChange::Choose, _) => unreachable!("choices have a model of their own"),
+            (PlaceChange::Choose | PlaceChange::Finish, _) => unreachable!("these have models of their own"),
             (_, PlaceStatus::Served) => return Err(Refusal::PlaceServed { place }),
             (PlaceChange::Remove, PlaceStatus::Gone | PlaceStatus::OverLimit) => {}
             (PlaceChange::Remove, _) => {

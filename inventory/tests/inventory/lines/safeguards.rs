@@ -49,7 +49,7 @@ fn the_stock_of_a_pending_draw_cannot_be_ordered() {
         world.tick_at(clock);
         assert_eq!(buy(&mut world, "k"), Outcome::Refused(Refusal::InLine { sku: SKU, waiting: 0 }));
     }
-    assert_eq!(world.state.pending_draws().map(|(sku, at)| (sku.id, at)).collect::<Vec<_>>(), [(SKU, Stamp(2_000))]);
+    assert_eq!(world.state.pending_draws().map(|(line, at)| (line.sku, at)).collect::<Vec<_>>(), [(SKU, Stamp(2_000))]);
     assert_eq!(world.operate(LineCommand::Draw { sku: SKU, number: "7".into() }), Ok(false));
     assert!(matches!(buy(&mut world, "k"), Outcome::Accepted { .. }), "nobody is in the draw");
     assert_eq!(world.state.pending_draws().count(), 0);

@@ -14,6 +14,7 @@ mod members;
 mod mishaps;
 mod options;
 mod paying;
+mod phases;
 mod run;
 mod sales;
 mod seats;

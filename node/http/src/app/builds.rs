@@ -25,8 +25,8 @@ use crate::reply::{Reply, json_bytes};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum BuildKind {
     Availability { from: Option<String>, to: Option<String> },
-    Board,
-    Roll { from: u32 },
+    Board { line: u8 },
+    Roll { line: u8, from: u32 },
 }
 
 impl BuildKind {
@@ -154,7 +154,7 @@ mod tests {
     async fn read(builds: &Builds, count: &Arc<AtomicU64>, from: u32, complete_until: u64) -> (Bytes, u64) {
         let count = Arc::clone(count);
         let work = move |complete_until| Ok(SharedResponse::new(&count.fetch_add(1, Ordering::Relaxed), Some(complete_until), ""));
-        let built = builds.next((SkuId(1), BuildKind::Roll { from }), Stamp(complete_until), work).await.unwrap();
+        let built = builds.next((SkuId(1), BuildKind::Roll { line: 0, from }), Stamp(complete_until), work).await.unwrap();
         (built.body, built.as_of.unwrap().0)
     }
 

@@ -5,6 +5,7 @@
 
 pub(crate) mod builds;
 mod feeds;
+pub(crate) mod forecasts;
 pub(crate) mod lane;
 mod missing_history;
 mod plan_bodies;
@@ -21,12 +22,13 @@ use axum::response::Response;
 use futures_util::{FutureExt, TryFutureExt};
 use holdfast_api::ProblemType;
 use holdfast_api::limits::{MAX_PLAN_BYTES, MAX_UPLOAD_BODY_BYTES};
-use holdfast_inventory::{Epoch, Hashes, LogIndex, OrderRef, PlaceRef, Secret, Stamp, seal, seal_place, unseal, unseal_place};
+use holdfast_inventory::{Epoch, Hashes, Level, LogIndex, OrderRef, PlaceRef, Secret, Stamp, seal, seal_place, unseal, unseal_place};
 use holdfast_node_listen::request_id;
 use tokio::sync::{Mutex, Semaphore};
 
 use self::builds::Builds;
 use self::feeds::Feeds;
+use self::forecasts::Forecasts;
 use self::lane::Lane;
 use self::plan_bodies::PlanBodies;
 use self::refusals::Refusals;
@@ -100,6 +102,7 @@ pub(crate) struct App<P> {
     pub(crate) plan_bodies: PlanBodies,
     /// Coalesces expensive reads: the availability and board of large sales, and the rolls of waiting lines.
     pub(crate) builds: Builds,
+    forecasts: Forecasts,
     /// Limits how much time callers without an API key can spend on listing a buyer's orders.
     pub(crate) lists: Lane,
     pub(crate) feeds: Feeds,
@@ -183,6 +186,7 @@ impl<P: Port> App<P> {
             plan_bodies: PlanBodies::default(),
             builds: Builds::new(Lane::new(workers.div_ceil(2), workers.div_ceil(2))),
             lists: Lane::new(LISTS_AT_ONCE * workers, workers),
+            forecasts: Forecasts::default(),
             feeds: Feeds::new(&limits),
             reports: Reports::default(),
             refusals: Refusals::new(),
@@ -241,6 +245,15 @@ impl<P: Port> App<P> {
     /// Like [`wait_for_read_index`](Self::wait_for_read_index), but returns at once if the node has reached a read index very recently.
     pub(crate) async fn require_fresh(&self) -> Result<(), Reply> {
         if self.port.is_fresh() { Ok(()) } else { self.wait_for_read_index().await.map(drop) }
+    }
+
+    /// Whether the cluster has reached the level that a command or a request needs.
+    pub(crate) async fn has_level(&self, level: Level) -> Result<bool, Reply> {
+        let has_it = || self.port.inventory().level() >= level;
+        if !has_it() {
+            self.wait_for_read_index().await?;
+        }
+        Ok(has_it())
     }
 
     /// Waits until this node has applied the changes made through other nodes. If that fails, the caller reads possibly stale state.

@@ -186,6 +186,6 @@ impl<'a> LockedSku<'a> {
     /// The name of the first presale that is running now for this SKU.
     fn presale(&self, now: Stamp) -> Option<&'a str> {
         let top = self.inventory.sku(*self.inventory.path(self.sku.id).last()?).filter(|_| !self.offer.stopped)?;
-        phase::presale(top, now)
+        phase::presale(top, now).filter(|name| self.offer.is_sale || self.inventory.presale_sells(name, self.sku.id))
     }
 }

@@ -169,9 +169,12 @@ pub(super) fn reported<P: Port>(
         EventKind::BackInStock { sku } => (sku, FeedChange::back_in_stock(name(app, sku), None)),
         EventKind::Restocked { sku, state } => (sku, FeedChange::back_in_stock(name(app, sku), Some(state_word(state)))),
         EventKind::Drawn { sku, count, seed } => (sku, FeedChange::line_drawn(name(app, sku), None, count, hex::encode(&seed))),
+        EventKind::PresaleDrawn { sku, presale, count, seed } => {
+            (sku, FeedChange::line_drawn(name(app, sku), Some(presale.into()), count, hex::encode(&seed)))
+        }
         EventKind::Served { place: at, order, buyer } => {
             let Ok(id_codec) = app.id_codec() else { return Ok(Reported::ContentMissing) };
-            (at.sku, FeedChange::place_served(name(app, at.sku), id_codec.place_id(at, &buyer), at.ticket.0, id_codec.order_id(order)))
+            (at.sku, FeedChange::place_served(name(app, at.sku), id_codec.place_id(at, &buyer), at.in_line().0, id_codec.order_id(order)))
         }
     };
     let is_retired = app.port.inventory().sku_or_removed(sku).is_some_and(|sku| sku.removed);

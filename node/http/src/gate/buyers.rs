@@ -59,6 +59,15 @@ impl<P: Port> Caller<P> {
         self.breach(Refusal::ShopsOnly("An order that names a presale in its body"))
     }
 
+    /// Checks that the caller may join the line of a presale of `sku`. A buyer's token must entitle to it.
+    pub(crate) fn may_join_presale(&self, sku: SkuId, presale: &str) -> Result<(), Reply> {
+        if self.token_of().is_none() || self.presale_of_token([sku].into_iter()).is_some_and(|own| **own == *presale) {
+            return Ok(());
+        }
+        self.check_presale_of([sku].into_iter())?;
+        self.breach(Refusal::ShopsOnly("A join of a presale that the token does not name"))
+    }
+
     /// Refuses a token that names no sale, in an order for which its presale would matter. It entitles to nothing, and its shop must learn why.
     pub(crate) fn check_presale_of(&self, skus: impl Iterator<Item = SkuId>) -> Result<(), Reply> {
         let Identity::Buyer { presale: Some(presale), sale: None, .. } = self.identity_or_nobody() else { return Ok(()) };

@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use holdfast_api::{Limits, ProblemType, headers};
-use holdfast_inventory::{self as core, Answer, BuyerHash, BuyerRequest, KeyHash, OrderLine, SkuId};
+use holdfast_inventory::{self as core, Answer, BuyerHash, BuyerRequest, KeyHash, LineId, OrderLine, SkuId};
 use holdfast_node_access::Identity;
 use holdfast_node_listen::{Throttled, peer};
 use http::{HeaderMap, HeaderValue};
@@ -105,20 +105,28 @@ impl<P: Port> Caller<P> {
         limited: Option<&Limited>,
         deadline: Deadline,
         buyer: &str,
-        sku: SkuId,
+        line: LineId,
         choices: &[SkuId],
     ) -> Result<Option<Pass<'_>>, RuleRefusal> {
         let Some(limited) = limited else { return Ok(None) };
-        self.check_standing(&limited.limits, [sku].into_iter().chain(choices.iter().copied()))?;
-        let order =
-            self.id_codec().ok().map(|id_codec| (id_codec.hashes.buyer(buyer), id_codec.hashes.key("join", buyer, &sku.0.to_string())));
+        self.check_standing_of_choices(limited, line, choices)?;
+        let order = self
+            .id_codec()
+            .ok()
+            .map(|id_codec| (id_codec.hashes.buyer(buyer), id_codec.hashes.key("join", buyer, &line.sku.0.to_string())));
         self.charge(limited, deadline, order)
     }
 
     /// Checks the new choices of a place against the standing that their goods ask for, as a join would.
-    pub(crate) fn admit_choices(&self, limited: Option<&Limited>, choices: &[SkuId]) -> Result<(), Reply> {
+    pub(crate) fn admit_choices(&self, limited: Option<&Limited>, line: LineId, choices: &[SkuId]) -> Result<(), Reply> {
         let Some(limited) = limited else { return Ok(()) };
-        self.check_standing(&limited.limits, choices.iter().copied()).map_err(|refusal| self.counted(refusal))
+        self.check_standing_of_choices(limited, line, choices).map_err(|refusal| self.counted(refusal))
+    }
+
+    /// A choice of a sale needs the standing of all goods that it could get.
+    fn check_standing_of_choices(&self, limited: &Limited, line: LineId, choices: &[SkuId]) -> Result<(), RuleRefusal> {
+        let goods = if limited.limits.standing.is_empty() { Vec::new() } else { self.port.inventory().goods_of_choices(line, choices) };
+        self.check_standing(&limited.limits, [line.sku].into_iter().chain(goods))
     }
 
     /// Returns a refusal if the state's clock has passed the deadline. Call this before looking up earlier attempts of the request. In the

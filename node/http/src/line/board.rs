@@ -6,18 +6,22 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
-use holdfast_api::{BeaconFormat, Board, Draw, LineBoard, LineNotice, LineOrder, Roll, RollPage, RollQuery, Time, hex};
-use holdfast_inventory::{self as core, Inventory, PlaceRef, Sku, SkuId, Stamp, Ticket};
+use holdfast_api::{
+    BeaconFormat, Board, Draw, LineBoard, LineNotice, LineOrder, LineQuery, Roll, RollPage, RollQuery, SaleState, Time, WaitingList, hex,
+    is_presale_name,
+};
+use holdfast_inventory::{self as core, Inventory, LineId, Presale, Sku, SkuId, Stamp, Ticket};
 use http::StatusCode;
 
 use crate::app::App;
 use crate::app::builds::{BuildKind, SharedResponse};
+use crate::app::forecasts::{self, Cutoffs};
 use crate::gate::Caller;
 use crate::port::Port;
-use crate::reply::line_problems::no_line_in;
-use crate::reply::{Reply, json_answer};
+use crate::reply::line_problems::{no_line_at, no_line_in};
+use crate::reply::{Reply, json_answer, sale_problems};
 use crate::request::params::{PathParam, QueryOf};
-use crate::skus::{halt, is_large_sale, is_unlimited, known_sku, sale_state};
+use crate::skus::{halt, is_large_sale, known_sku, name_of, sale_state};
 
 /// The `Cache-Control` of boards and rolls. `public` lets shared caches store the response even if the request has a token.
 const CACHED_FOR: &str = "public, max-age=1";
@@ -25,15 +29,20 @@ const CACHED_FOR: &str = "public, max-age=1";
 const NO_BEACON: &str = "This draw uses no public number: anyone who can read a node's disk or a backup could steer it.";
 
 /// Reads the board of a waiting line. It is served even under overload, or buyers would miss their offers.
-pub(crate) async fn board<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
+pub(crate) async fn board<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<LineQuery>) -> Response {
     let board = async {
+        let query = query.get()?;
         caller.require_fresh().await?;
-        let (app, sku) = (Arc::clone(&caller), with_line(&caller, name.text()?).await?);
-        let build = move |_| read(&app, sku).map(|board| SharedResponse::new(&board, Some(Stamp(board.board.as_of_ms)), CACHED_FOR));
-        if !is_large_sale(&caller.port.inventory(), sku) {
+        let app: Arc<App<P>> = Arc::clone(&caller);
+        let line = with_line(&caller, name.text()?, query.presale.as_deref()).await?;
+        let cutoffs = forecasts::cutoffs(&app, line).await;
+        let build = move |_| {
+            read_with(&app, line, &cutoffs).map(|board| SharedResponse::new(&board, Some(Stamp(board.board.as_of_ms)), CACHED_FOR))
+        };
+        if !is_large_sale(&caller.port.inventory(), line.sku) {
             return build(Stamp::default());
         }
-        caller.builds.next((sku, BuildKind::Board), Stamp::default(), build).await
+        caller.builds.next((line.sku, BuildKind::Board { line: line.number }), Stamp::default(), build).await
     };
     caller.respond(board.await.map(SharedResponse::into_response))
 }
@@ -41,47 +50,70 @@ pub(crate) async fn board<P: Port>(caller: Caller<P>, name: PathParam) -> Respon
 /// Reads a page of the roll.
 pub(crate) async fn roll<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<RollQuery>) -> Response {
     let roll = async {
-        let from = query.get()?.from.unwrap_or(0);
+        let query = query.get()?;
+        let from = query.from.unwrap_or(0);
         caller.admit_list()?;
         caller.admit_costly_read()?;
         caller.require_fresh().await?;
-        let (app, sku) = (Arc::clone(&caller), with_line(&caller, name.text()?).await?);
-        let build = move |_| page(&app, sku, from).map(|page| SharedResponse::new(&page, None, CACHED_FOR));
-        caller.builds.next((sku, BuildKind::Roll { from }), Stamp::default(), build).await
+        let (app, line) = (Arc::clone(&caller), with_line(&caller, name.text()?, query.presale.as_deref()).await?);
+        let build = move |_| page(&app, line, from).map(|page| SharedResponse::new(&page, None, CACHED_FOR));
+        caller.builds.next((line.sku, BuildKind::Roll { line: line.number, from }), Stamp::default(), build).await
     };
     caller.respond(roll.await.map(SharedResponse::into_response))
 }
 
-/// Finds the SKU called `name`, and fails if it never had a waiting line. Every call about an existing line checks this first.
-pub(super) async fn with_line<P: Port>(app: &App<P>, name: &str) -> Result<SkuId, Reply> {
+/// Finds the line of the SKU called `name`, or of one of its presales. It may have ended. Every call about an existing line does this first.
+pub(super) async fn with_line<P: Port>(app: &App<P>, name: &str, presale: Option<&str>) -> Result<LineId, Reply> {
+    check_presale(presale, "query/presale")?;
     let sku = known_sku(app, name, "path").await?;
     let find = || {
         let inventory = app.port.inventory();
-        inventory.sku(sku).and_then(|sku| sku.waiting).map(|_| sku).ok_or_else(|| no_line_in(&inventory, sku))
+        inventory.line_id(sku, presale).ok_or_else(|| no_line_in(&inventory, sku, presale))
     };
-    if find().is_ok() {
-        return Ok(sku);
+    // A line that has ended here may have been followed by another.
+    if let Some(line) = find().ok().filter(|line| app.port.is_fresh() || app.port.inventory().has_open_line(*line)) {
+        return Ok(line);
     }
     app.wait_for_read_index().await?;
     find()
 }
 
-/// The number of places that wait in the SKU's line. `None` if the SKU has no open line and no place waits.
+/// Validates the name of a presale at `pointer` of a request.
+pub(super) fn check_presale(presale: Option<&str>, pointer: &str) -> Result<(), Reply> {
+    if presale.is_none_or(is_presale_name) { Ok(()) } else { Err(sale_problems::bad_presale_name(pointer.to_owned())) }
+}
+
+/// The number of places that wait in the lines of all phases of a SKU. `None` if it has no open line.
 pub(crate) fn waiting(inventory: &Inventory, sku: &Sku) -> Option<u32> {
-    sku.waiting.filter(|waiting| *waiting > 0 || inventory.has_open_line(sku.id))
+    sku.waiting?;
+    inventory.lines_of(sku.id).any(|line| inventory.has_open_line(line)).then(|| inventory.waiting_in_all_phases(sku.id))
 }
 
-/// Whether a draw waits for an operator to enter its public number.
+/// Whether any draw of the SKU waits for an operator to enter its public number.
 pub(crate) fn awaits_number(inventory: &Inventory, sku: &Sku) -> bool {
-    inventory.board(sku.id).is_some_and(|board| board.frozen.is_some() && board.drawn.is_none() && !board.ended)
+    inventory.lines_of(sku.id).any(|line| inventory.awaits_number(line))
 }
 
-pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply> {
+/// When the line of `presale`, or else the SKU's own, begins and ceases to serve. A presale that was removed has no hours left.
+pub(super) fn hours(sku: &Sku, presale: Option<&str>) -> (Option<Stamp>, Option<Stamp>) {
+    let settings = &sku.settings;
+    let Some(name) = presale else { return (settings.opens_at, settings.closes_at) };
+    let presale = settings.options.presales().iter().find(|presale| *presale.name == *name);
+    let end = presale.map_or(Stamp(0), |presale| presale.ends_at(settings.opens_at));
+    (presale.map(|presale| presale.opens_at), Some(settings.closes_at.map_or(end, |closes_at| closes_at.min(end))))
+}
+
+pub(super) fn read<P: Port>(app: &App<P>, line: LineId) -> Result<LineBoard, Reply> {
+    read_with(app, line, &Cutoffs::default())
+}
+
+fn read_with<P: Port>(app: &App<P>, line: LineId, cutoffs: &Cutoffs) -> Result<LineBoard, Reply> {
     // Call `fresh_as_of` before reading the state. Called afterwards, it could return a newer time, and the board would seem
     // fresher than it is.
     let (now, complete_until) = (app.port.time().now, app.port.fresh_as_of());
     let inventory = app.port.inventory();
-    let (sku, board) = inventory.sku(id).zip(inventory.board(id)).ok_or_else(|| no_line_in(&inventory, id))?;
+    let (sku, board) = inventory.sku(line.sku).zip(inventory.board(line)).ok_or_else(|| no_line_at(&inventory, line))?;
+    let id = sku.id;
     let draw = draw(&board);
     let mut shown = LineBoard::from(Board {
         sku: sku.name.as_str().to_owned(),
@@ -115,12 +147,43 @@ pub(super) fn read<P: Port>(app: &App<P>, id: SkuId) -> Result<LineBoard, Reply>
     shown.removed = Some(board.removed).filter(|removed| *removed > 0);
     (shown.passed, shown.halt) = (Some(board.passed).filter(|passed| *passed > 0), halt::to_api(&inventory, id));
     shown.choices_changed = Some(board.choices_changed).filter(|changes| *changes > 0);
-    shown.unlimited = inventory.offer(id).is_some_and(|offer| is_unlimited(&offer, &inventory));
+    shown.unlimited = super::choices::has_no_limit(&inventory, id, board.available);
     shown.changes = board.changes.as_ref().map(|all| all.iter().map(|(change, count)| (change.word().to_owned(), *count)).collect());
-    shown.notice = inventory.notice(id).map(|notice| LineNotice::new(&*notice.text, Time(notice.posted_at.0)));
+    shown.notice = inventory.notice(line).map(|notice| LineNotice::new(&*notice.text, Time(notice.posted_at.0)));
     shown.together = inventory.side_by_side(id);
-    shown.choices = board.choices.iter().filter_map(|choice| super::choices::to_api(choice, &inventory)).collect();
+    let cutoff = |sku: SkuId| cutoffs.get(&sku).filter(|_| board.drawn.is_some() && board.waiting > 0).map(|rank| rank.0);
+    let to_api = |choice: &core::ChoiceBoard| super::choices::to_api(choice, &board, cutoff(choice.sku), &inventory);
+    (shown.choices, shown.best) = (board.choices.iter().filter_map(to_api).collect(), board.best.iter().filter_map(to_api).collect());
+    (shown.number, shown.cutoff) = (line.number.into(), cutoff(id).filter(|_| !sku.is_sale()));
+    show_phase(&mut shown, &board, sku, &inventory, now);
     Ok(shown)
+}
+
+fn show_phase(shown: &mut LineBoard, board: &core::Board, sku: &Sku, inventory: &Inventory, now: Stamp) {
+    let time = |stamp: Option<Stamp>| stamp.map(|stamp| Time(stamp.0));
+    shown.joins_at = time(board.more.joins_at);
+    shown.ranking = board.more.ranking.iter().filter(|_| !board.ended).map(|sku| name_of(inventory, *sku)).collect();
+    shown.waiting_list = board.more.waiting_list.map(|terms| {
+        let mut list = WaitingList::default();
+        (list.opens_at, list.offer_ttl_ms, list.began_at) =
+            (time(terms.opens_at), terms.offer_ttl.map(|ttl| ttl.0), time(board.list_began));
+        list
+    });
+    if let Some(presale) = board.presale.as_deref() {
+        let (opens_at, closes_at) = hours(sku, Some(presale));
+        (shown.presale, shown.board.opens_at) = (Some(presale.to_owned()), time(opens_at));
+        shown.closes_at = time(closes_at.filter(|_| opens_at.is_some()));
+        shown.board.state = match Some(now) {
+            now if sku.is_stopped() || closes_at <= now => SaleState::Closed,
+            now if now < opens_at => SaleState::NotOpen,
+            _ => SaleState::Open,
+        };
+    } else {
+        let has_line =
+            |presale: &Presale| inventory.line_id(sku.id, Some(&*presale.name)).is_some_and(|line| inventory.has_open_line(line));
+        let to_come = sku.settings.options.presales().iter().filter(|presale| now < presale.ends_at(sku.settings.opens_at));
+        shown.presales_without_line = to_come.filter(|presale| !has_line(presale)).map(|presale| presale.name.to_string()).collect();
+    }
 }
 
 fn draw(board: &core::Board) -> Option<Draw> {
@@ -139,21 +202,22 @@ fn draw(board: &core::Board) -> Option<Draw> {
     })
 }
 
-fn page<P: Port>(app: &App<P>, sku: SkuId, from: u32) -> Result<RollPage, Reply> {
+fn page<P: Port>(app: &App<P>, line: LineId, from: u32) -> Result<RollPage, Reply> {
     let inventory = app.port.inventory();
-    let board = inventory.board(sku).filter(|board| !board.ended).ok_or_else(|| no_line_in(&inventory, sku))?;
+    let board = inventory.board(line).filter(|board| !board.ended).ok_or_else(|| no_line_at(&inventory, line))?;
     let end = from.saturating_add(MAX_PAGE).min(board.joined);
-    let places: Vec<_> = (from..end).filter_map(|ticket| inventory.place(PlaceRef { sku, ticket: Ticket(ticket) })).collect();
-    let turns = inventory.turns(sku);
+    let places = inventory.places(line, (from..end).map(Ticket));
+    let turns = inventory.turns(line);
     drop(inventory);
     // An entered order may settle a place before its turn. Until then only the board's `passed` tells of it: the line has not served it.
-    let is_early =
-        |place: &core::Place| place.exchanged_by.is_some() && turns.as_ref().is_none_or(|turns| turns.rank(place.at.ticket) >= board.front);
+    let is_early = |place: &core::Place| {
+        place.exchanged_by.is_some() && turns.as_ref().is_none_or(|turns| turns.rank(place.at.in_line()) >= board.front)
+    };
     let told = || places.iter().filter(|place| !is_early(place));
     let roll = Roll {
         from,
         receipts: places.iter().map(|place| hex::encode(&place.receipt.0)).collect(),
-        served: told().filter(|place| place.status == core::PlaceStatus::Served).map(|place| place.at.ticket.0).collect(),
+        served: told().filter(|place| place.status == core::PlaceStatus::Served).map(|place| place.at.in_line().0).collect(),
         front: board.front.0,
         next: (end < board.joined).then_some(end),
     };

@@ -6,8 +6,10 @@
 use axum::extract::Request as HttpRequest;
 use axum::response::Response;
 use holdfast_api::limits::MAX_PLACE_QUANTITY;
-use holdfast_api::{ChangeChoices, LowerPlace, RemovePlaceQuery};
-use holdfast_inventory::{self as core, Answer, BuyerRequest, ChangePlace, OrderOption, PlaceChange, Request, Stamp};
+use holdfast_api::{ChangeChoices, LeaveQuery, LowerPlace, RemovePlaceQuery};
+use holdfast_inventory::{
+    self as core, Answer, BuyerRequest, ChangePlace, Fate, Inventory, OrderOption, PlaceChange, PlaceRef, Refusal, Request, Stamp,
+};
 use http::{HeaderMap, StatusCode};
 
 use super::board::with_line;
@@ -24,13 +26,32 @@ use crate::request::params::{PathParam, QueryOf};
 use crate::request::{body, json};
 
 /// Leaves a line.
-pub(crate) async fn leave<P: Port>(caller: Caller<P>, id: PathParam, headers: HeaderMap) -> Response {
+pub(crate) async fn leave<P: Port>(caller: Caller<P>, id: PathParam, query: QueryOf<LeaveQuery>, headers: HeaderMap) -> Response {
     let outcome = async {
-        let deadline = caller.deadline(body::apply_before(&headers))?;
+        let (query, deadline) = (query.get()?, caller.deadline(body::apply_before(&headers))?);
         let place = PlaceView::named(&caller, id.text()?).await?.place;
-        submit(&caller, &place, deadline, Request::Leave { place: place.at, apply_before: deadline.apply_before }).await
+        let answer = send(&caller, Request::Leave { place: place.at, apply_before: deadline.apply_before }).await?;
+        // Only now is this node sure to know of a payment at another.
+        let is_served = matches!(answer, Answer::Refused { refusal: Refusal::PlaceServed { .. }, .. });
+        let is_paid = is_served && caller.port.inventory().place(place.at).is_some_and(|now| now.mark.fate == Some(Fate::Paid));
+        let finish = change(&place, PlaceChange::Finish, deadline.apply_before);
+        if !is_paid || !caller.has_level(finish.level()).await? {
+            return respond(&caller, &place, deadline, answer).await;
+        }
+        // Its buyer may not know of the order that she would leave behind.
+        if !query.keep_order && buys_at_its_turn(&caller.port.inventory(), place.at) {
+            return Err(refused(&caller, &answer, &place.buyer).with(|problem| problem.detail = problems::BOUGHT_AT_ITS_TURN.into()));
+        }
+        submit(&caller, &place, deadline, finish).await
     };
-    caller.respond(outcome.await.map_err(problems::without_key))
+    caller.respond(Box::pin(outcome).await.map_err(problems::without_key))
+}
+
+/// Whether a place's order is confirmed at once, because the place asks for that or its goods have no holds.
+fn buys_at_its_turn(inventory: &Inventory, at: PlaceRef) -> bool {
+    inventory.place(at).zip(inventory.board(at.line())).is_some_and(|(place, board)| {
+        place.confirm || inventory.sku(place.goods.unwrap_or(at.sku)).is_some_and(|goods| board.terms.offer_time(&goods.settings).is_none())
+    })
 }
 
 /// Lowers the quantity of a place.
@@ -60,7 +81,7 @@ pub(crate) async fn choose<P: Port>(caller: Caller<P>, id: PathParam, request: H
         }
         let place = PlaceView::named(&caller, id.text()?).await?.place;
         let goods = choices::find(&caller, &names).await?;
-        caller.admit_choices(caller.limited_by(&headers).as_deref(), &goods)?;
+        caller.admit_choices(caller.limited_by(&headers).as_deref(), place.at.line(), &goods)?;
         let request = change(&place, PlaceChange::Choose, deadline.apply_before).with(OrderOption::Choices(goods).into());
         submit(&caller, &place, deadline, request).await
     };
@@ -72,13 +93,13 @@ pub(crate) async fn remove<P: Port>(caller: Caller<P>, name: PathParam, query: Q
     let outcome = async {
         let (query, deadline) = (query.get()?, caller.deadline(body::apply_before(&headers))?);
         let buyer = named_buyer(query.buyer.as_deref())?;
-        let sku = with_line(&caller, name.text()?).await?;
+        let line = with_line(&caller, name.text()?, query.presale.as_deref()).await?;
         // Catch up first: the buyer may just have joined at another node.
         caller.port.linearize().await.map_err(of_unavailable)?;
         let place = {
             let inventory = caller.port.inventory();
-            inventory.board(sku).filter(|board| !board.ended).ok_or_else(|| problems::no_line_in(&inventory, sku))?;
-            let place = inventory.place_of(sku, buyer).and_then(|at| inventory.place(at));
+            inventory.waiting_in(line).ok_or_else(|| problems::no_line_at(&inventory, line))?;
+            let place = inventory.place_of(line, buyer).and_then(|at| inventory.place(at));
             place.ok_or_else(|| problems::never_joined().at(inventory.last_index(), inventory.clock()))?
         };
         submit(&caller, &place, deadline, change(&place, PlaceChange::Remove, deadline.apply_before)).await
@@ -96,7 +117,16 @@ async fn submit<P: Port>(
     deadline: Deadline,
     request: Request<'static>,
 ) -> Result<Response, Reply> {
-    match caller.port.submit(BuyerRequest::new(caller.signed(request), &caller.id_codec()?.hashes)).await.answer {
+    let answer = send(caller, request).await?;
+    respond(caller, place, deadline, answer).await
+}
+
+async fn send<P: Port>(caller: &Caller<P>, request: Request<'static>) -> Result<Answer, Reply> {
+    Ok(caller.port.submit(BuyerRequest::new(caller.signed(request), &caller.id_codec()?.hashes)).await.answer)
+}
+
+async fn respond<P: Port>(caller: &Caller<P>, place: &core::Place, deadline: Deadline, answer: Answer) -> Result<Response, Reply> {
+    match answer {
         Answer::Placed { place, .. } => PlaceView::read(caller, place)?.answer(caller, StatusCode::OK).await,
         answer => Err(deadline.explain(refused(caller, &answer, &place.buyer))),
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::response::Response;
 use holdfast_api::{PlacePage, PlacesQuery, TicketFate, Time};
-use holdfast_inventory::{Inventory, OrderRef, Place, PlaceRef, SkuId, Stamp, Ticket, check_visible};
+use holdfast_inventory::{Inventory, LineId, OrderRef, Place, Stamp, Ticket, check_visible};
 use http::StatusCode;
 
 use super::board::with_line;
@@ -15,7 +15,7 @@ use crate::gate::Caller;
 use crate::limits::TICKETS_PER_LOCK;
 use crate::orders;
 use crate::port::Port;
-use crate::reply::line_problems::no_line_in;
+use crate::reply::line_problems::no_line_at;
 use crate::reply::{Reply, json_answer};
 use crate::request::paging::page_limit;
 use crate::request::params::{PathParam, QueryOf};
@@ -67,11 +67,11 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, name: &str, query: PlacesQ
     let limit = page_limit(query.limit)?;
     caller.admit_list()?;
     caller.require_fresh().await?;
-    let sku = with_line(caller, name).await?;
+    let line = with_line(caller, name, query.presale.as_deref()).await?;
     // Use a blocking thread: computing the ranks for one page takes up to 90,000 hashes.
     let app: Arc<App<P>> = Arc::clone(caller);
     let Listed { mut page, seated, stamp } =
-        holdfast_raft::blocking_for_request(move || read(&app, sku, &query, limit)).await.map_err(|_| Reply::internal())??;
+        holdfast_raft::blocking_for_request(move || read(&app, line, &query, limit)).await.map_err(|_| Reply::internal())??;
     for (position, at) in seated {
         match order_of(caller, at).await {
             Ok(order) if order.lines.iter().all(|line| line.seats.is_empty()) => {}
@@ -84,16 +84,15 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, name: &str, query: PlacesQ
     Ok((page, stamp))
 }
 
-fn read<P: Port>(app: &App<P>, sku: SkuId, query: &PlacesQuery, limit: usize) -> Result<Listed, Reply> {
+fn read<P: Port>(app: &App<P>, line: LineId, query: &PlacesQuery, limit: usize) -> Result<Listed, Reply> {
     let inventory = app.port.inventory();
-    if !inventory.has_open_line(sku) {
-        return Err(no_line_in(&inventory, sku));
+    if !inventory.has_open_line(line) {
+        return Err(no_line_at(&inventory, line));
     }
-    let (tickets, next) = choose(&inventory, sku, query, limit);
-    let seen = tickets.into_iter().map(|ticket| PlaceView::in_state(&inventory, PlaceRef { sku, ticket }));
-    let seen = seen.collect::<Result<Vec<_>, _>>()?;
+    let (tickets, next) = choose(&inventory, line, query, limit);
+    let seen: Vec<_> = inventory.places(line, tickets).into_iter().map(|place| PlaceView::of(&inventory, place)).collect();
     // Check whether any SKU of the sale has seats, and not only the offered SKU, because a buyer may have exchanged it for another.
-    let has_seats = inventory.skus_under(sku).into_iter().chain([sku]).any(|sku| inventory.seating(sku).is_some());
+    let has_seats = inventory.skus_under(line.sku).into_iter().chain([line.sku]).any(|sku| inventory.seating(sku).is_some());
     let seated = seen.iter().enumerate().filter_map(|(position, seen)| Some((position, live_order(&seen.place).filter(|_| has_seats)?)));
     let seated: Vec<_> = seated.collect();
     let joins: Vec<_> =
@@ -119,24 +118,24 @@ fn live_order(place: &Place) -> Option<OrderRef> {
 }
 
 /// Selects the tickets of a page. Also returns the ticket at which the next page starts.
-fn choose(inventory: &Inventory, sku: SkuId, query: &PlacesQuery, limit: usize) -> (Vec<Ticket>, Option<Ticket>) {
+fn choose(inventory: &Inventory, line: LineId, query: &PlacesQuery, limit: usize) -> (Vec<Ticket>, Option<Ticket>) {
     let from = Ticket(query.from.unwrap_or(0));
     let is_wanted = |ticket, status| {
         query.status.is_none_or(|wanted| wanted == record::status(status))
-            && query.tag.as_deref().is_none_or(|tag| inventory.tag(PlaceRef { sku, ticket }) == Some(tag))
+            && query.tag.as_deref().is_none_or(|tag| inventory.tag(line.place(ticket)) == Some(tag))
     };
     if let Some(buyer) = &query.buyer {
-        let place = inventory.place_of(sku, buyer).and_then(|at| inventory.place(at));
+        let place = inventory.place_of(line, buyer).and_then(|at| inventory.place(at));
         return (
             place
-                .filter(|place| place.at.ticket >= from && is_wanted(place.at.ticket, place.status))
-                .map(|place| place.at.ticket)
+                .filter(|place| place.at.in_line() >= from && is_wanted(place.at.in_line(), place.status))
+                .map(|place| place.at.in_line())
                 .into_iter()
                 .collect(),
             None,
         );
     }
-    let mut places = inventory.place_statuses(sku, from);
+    let mut places = inventory.place_statuses(line, from);
     let wanted = places.by_ref().take(TICKETS_PER_LOCK).filter(|(ticket, status)| is_wanted(*ticket, *status));
     let tickets = wanted.take(limit).map(|(ticket, _)| ticket).collect();
     (tickets, places.next().map(|(ticket, _)| ticket))

@@ -18,8 +18,8 @@ mod removals;
 mod tags;
 
 use holdfast_api::{
-    DrawLine, LineBoard, LinePlace, LineSettings, LowerPlace, NewPlace, PlacePage, PlaceQuery, PlacesQuery, ProblemKind as K,
-    ProblemType as P, Removals, RemoveBuyers, RemovePlaceQuery, RollPage, RollQuery, SetNotice, TagGroups,
+    DrawLine, LeaveQuery, LineBoard, LinePlace, LineQuery, LineSettings, LowerPlace, NewPlace, PlacePage, PlaceQuery, PlacesQuery,
+    ProblemKind as K, ProblemType as P, Removals, RemoveBuyers, RemovePlaceQuery, RollPage, RollQuery, SetNotice, TagGroups,
 };
 
 use crate::gate::endpoints;
@@ -28,25 +28,25 @@ use crate::spec::response_headers::{LOCATION, RATE_LIMIT, RATE_POLICY, STAMP};
 use crate::spec::{Header, Permission, json, query, takes};
 
 endpoints! {
-    /// Gives a SKU a line, or replaces the settings of its line.
+    /// Gives a SKU or one of its presales a line, or replaces the settings of that line. After its end, this begins a new one.
     SET_LINE = "setLine" PUT LINE => operate::set {
-        may: Permission::Manage, headers: &[Header::IfMatchOptional],
+        may: Permission::Manage, query: query::<LineQuery>(), headers: &[Header::IfMatchOptional],
         body: takes::<LineSettings>(), answer: json::<LineBoard>(), sends: &[STAMP],
         problems: &[P::UnknownSku, P::LineFixed], newer_problems: &[K::SaleRule],
     }
     /// Draws a line with the public number that its beacon names.
     DRAW_LINE = "drawLine" POST DRAW => operate::draw {
-        may: Permission::Manage, headers: &[Header::IfMatchOptional],
+        may: Permission::Manage, query: query::<LineQuery>(), headers: &[Header::IfMatchOptional],
         body: takes::<DrawLine>(), answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::LineFixed],
     }
-    /// Ends a line for ever and forgets its places. Orders stay.
+    /// Ends a line and forgets its places. Orders stay.
     END_LINE = "endLine" DELETE LINE => operate::end {
-        may: Permission::Manage, headers: &[Header::IfMatchOptional],
+        may: Permission::Manage, query: query::<LineQuery>(), headers: &[Header::IfMatchOptional],
         answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine],
     }
     /// Reads the public board of a line. Caches may keep it for a second.
     READ_BOARD = "readBoard" GET LINE => board::board {
-        listener: Both, may: Permission::Anyone, answer: json::<LineBoard>(), sends: &[STAMP],
+        listener: Both, may: Permission::Anyone, query: query::<LineQuery>(), answer: json::<LineBoard>(), sends: &[STAMP],
         problems: &[P::UnknownSku, P::NoLine, P::Overloaded],
     }
     /// Lists the receipts of a line by ticket, and what became of each ticket.
@@ -59,20 +59,20 @@ endpoints! {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore, Header::Solution], body: takes::<NewPlace>(),
         status: 202, answer: json::<LinePlace>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION],
         problems: &[
-            P::UnknownSku, P::NoLine, P::LineFull, P::PlaceState, P::Closed, P::BuyerLimit, P::KeyInProgress, P::RateLimited, P::OneAtATime,
-            P::Capacity,
+            P::UnknownSku, P::NoLine, P::LineFull, P::PlaceState, P::NotOpen, P::Closed, P::BuyerLimit, P::KeyInProgress, P::RateLimited,
+            P::OneAtATime, P::Capacity,
         ],
-        newer_problems: &[K::NotGoods, K::NotAChoice], counter: Some(|metrics| &metrics.joins),
+        newer_problems: &[K::NotGoods, K::NotAChoice, K::SaleRule], counter: Some(|metrics| &metrics.joins),
     }
     /// Reads a place in a line. With `wait_ms`, waits until it stops waiting or becomes final.
     READ_PLACE = "readPlace" GET PLACE => place::read {
         listener: Both, may: Permission::ReadOrders, query: query::<PlaceQuery>(), answer: json::<LinePlace>(), sends: &[STAMP],
         problems: &[P::UnknownPlace, P::NoLeader, P::Overloaded, P::Draining],
     }
-    /// Leaves a line.
+    /// Leaves a line. A buyer who has paid keeps her order, and can then join again.
     LEAVE_LINE = "leaveLine" DELETE PLACE => change::leave {
-        listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], answer: json::<LinePlace>(), sends: &[STAMP],
-        problems: &[P::UnknownPlace, P::PlaceState],
+        listener: Both, may: Permission::Order, query: query::<LeaveQuery>(), headers: &[Header::ApplyBefore],
+        answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState],
     }
     /// Lowers the quantity of a waiting place, which keeps its turn.
     LOWER_PLACE = "lowerPlace" PATCH PLACE => change::lower {
@@ -82,7 +82,7 @@ endpoints! {
     /// Lets a waiting place of a sale's line take other goods too. It keeps its turn.
     CHANGE_CHOICES = "changeChoices" POST PLACE_CHOICES => change::choose {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], body: takes::<holdfast_api::ChangeChoices>(),
-        answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState, P::UnknownSku, P::BuyerLimit],
+        answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState, P::UnknownSku, P::NotOpen, P::BuyerLimit],
         newer_problems: &[K::NotGoods],
     }
     /// Lists the places of a line by ticket, or finds that of a buyer.
@@ -97,21 +97,22 @@ endpoints! {
     }
     /// Removes up to 1,000 buyers from a line, so that they cannot join it again, or takes that back. The public record shows it.
     REMOVE_BUYERS = "removeBuyers" POST REMOVALS => removals::remove {
-        may: Permission::Manage, body: takes::<RemoveBuyers>(), answer: json::<Removals>(),
+        may: Permission::Manage, query: query::<LineQuery>(), body: takes::<RemoveBuyers>(), answer: json::<Removals>(),
         problems: &[P::UnknownSku, P::NoLine, P::Stale],
     }
     /// Lists the largest groups of places in a line that share a tag.
     READ_TAGS = "readTags" GET TAGS => tags::groups {
-        may: Permission::ReadSales, answer: json::<TagGroups>(),
+        may: Permission::ReadSales, query: query::<LineQuery>(), answer: json::<TagGroups>(),
         problems: &[P::UnknownSku, P::NoLine, P::NoLeader, P::Overloaded, P::Draining],
     }
     /// Posts a notice on the public board of a line, in place of any earlier one.
     SET_NOTICE = "setNotice" PUT NOTICE => notice::set {
-        may: Permission::Manage, body: takes::<SetNotice>(), answer: json::<LineBoard>(), sends: &[STAMP],
+        may: Permission::Manage, query: query::<LineQuery>(), body: takes::<SetNotice>(), answer: json::<LineBoard>(), sends: &[STAMP],
         problems: &[P::UnknownSku, P::NoLine, P::Stale],
     }
     /// Takes the notice off the board of a line.
     CLEAR_NOTICE = "clearNotice" DELETE NOTICE => notice::clear {
-        may: Permission::Manage, answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::Stale],
+        may: Permission::Manage, query: query::<LineQuery>(), answer: json::<LineBoard>(), sends: &[STAMP],
+        problems: &[P::UnknownSku, P::NoLine, P::Stale],
     }
 }

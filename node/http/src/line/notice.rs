@@ -2,23 +2,24 @@
 
 use axum::extract::Request;
 use axum::response::Response;
-use holdfast_api::SetNotice;
 use holdfast_api::limits::MAX_NOTICE_CHARS;
-use holdfast_inventory::{OperatorCommand, is_notice_text};
+use holdfast_api::{LineQuery, SetNotice};
+use holdfast_inventory::{PhaseChange, is_notice_text};
 
 use super::board::{self, with_line};
+use super::operate::command_for;
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::Reply;
 use crate::reply::problem::of_unavailable;
-use crate::request::params::PathParam;
+use crate::request::params::{PathParam, QueryOf};
 use crate::request::{body, json};
 use crate::skus::command;
 
 const _: () = assert!(MAX_NOTICE_CHARS == holdfast_inventory::MAX_NOTICE_CHARS);
 
 /// Posts a notice.
-pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<LineQuery>, request: Request) -> Response {
     let outcome = async {
         let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
         let SetNotice { text, .. } = json::parse(&bytes)?;
@@ -28,23 +29,26 @@ pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Re
             );
             return Err(Reply::malformed_at("/text", detail));
         }
-        run(&caller, &name, Some(text.into())).await
+        run(&caller, &name, query, Some(text.into())).await
     };
     caller.respond(outcome.await)
 }
 
 /// Clears the notice.
-pub(crate) async fn clear<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
-    let outcome = run(&caller, &name, None).await;
+pub(crate) async fn clear<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<LineQuery>) -> Response {
+    let outcome = run(&caller, &name, query, None).await;
     caller.respond(outcome)
 }
 
-async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, text: Option<Box<str>>) -> Result<Response, Reply> {
-    let sku = with_line(caller, name.text()?).await?;
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<LineQuery>, text: Option<Box<str>>) -> Result<Response, Reply> {
+    let (name, query) = (name.text()?, query.get()?);
+    let presale = query.presale.as_deref();
+    let line = with_line(caller, name, presale).await?;
     caller.port.linearize().await.map_err(of_unavailable)?;
     // Clearing nothing writes no audit entry.
-    if text.is_some() || board::read(caller, sku)?.notice.is_some() {
-        command::run(caller, name.text()?, caller.audited(OperatorCommand::SetNotice { sku, text })).await?;
+    if text.is_some() || board::read(caller, line)?.notice.is_some() {
+        let change = command_for(caller, name, (line.sku, presale), PhaseChange::Notice(text)).await?;
+        command::run(caller, name, caller.audited(change)).await?;
     }
-    Ok(board::answer(&board::read(caller, sku)?))
+    Ok(board::answer(&board::read(caller, line)?))
 }

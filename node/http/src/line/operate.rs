@@ -5,75 +5,117 @@ use axum::response::Response;
 use holdfast_api::limits::{
     DEFAULT_PLACES, MAX_BEACON_BYTES, MAX_BUYER_BYTES, MAX_FORMAT_NUMBERS, MAX_PLACE_QUANTITY, MAX_PLACES, RECEIPT_BYTES,
 };
-use holdfast_api::{BeaconFormat, DrawLine, LineOrder, LineSettings};
-use holdfast_inventory::{self as core, Command, Inventory, LineCommand, LineTerms, Millis, SkuId, Stamp};
+use holdfast_api::{BeaconFormat, DrawLine, LineOrder, LineQuery, LineSettings};
+use holdfast_inventory::{
+    self as core, Command, Inventory, LineCommand, LineTerms, ListTerms, Millis, MoreTerms, OperatorCommand, PhaseChange, SkuId, Stamp,
+};
 use holdfast_node_access::Mode;
 use http::HeaderMap;
 
 use super::board::{self, with_line};
 use super::drand;
+use crate::app::App;
 use crate::capacities;
 use crate::gate::Caller;
 use crate::port::Port;
-use crate::reply::Reply;
-use crate::request::params::PathParam;
+use crate::reply::line_problems::no_line_in;
+use crate::reply::{Reply, sale_problems};
+use crate::request::params::{PathParam, QueryOf};
 use crate::request::{body, json};
-use crate::skus::{if_match, known_sku, run_adding};
+use crate::skus::{if_match, known_sku, known_skus, run_adding};
 
 const _: () = assert!(MAX_PLACES == core::MAX_PLACES && MAX_PLACE_QUANTITY == core::MAX_PLACE_UNITS);
 const _: () = assert!(MAX_BEACON_BYTES == core::MAX_BEACON_BYTES && RECEIPT_BYTES == size_of::<core::Receipt>());
 const _: () = assert!(MAX_BUYER_BYTES == core::MAX_BUYER_BYTES && MAX_FORMAT_NUMBERS == core::MAX_FORMAT_NUMBERS);
 
 /// Creates a line or replaces its settings.
-pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<LineQuery>, request: Request) -> Response {
     let outcome = async {
         let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
-        let asked: LineSettings = json::parse(&bytes)?;
+        let (query, asked) = (query.get()?, json::parse::<LineSettings>(&bytes)?);
+        let presale = query.presale.as_deref();
+        board::check_presale(presale, "query/presale")?;
         let sku = known_sku(&caller, name.text()?, "path").await?;
         if asked.draw_at.is_some() {
             caller.wait_for_read_index().await?;
         }
-        let terms = terms(&asked, &caller.port.inventory(), sku)?;
-        drand::check_round(&terms.order, &caller.port.inventory(), sku)?;
+        let terms = terms(&asked, &caller.port.inventory(), sku, presale)?;
+        let more = Box::new(more_terms(&caller, &asked, presale).await?);
+        drand::check_round(&terms.order, &caller.port.inventory(), sku, presale)?;
         if let Some(at) = asked.draw_at {
-            check_new_draw(&caller, sku, Stamp(at.0), asked.any_name)?;
+            check_new_draw(&caller, (sku, presale), Stamp(at.0), asked.any_name)?;
         }
-        run(&caller, &name, &headers, LineCommand::Set { sku, terms, secret: holdfast_raft::draw_secret() }).await
+        run(&caller, &name, &headers, (sku, presale), PhaseChange::Set { terms, more, secret: holdfast_raft::draw_secret() }).await
     };
     caller.respond(outcome.await)
 }
 
 /// Runs the draw of a waiting line with the public number in the request.
-pub(crate) async fn draw<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
+pub(crate) async fn draw<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<LineQuery>, request: Request) -> Response {
     let outcome = async {
         let (headers, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
-        let asked: DrawLine = json::parse(&bytes)?;
-        let number = number(&asked.beacon)?;
-        let sku = with_line(&caller, name.text()?).await?;
+        let (query, asked) = (query.get()?, json::parse::<DrawLine>(&bytes)?);
+        let (presale, number) = (query.presale.as_deref(), number(&asked.beacon)?);
         // A node that lags might still have an earlier beacon.
         caller.wait_for_read_index().await?;
-        drand::check_number(&board::read(&caller, sku)?, &number)?;
-        run(&caller, &name, &headers, LineCommand::Draw { sku, number }).await
+        let line = with_line(&caller, name.text()?, presale).await?;
+        drand::check_number(&board::read(&caller, line)?, &number)?;
+        run(&caller, &name, &headers, (line.sku, presale), PhaseChange::Draw(number)).await
     };
     caller.respond(outcome.await)
 }
 
 /// Ends a line.
-pub(crate) async fn end<P: Port>(caller: Caller<P>, name: PathParam, headers: HeaderMap) -> Response {
-    let outcome = async { run(&caller, &name, &headers, LineCommand::End { sku: with_line(&caller, name.text()?).await? }).await };
+pub(crate) async fn end<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<LineQuery>, headers: HeaderMap) -> Response {
+    let outcome = async {
+        let query = query.get()?;
+        let presale = query.presale.as_deref();
+        let line = with_line(&caller, name.text()?, presale).await?;
+        run(&caller, &name, &headers, (line.sku, presale), PhaseChange::End).await
+    };
     caller.respond(outcome.await)
 }
 
-async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, headers: &HeaderMap, command: LineCommand) -> Result<Response, Reply> {
+async fn run<P: Port>(
+    caller: &Caller<P>,
+    name: &PathParam,
+    headers: &HeaderMap,
+    (sku, presale): (SkuId, Option<&str>),
+    change: PhaseChange,
+) -> Result<Response, Reply> {
     if_match::require(caller, name.text()?, headers, None).await?;
-    let done = run_adding(caller, name.text()?, Command::Line(command), &capacities::LINES).await?;
-    Ok(board::answer(&board::read(caller, done.sku)?))
+    let command = command_for(caller, name.text()?, (sku, presale), change).await?;
+    run_adding(caller, name.text()?, Command::Operate(Box::new(command)), &capacities::LINES).await?;
+    let line = {
+        let inventory = caller.port.inventory();
+        inventory.line_id(sku, presale).ok_or_else(|| no_line_in(&inventory, sku, presale))?
+    };
+    Ok(board::answer(&board::read(caller, line)?))
+}
+
+/// The command that changes a line of the SKU called `name`, in a form that the cluster's level allows.
+pub(super) async fn command_for<P: Port>(
+    app: &App<P>,
+    name: &str,
+    (sku, presale): (SkuId, Option<&str>),
+    change: PhaseChange,
+) -> Result<OperatorCommand, Reply> {
+    let command = LineCommand::Phase { sku, presale: presale.map(Box::from), change };
+    if app.has_level(command.level()).await? {
+        return Ok(OperatorCommand::Line(command));
+    }
+    command.older_form().ok_or_else(|| sale_problems::needs_level(name, "A presale's line, joins_at, a ranking or a waiting list"))
+}
+
+/// The board of the line of `presale`, or else of the SKU's own, unless it has ended.
+pub(super) fn running(inventory: &Inventory, sku: SkuId, presale: Option<&str>) -> Option<core::Board> {
+    inventory.board(inventory.line_id(sku, presale)?).filter(|board| !board.ended)
 }
 
 /// Checks that a new draw is in the future, and that buyers are authenticated unless `any_name` waives that. The state machine checks the
 /// time again, but a refusal here can say which field is invalid.
-fn check_new_draw<P: Port>(caller: &Caller<P>, sku: SkuId, at: Stamp, any_name: bool) -> Result<(), Reply> {
-    if caller.port.inventory().board(sku).is_some_and(|board| board.commitment.is_some()) {
+fn check_new_draw<P: Port>(caller: &Caller<P>, (sku, presale): (SkuId, Option<&str>), at: Stamp, any_name: bool) -> Result<(), Reply> {
+    if running(&caller.port.inventory(), sku, presale).is_some_and(|board| board.commitment.is_some()) {
         return Ok(());
     }
     if at <= caller.port.time().now {
@@ -87,12 +129,12 @@ fn check_new_draw<P: Port>(caller: &Caller<P>, sku: SkuId, at: Stamp, any_name: 
     Err(Reply::malformed_at("/any_name", detail))
 }
 
-fn terms(asked: &LineSettings, inventory: &Inventory, sku: SkuId) -> Result<LineTerms, Reply> {
+fn terms(asked: &LineSettings, inventory: &Inventory, sku: SkuId, presale: Option<&str>) -> Result<LineTerms, Reply> {
     if asked.beacon_format.is_some() && asked.beacon.is_none() {
         return Err(Reply::malformed_at("/beacon_format", "Only a draw with a beacon has a beacon_format."));
     }
     // Keep the beacon's current format if the request has none: older clients omit it when they write the settings back.
-    let kept = inventory.board(sku).map(|board| board.terms.order).filter(|order| order.beacon() == asked.beacon.as_deref());
+    let kept = running(inventory, sku, presale).map(|board| board.terms.order).filter(|order| order.beacon() == asked.beacon.as_deref());
     let format = asked.beacon_format.map(format).transpose()?.or(kept.and_then(|order| order.format()));
     let params = inventory.params();
     let order = match (asked.order, asked.draw_at, asked.beacon.as_deref()) {
@@ -112,6 +154,26 @@ fn terms(asked: &LineSettings, inventory: &Inventory, sku: SkuId) -> Result<Line
         per_second: within("per_second", asked.per_second, core::MAX_PER_SECOND)?,
         max_quantity: within("max_quantity", asked.max_quantity, MAX_PLACE_QUANTITY.min(params.max_line_units))?.unwrap_or(1),
         max_places: within("max_places", asked.max_places, MAX_PLACES)?.unwrap_or(DEFAULT_PLACES),
+    })
+}
+
+async fn more_terms<P: Port>(app: &App<P>, asked: &LineSettings, presale: Option<&str>) -> Result<MoreTerms, Reply> {
+    if asked.joins_at.zip(asked.draw_at).is_some_and(|(joins_at, draw_at)| draw_at <= joins_at) {
+        return Err(Reply::malformed_at("/joins_at", "joins_at must be before draw_at, or nobody could join the draw."));
+    }
+    if presale.is_some() && asked.waiting_list.is_some() {
+        return Err(Reply::malformed_at(
+            "/waiting_list",
+            "The line of a presale ends with it. Give the waiting list to the SKU's own line.",
+        ));
+    }
+    let longest = app.port.inventory().params().max_hold_ttl.0;
+    let offer_ttl = within("offer_ttl_ms", asked.waiting_list.and_then(|list| list.offer_ttl_ms), longest);
+    let offer_ttl = offer_ttl.map_err(|reply| reply.within("/waiting_list"))?.map(Millis);
+    Ok(MoreTerms {
+        joins_at: asked.joins_at.map(|at| Stamp(at.0)),
+        ranking: known_skus(app, &asked.ranking, "/ranking").await?,
+        waiting_list: asked.waiting_list.map(|list| ListTerms { opens_at: list.opens_at.map(|at| Stamp(at.0)), offer_ttl }),
     })
 }
 

@@ -28,6 +28,7 @@ use crate::skus::name_of;
 pub(crate) struct PlaceView {
     pub(super) place: core::Place,
     sku: String,
+    presale: Option<String>,
     choices: Vec<String>,
     goods: Option<String>,
     /// The shuffle that maps the place's ticket to its rank. That is slow, so the rank is computed after the state's lock is released.
@@ -102,22 +103,23 @@ impl PlaceView {
     }
 
     pub(super) fn read<P: Port>(app: &App<P>, at: PlaceRef) -> Result<Self, Reply> {
-        Self::in_state(&app.port.inventory(), at)
+        let inventory = app.port.inventory();
+        let place = inventory.place(at).ok_or_else(|| unknown_place().at(inventory.last_index(), inventory.clock()))?;
+        Ok(Self::of(&inventory, place))
     }
 
-    pub(crate) fn in_state(inventory: &Inventory, at: PlaceRef) -> Result<Self, Reply> {
-        let (index, stamp) = (inventory.last_index(), inventory.clock());
-        let (place, sku) = inventory.place(at).zip(inventory.sku(at.sku)).ok_or_else(|| unknown_place().at(index, stamp))?;
-        let turns = inventory.turns(at.sku);
-        let is_late = turns.is_none() && inventory.frozen_tickets(at.sku).is_some_and(|drawn| at.ticket.0 >= drawn);
+    pub(crate) fn of(inventory: &Inventory, place: core::Place) -> Self {
+        let (index, stamp, line) = (inventory.last_index(), inventory.clock(), place.at.line());
+        let (turns, presale) = (inventory.turns(line), inventory.presale_of_line(line).map(str::to_owned));
+        let is_late = turns.is_none() && inventory.frozen_tickets(line).is_some_and(|drawn| place.at.in_line().0 >= drawn);
         let name = |sku| name_of(inventory, sku);
         let (choices, goods) = (place.choices.iter().copied().map(name).collect(), place.goods.map(name));
-        Ok(Self { place, sku: sku.name.as_str().to_owned(), choices, goods, turns, is_late, index, stamp })
+        Self { place, sku: name(line.sku), presale, choices, goods, turns, is_late, index, stamp }
     }
 
     /// Converts the place to its API type, without the order that it was offered.
     pub(super) fn to_api<P: Port>(&self, app: &App<P>) -> Result<LinePlace, Reply> {
-        let (place, ticket) = (&self.place, self.place.at.ticket);
+        let (place, ticket) = (&self.place, self.place.at.in_line());
         let mut shown = LinePlace::from(Place {
             id: app.id_codec()?.place_id(place.at, &place.buyer),
             status: record::status(place.status),
@@ -132,7 +134,8 @@ impl PlaceView {
             index: self.index.0,
         });
         (shown.choices, shown.goods, shown.is_final) = (self.choices.clone(), self.goods.clone(), place.is_final);
-        shown.erased = place.buyer.is_empty();
+        (shown.presale, shown.line_number) = (self.presale.clone(), place.at.line().number.into());
+        (shown.erased, shown.stays, shown.finished) = (place.buyer.is_empty(), place.flags.stays, place.flags.is_finished);
         if let Some(record) = record::of(place).filter(|record| record.fate != TicketFate::Waiting) {
             (shown.fate, shown.by) = (Some(record.fate), record.by);
         }

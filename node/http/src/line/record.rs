@@ -5,7 +5,7 @@ use holdfast_inventory::{self as core, Fate};
 
 /// The public record of a place; `None` if it is still waiting and was never changed.
 pub(super) fn of(place: &core::Place) -> Option<TicketRecord> {
-    let mut record = TicketRecord::new(place.at.ticket.0, fate(place));
+    let mut record = TicketRecord::new(place.at.in_line().0, fate(place));
     (record.by, record.changed_by) = (place.mark.by.map(party), place.mark.changed_by.map(party));
     record.exchanged_by = place.exchanged_by.map(party);
     (record.fate != TicketFate::Waiting || record.changed_by.is_some()).then_some(record)
@@ -23,6 +23,7 @@ pub(super) fn status(status: core::PlaceStatus) -> PlaceStatus {
 
 fn fate(place: &core::Place) -> TicketFate {
     match (place.mark.fate, place.status) {
+        _ if place.flags.has_lapsed => TicketFate::Lapsed,
         (Some(Fate::Held), _) => TicketFate::Held,
         (Some(Fate::Paid), _) => TicketFate::Paid,
         (Some(Fate::Expired), _) => TicketFate::Expired,

@@ -4,38 +4,39 @@
 
 use axum::extract::Request;
 use axum::response::Response;
-use holdfast_api::{RemovalResult, Removals, RemoveBuyers};
-use holdfast_inventory::{Barring, Inventory, OperatorCommand, PlaceRef, SkuId, check_visible};
+use holdfast_api::{LineQuery, RemovalResult, Removals, RemoveBuyers};
+use holdfast_inventory::{Barring, Inventory, LineId, OperatorCommand, PlaceRef, check_visible};
 use http::StatusCode;
 
 use super::board::with_line;
 use crate::gate::Caller;
 use crate::limits::MAX_NAMES_BODY_BYTES;
 use crate::port::Port;
-use crate::reply::line_problems::no_line_in;
+use crate::reply::line_problems::no_line_at;
 use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer};
-use crate::request::params::PathParam;
+use crate::request::params::{PathParam, QueryOf};
 use crate::request::{body, json};
 use crate::skus::command;
 
 /// Removes the listed buyers from the waiting line. With `dry_run`, only reports what would happen.
-pub(crate) async fn remove<P: Port>(caller: Caller<P>, name: PathParam, request: Request) -> Response {
-    let outcome = run(&caller, &name, request).await;
+pub(crate) async fn remove<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<LineQuery>, request: Request) -> Response {
+    let outcome = run(&caller, &name, query, request).await;
     caller.respond(outcome.map(|removals| json_answer(StatusCode::OK, &removals)))
 }
 
-async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, request: Request) -> Result<Removals, Reply> {
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<LineQuery>, request: Request) -> Result<Removals, Reply> {
     let (_, bytes) = body::receive(request, MAX_NAMES_BODY_BYTES).await?;
     let RemoveBuyers { buyers, undo, dry_run, .. } = checked(&bytes)?;
-    let sku = with_line(caller, name.text()?).await?;
+    let query = query.get()?;
+    let line = with_line(caller, name.text()?, query.presale.as_deref()).await?;
     // Catch up first: a buyer may just have joined at another node.
     caller.port.linearize().await.map_err(of_unavailable)?;
-    let mut planned = plan(&caller.port.inventory(), sku, &buyers, undo)?;
+    let mut planned = plan(&caller.port.inventory(), line, &buyers, undo)?;
     let changes = |(_, barring): &(PlaceRef, Barring)| !matches!(barring, Barring::Unchanged | Barring::Served);
     let tickets: Vec<_> = planned.iter().flatten().filter(|it| changes(it)).map(|(place, _)| place.ticket).collect();
     if !dry_run && !tickets.is_empty() {
-        command::run(caller, name.text()?, caller.audited(OperatorCommand::Bar { sku, tickets, undo })).await?;
+        command::run(caller, name.text()?, caller.audited(OperatorCommand::Bar { sku: line.sku, tickets, undo })).await?;
         let inventory = caller.port.inventory();
         planned.iter_mut().flatten().for_each(|(place, barring)| *barring = as_applied(&inventory, *place, *barring));
     }
@@ -54,11 +55,11 @@ fn checked(body: &[u8]) -> Result<RemoveBuyers, Reply> {
 }
 
 /// For each of `buyers`, finds the latest place and predicts the effect of the removal or its `undo`. `None` for a buyer without a place.
-fn plan(inventory: &Inventory, sku: SkuId, buyers: &[String], undo: bool) -> Result<Vec<Option<(PlaceRef, Barring)>>, Reply> {
-    if !inventory.has_open_line(sku) {
-        return Err(no_line_in(inventory, sku));
+fn plan(inventory: &Inventory, line: LineId, buyers: &[String], undo: bool) -> Result<Vec<Option<(PlaceRef, Barring)>>, Reply> {
+    if !inventory.has_open_line(line) {
+        return Err(no_line_at(inventory, line));
     }
-    Ok(buyers.iter().map(|buyer| inventory.place_of(sku, buyer).map(|place| (place, inventory.barring(place, undo)))).collect())
+    Ok(buyers.iter().map(|buyer| inventory.place_of(line, buyer).map(|place| (place, inventory.barring(place, undo)))).collect())
 }
 
 /// The actual outcome of a removal or its undo, once the command is applied. It differs from the prediction `planned` if the place was

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 
 use axum::response::Response;
 use holdfast_api::limits::MAX_TAG_BYTES;
-use holdfast_api::{TagGroup, TagGroups, is_line_tag};
+use holdfast_api::{LineQuery, TagGroup, TagGroups, is_line_tag};
 use holdfast_inventory::PlaceStatus;
 use http::StatusCode;
 
@@ -15,15 +15,15 @@ use super::board::with_line;
 use crate::gate::Caller;
 use crate::limits::{COUNTED_TAGS, LISTED_TAGS};
 use crate::port::Port;
-use crate::reply::line_problems::no_line_in;
+use crate::reply::line_problems::no_line_at;
 use crate::reply::{Reply, json_answer};
-use crate::request::params::PathParam;
+use crate::request::params::{PathParam, QueryOf};
 
 const _: () = assert!(MAX_TAG_BYTES == holdfast_inventory::MAX_TAG_BYTES);
 
 /// Lists the largest groups.
-pub(crate) async fn groups<P: Port>(caller: Caller<P>, name: PathParam) -> Response {
-    let outcome = run(&caller, &name).await;
+pub(crate) async fn groups<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<LineQuery>) -> Response {
+    let outcome = run(&caller, &name, query).await;
     caller.respond(outcome.map(|groups| json_answer(StatusCode::OK, &groups)))
 }
 
@@ -35,13 +35,14 @@ pub(super) fn check(tag: Option<&str>, pointer: &str) -> Result<(), Reply> {
     Err(Reply::malformed_at(pointer, format!("A tag must have 1 to {MAX_TAG_BYTES} visible ASCII characters.")))
 }
 
-async fn run<P: Port>(caller: &Caller<P>, name: &PathParam) -> Result<TagGroups, Reply> {
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<LineQuery>) -> Result<TagGroups, Reply> {
+    let query = query.get()?;
     caller.admit_list()?;
     caller.require_fresh().await?;
-    let sku = with_line(caller, name.text()?).await?;
+    let id = with_line(caller, name.text()?, query.presale.as_deref()).await?;
     let line = {
         let inventory = caller.port.inventory();
-        inventory.tagged_places(sku).ok_or_else(|| no_line_in(&inventory, sku))?
+        inventory.tagged_places(id).ok_or_else(|| no_line_at(&inventory, id))?
     };
     let counted = holdfast_raft::blocking_for_request(move || largest(line.iter(), COUNTED_TAGS)).await;
     let mut found = counted.map_err(|_| Reply::internal())?;

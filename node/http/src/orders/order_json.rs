@@ -272,6 +272,8 @@ fn put_options(out: &mut impl BufMut, view: &OrderView<'_>, names: &Names<'_>) {
             | OrderOption::Payments(_)
             | OrderOption::Refund(_)
             | OrderOption::SettlesPlace
+            | OrderOption::InPresale(_)
+            | OrderOption::Stay
             | OrderOption::ForCallOff(_)
             | OrderOption::CartBegan(_)
             | OrderOption::Audited(_) => {}

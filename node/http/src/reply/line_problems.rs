@@ -1,9 +1,13 @@
 //! The problems of waiting lines.
 
 use holdfast_api::{self as api, ProblemType, Time};
-use holdfast_inventory::{BeaconFormat, Inventory, SkuId, Stamp};
+use holdfast_inventory::{BeaconFormat, Inventory, LineId, SkuId, Stamp};
 
 use super::Reply;
+
+/// Why a place whose order was never held is not left by a plain call.
+pub(crate) const BOUGHT_AT_ITS_TURN: &str =
+    "The place has bought its order already. To keep that and let the buyer join again, leave it with ?keep_order=true.";
 
 fn about(kind: ProblemType, name: &str, detail: String) -> Reply {
     Reply::new(kind, detail).with(|problem| problem.sku = Some(name.to_owned()))
@@ -13,11 +17,19 @@ pub(crate) fn no_line(name: &str) -> Reply {
     about(ProblemType::NoLine, name, format!("{name} has no line, or its line has ended."))
 }
 
-/// The problem `no-line` for a SKU without a waiting line. It carries the log index and cluster time of `inventory`.
-pub(crate) fn no_line_in(inventory: &Inventory, sku: SkuId) -> Reply {
+/// The problem `no-line` for a line that has ended.
+pub(crate) fn no_line_at(inventory: &Inventory, line: LineId) -> Reply {
+    no_line_in(inventory, line.sku, inventory.presale_of_line(line))
+}
+
+/// The problem `no-line` for a SKU or a presale without a waiting line. It carries the log index and cluster time of `inventory`.
+pub(crate) fn no_line_in(inventory: &Inventory, sku: SkuId, presale: Option<&str>) -> Reply {
     let name = |sku| inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str());
     let reply = match inventory.path(sku).last().filter(|top| **top != sku) {
         Some(top) => about(ProblemType::NoLine, name(sku), format!("The SKU is in a sale, so only {} can have a line.", name(*top))),
+        None if let Some(presale) = presale => {
+            about(ProblemType::NoLine, name(sku), format!("The presale {presale} has no line, or its line has ended."))
+        }
         None => no_line(name(sku)),
     };
     reply.at(inventory.last_index(), inventory.clock())
@@ -83,8 +95,8 @@ pub(crate) fn unknown_place() -> Reply {
 }
 
 pub(crate) fn fixed() -> Reply {
-    let detail = "Once somebody has joined, order, draw_at, beacon and beacon_format stay, and max_quantity cannot fall. A line is drawn \
-                  only once, and an ended one stays so. For other terms, create a new SKU with only the unsold units.";
+    let detail = "Once somebody has joined, order, draw_at, beacon and beacon_format stay, max_quantity cannot fall, joins cannot be put \
+                  off, and a waiting list that has begun stays. A line is drawn only once. For other terms, end the line and set a new one.";
     Reply::new(ProblemType::LineFixed, detail)
 }
 

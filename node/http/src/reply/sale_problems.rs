@@ -2,7 +2,7 @@
 
 use holdfast_api::limits::{MAX_CHOICES, MAX_PRESALE_NAME_BYTES, MAX_SALE_SKUS, MAX_STOCK};
 use holdfast_api::{ProblemKind, ProblemType, Time};
-use holdfast_inventory::{Halt, MAX_PAUSES, SaleRefusal, SkuId, Stamp};
+use holdfast_inventory::{Halt, MAX_LINES_OF_SKU, MAX_PAUSES, SaleRefusal, SkuId, Stamp};
 
 use super::Reply;
 
@@ -27,7 +27,13 @@ pub(crate) fn not_a_choice(name: &str, line: &str) -> Reply {
 }
 
 pub(crate) fn no_choice(name: &str) -> Reply {
-    malformed("/choices", name, format!("{name} is a sale. Name 1 to {MAX_CHOICES} of its goods as choices, best first."))
+    malformed(
+        "/choices",
+        name,
+        format!(
+            "{name} is a sale. Name 1 to {MAX_CHOICES} of its goods as choices, best first, or {name} itself for the best that is left."
+        ),
+    )
 }
 
 pub(crate) fn presale_full(name: &str, opens_at: Stamp) -> Reply {
@@ -59,6 +65,11 @@ pub(crate) fn call_off_needs_level(name: &str, has_stopped: bool) -> Reply {
     let effect = if has_stopped { "The sale has stopped, but the" } else { "The" };
     let way = "Finish the upgrade and repeat this call, or run `holdfast sku call-off`";
     broken("level", name, format!("{effect} cluster decides on orders only from level 16 on. {way}."))
+}
+
+/// The problem for `what` a call asks for, while an upgrade lasts.
+pub(crate) fn needs_level(name: &str, what: &str) -> Reply {
+    broken("level", name, format!("{what} needs level 16. Finish the upgrade and repeat this call."))
 }
 
 pub(crate) fn stays_called_off(name: &str) -> Reply {
@@ -173,9 +184,11 @@ pub(crate) fn of_settings(refusal: SaleRefusal, name: &str, name_of: impl Fn(Sku
             name,
             format!("{name} has a line, so it cannot enter a sale. Ending the line would allow that, but deletes every place."),
         ),
-        SaleRefusal::LineRuns => {
-            broken("line-runs", name, format!("{name} cannot leave its sale while that has a line. To stop selling it, close it."))
-        }
+        SaleRefusal::LineRuns => broken(
+            "line-runs",
+            name,
+            format!("{name} cannot leave its sale while that or a presale has a line. To stop selling it, close it."),
+        ),
         SaleRefusal::LineInSale => broken("line-in-sale", name, format!("{name} is in a sale. Give the line to the topmost sale.")),
         SaleRefusal::PresaleInSale => presale_in_sale(name),
         SaleRefusal::PresaleWithoutOpening => presale_without_opening(name),
@@ -187,6 +200,20 @@ pub(crate) fn of_settings(refusal: SaleRefusal, name: &str, name_of: impl Fn(Sku
             broken("presale-before-line", name, detail).with(|problem| problem.opens_at = Some(until))
         }
         SaleRefusal::PresaleWithLine => presale_with_line(name),
+        SaleRefusal::UnknownPresale => {
+            broken("unknown-presale", name, format!("{name} has no presale of this name. Set the presale first."))
+        }
+        SaleRefusal::PresaleHasLine => {
+            let ways = "Give it an earlier closes_at, or end its line first, which deletes every place";
+            broken("presale-has-line", name, format!("A presale of {name} that would be removed has a line. {ways}."))
+        }
+        SaleRefusal::NotUnder { sku } => {
+            broken("not-under", name, format!("{} is not under {name}. Name only its goods and sales.", name_of(sku)))
+        }
+        SaleRefusal::TooManyLines => {
+            let detail = format!("{name} has had {MAX_LINES_OF_SKU} lines. Create a new SKU with the unsold units.");
+            broken("too-many-lines", name, detail).with(|problem| problem.limit = Some(MAX_LINES_OF_SKU.into()))
+        }
         SaleRefusal::CalledOff => broken("called-off", name, format!("{name} is called off, so it cannot be paused or resumed.")),
         SaleRefusal::NotCalledOff => {
             broken("not-called-off", name, format!("Somebody has ended the call-off of {name} during this call. No order is cancelled."))

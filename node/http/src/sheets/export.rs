@@ -144,12 +144,13 @@ async fn of_stock<P: Port>(caller: &Caller<P>, query: StockExportQuery) -> Resul
 }
 
 async fn of_places<P: Port>(caller: &Caller<P>, query: PlaceExportQuery) -> Result<Response, Reply> {
-    let PlaceExportQuery { sku, separator, cursor, .. } = query;
+    let PlaceExportQuery { sku, presale, separator, cursor, .. } = query;
     let sku = sku.ok_or_else(|| Reply::malformed_at("query/sku", "The SKU that has the line is missing. Add ?sku=… to the URL."))?;
     // Look the SKU up here, so that a problem points at the query parameter instead of the path.
     skus::known_sku(caller, &sku, "query/sku").await?;
     let mut query = PlacesQuery::default();
     (query.from, query.limit) = (cursor.as_deref().map(str::parse).transpose().map_err(|_| bad_cursor())?, Some(MAX_PAGE));
+    query.presale = presale;
     let (listed, _) = line::list::page(caller, &sku, query).await?;
     written(move || {
         let mut page = page(cursor.is_none().then_some(&places::HEADINGS), listed.places.iter().map(places::row), separator);

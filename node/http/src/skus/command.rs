@@ -1,6 +1,7 @@
 //! Runs commands on SKUs, and finds SKUs by name.
 
 use holdfast_api::ProblemType;
+use holdfast_api::limits::MAX_SALE_SKUS;
 use holdfast_inventory::{Command, CommandOutcome, Inventory, LogIndex, SkuDone, SkuId, SkuRefusal, Stamp};
 
 use crate::app::App;
@@ -65,6 +66,24 @@ pub(crate) async fn known<P: Port>(app: &App<P>, name: &str, pointer: &str) -> R
     }
     let read_index = app.wait_for_read_index().await?;
     find().ok_or_else(|| read_index.confirm(Reply::unknown_sku(&name)))
+}
+
+/// The ids of the SKUs in the list at `pointer`, which may name each once, and no more than a sale can have.
+pub(crate) async fn all_known<P: Port>(app: &App<P>, names: &[String], pointer: &str) -> Result<Vec<SkuId>, Reply> {
+    if names.len() > MAX_SALE_SKUS {
+        let detail = format!("The list may have {MAX_SALE_SKUS} SKUs, and this one has {}.", names.len());
+        return Err(Reply::malformed_at(pointer, detail).with(|problem| problem.limit = Some(MAX_SALE_SKUS as u64)));
+    }
+    let mut all = Vec::with_capacity(names.len());
+    for (at, name) in names.iter().enumerate() {
+        let pointer = format!("{pointer}/{at}");
+        let sku = known(app, name, &pointer).await?;
+        if all.contains(&sku) {
+            return Err(Reply::malformed_at(pointer, format!("{name} is in the list twice. Name it once.")));
+        }
+        all.push(sku);
+    }
+    Ok(all)
 }
 
 /// The problem for a SKU that was removed after its id was looked up.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use holdfast_api::limits::{MAX_PATH, MAX_SALE_SKUS};
 use holdfast_api::{NewSku, ProblemType, SkuPatch, Time};
-use holdfast_inventory::{self as core, Presale, SkuId, SkuOption};
+use holdfast_inventory::{self as core, Presale, SkuId, SkuOption, SkuOptions};
 
 use super::{command, joining, presales};
 use crate::app::App;
@@ -31,6 +31,7 @@ pub(super) async fn of_new<P: Port>(caller: &Caller<P>, body: &NewSku) -> Result
         check_opening(&body.sku, &presales, body.opens_at)?;
         presales::check_mode(caller, &presales, &[], body.any_name)?;
         options.push(SkuOption::Presales(presales));
+        options.extend(presales::goods(caller, &body.sku, &body.presales, &SkuOptions::default()).await?);
     }
     Ok(options)
 }
@@ -60,7 +61,11 @@ pub(super) async fn of_patch<P: Port>(caller: &Caller<P>, name: &str, sku: SkuId
         Arc::clone(&found.settings)
     };
     presales::check_mode(caller, presales.as_deref().unwrap_or_default(), settings.options.presales(), body.any_name)?;
-    Ok(sale.map(SkuOption::InSale).into_iter().chain(presales.map(SkuOption::Presales)).collect())
+    let goods = match &body.presales {
+        Some(asked) => presales::goods(caller, name, asked, &settings.options).await?,
+        None => None,
+    };
+    Ok(sale.map(SkuOption::InSale).into_iter().chain(presales.map(SkuOption::Presales)).chain(goods).collect())
 }
 
 /// The id of the sale called `name`; `pointer` locates the name in the request.

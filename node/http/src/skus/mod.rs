@@ -24,7 +24,7 @@ pub(crate) mod seating;
 mod set_stock;
 mod settings;
 
-pub(crate) use command::{known as known_sku, run_adding};
+pub(crate) use command::{all_known as known_skus, known as known_sku, run_adding};
 pub(crate) use reply::{is_large_sale, is_on_train, is_unlimited, kind, name_of, sale_above, sale_state, state_word, upwards};
 
 use holdfast_api::{

@@ -2,9 +2,11 @@
 
 use holdfast_api::limits::{MAX_PRESALE_NAME_BYTES, MAX_PRESALES, MAX_STOCK};
 use holdfast_api::{Presale, PresaleInfo, Time, is_presale_name};
-use holdfast_inventory::{self as core, Stamp};
+use holdfast_inventory::{self as core, Inventory, PresaleGoods, SkuOption, SkuOptions, Stamp};
 use holdfast_node_access::Mode;
 
+use super::{known_skus, name_of};
+use crate::app::App;
 use crate::gate::Caller;
 use crate::port::Port;
 use crate::reply::{Reply, sale_problems};
@@ -58,10 +60,37 @@ pub(super) fn check_mode<P: Port>(
     Err(Reply::malformed_at("/any_name", detail))
 }
 
-/// Converts a presale to its API type.
-pub(super) fn to_api(presale: &core::Presale) -> PresaleInfo {
+/// The goods of the `asked` presales, for the SKU called `name`. A presale that names none keeps those in the `present` options. None if
+/// no presale is or was limited to some goods.
+pub(super) async fn goods<P: Port>(app: &App<P>, name: &str, asked: &[Presale], present: &SkuOptions) -> Result<Option<SkuOption>, Reply> {
+    let mut all = Vec::new();
+    for (at, presale) in asked.iter().enumerate() {
+        let pointer = format!("/presales/{at}/goods");
+        let mut skus = match &presale.goods {
+            Some(names) => known_skus(app, names, &pointer).await?,
+            None => present.presale_goods(&presale.name).to_vec(),
+        };
+        skus.sort_unstable();
+        all.extend((!skus.is_empty()).then(|| PresaleGoods { presale: presale.name.as_str().into(), skus }));
+    }
+    if all.is_empty() && present.limited_presales().is_empty() {
+        return Ok(None);
+    }
+    let option = SkuOption::PresaleGoods(all);
+    let is_allowed = app.has_level(SkuOptions::from(option.clone()).level()).await?;
+    if is_allowed { Ok(Some(option)) } else { Err(sale_problems::needs_level(name, "A presale of only some goods")) }
+}
+
+/// The names of the goods and sales that a presale is limited to.
+pub(crate) fn names_of_goods(presale: &core::Presale, options: &SkuOptions, inventory: &Inventory) -> Vec<String> {
+    options.presale_goods(&presale.name).iter().map(|sku| name_of(inventory, *sku)).collect()
+}
+
+/// Converts a presale in these options to its API type.
+pub(super) fn to_api(presale: &core::Presale, options: &SkuOptions, inventory: &Inventory) -> PresaleInfo {
     let mut shown = Presale::new(&*presale.name, Time(presale.opens_at.0));
     shown.closes_at = presale.closes_at.map(|stamp| Time(stamp.0));
     (shown.up_to, shown.per_buyer_limit) = (presale.up_to, presale.per_buyer_limit);
+    shown.goods = Some(names_of_goods(presale, options, inventory));
     shown.into()
 }

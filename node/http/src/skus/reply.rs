@@ -107,7 +107,7 @@ pub(crate) fn to_api(sku: &core::Sku, inventory: &Inventory, now: Stamp) -> SkuI
         overrun: moved::planned(inventory, &inventory.overrun(sku, now)),
         counts_forgotten: state != SaleState::Open
             && inventory.skus_under(sku.id).into_iter().chain([sku.id]).any(|sku| inventory.forgets_counts(sku)),
-        presales: settings.options.presales().iter().map(presales::to_api).collect(),
+        presales: settings.options.presales().iter().map(|presale| presales::to_api(presale, &settings.options, inventory)).collect(),
         seating: seating::own(sku, inventory),
         picture: settings.options.picture().map(|id| id.to_string()),
     }

@@ -49,6 +49,7 @@ mod pages;
 mod paying;
 mod payments;
 mod pending;
+mod phases;
 #[cfg(feature = "planted-bugs")]
 mod planted_bugs;
 mod policy_change;

@@ -70,7 +70,6 @@ async fn each_wrong_choice_is_named_and_takes_no_ticket() {
         (&["41", " "], "malformed /choices/1"),
         (&["41", "44"], "unknown-sku 44"),
         (&["41", "tee"], "not-a-choice tee"),
-        (&["shoe"], "not-goods shoe"),
     ] {
         assert_eq!(named(&shop.api(join("ann", choices)).await), expected, "{choices:?}");
     }

@@ -191,7 +191,8 @@ pub(crate) fn derive(first: LogPosition, stamp: Stamp, events: &[Event], puts: &
             | EventKind::BackInStock { .. }
             | EventKind::Served { .. }
             | EventKind::Blocked { .. }
-            | EventKind::Drawn { .. } => {}
+            | EventKind::Drawn { .. }
+            | EventKind::PresaleDrawn { .. } => {}
         }
     }
     skus.sort_unstable();

@@ -56,7 +56,9 @@ impl World {
             choices.push(goods.swap_remove(self.random.place(goods.len())));
         }
         let other = self.any_sku();
-        if self.random.chance(60) && !choices.contains(&other) {
+        // The model in `inventory` has the buyers who wait for the best of a sale.
+        let is_best = self.shop().is_sale(other) && self.shop().top(other) == sku;
+        if self.random.chance(60) && !choices.contains(&other) && !is_best {
             choices.truncate(MAX_CHOICES - 1);
             choices.push(other);
         }

@@ -163,11 +163,15 @@ impl Change<'_> {
             SaleRefusal::Circle => own(&|sku| target.is_some_and(|target| shop.path(target).any(|above| above == sku))),
             SaleRefusal::SaleMoves => is_sale && offer.is_some() && moves,
             SaleRefusal::TooDeep => target.is_some_and(|target| shop.path(target).count() + 1 + usize::from(is_sale) > MAX_PATH),
-            // No run has so many SKUs, and only replay refuses a line before a presale. `remedies` judges the others.
+            // No run has so many SKUs or lines of presales, and only replay refuses a line before a presale. `remedies` judges the others.
             SaleRefusal::TooManySkus { .. }
             | SaleRefusal::PresaleBeforeLine { .. }
             | SaleRefusal::CalledOff
             | SaleRefusal::NotCalledOff
+            | SaleRefusal::UnknownPresale
+            | SaleRefusal::PresaleHasLine
+            | SaleRefusal::NotUnder { .. }
+            | SaleRefusal::TooManyLines
             | SaleRefusal::TooManyPauses
             | SaleRefusal::NotLater { .. } => false,
             // The longest hold is written in a form of its own, as the only change of its command.

@@ -81,7 +81,7 @@ impl Queue {
                     (spot.waits, spot.is_over, spot.mark.fate, spot.mark.by) = (false, true, Some(Fate::Removed), Some(by));
                 }
             }
-            PlaceChange::Choose => unreachable!("the model in `inventory` and the workload of chaos change choices"),
+            PlaceChange::Choose | PlaceChange::Finish => unreachable!("the models in `inventory` and the workloads of chaos do these"),
             PlaceChange::Lower(to) => {
                 hold!(
                     OnePlace,

@@ -97,6 +97,7 @@ pub(super) fn order_of(kind: &EventKind) -> Option<OrderRef> {
         | EventKind::BackInStock { .. }
         | EventKind::Restocked { .. }
         | EventKind::Drawn { .. }
+        | EventKind::PresaleDrawn { .. }
         | EventKind::Blocked { .. }
         | EventKind::Acted(_) => None,
     }

@@ -33,12 +33,14 @@ pub(in crate::state) struct Credit {
     entered: Option<Vec<OrderLine>>,
     /// Whether the order replaces the offer of a waiting line.
     is_offer: bool,
+    /// Whether that is the line of a presale, whose rules then apply even after it has ended.
+    keeps_presale: bool,
 }
 
 impl Credit {
     /// It is the buyer's turn, so only earlier ranks can have a claim. `validate_turn` checks those.
-    pub(super) fn in_turn(self) -> Self {
-        Self { is_offer: true, ..self }
+    pub(super) fn in_turn(self, keeps_presale: bool) -> Self {
+        Self { is_offer: true, keeps_presale, ..self }
     }
 
     fn caller(&self, is_exchange: bool) -> Caller {
@@ -79,6 +81,7 @@ impl Inventory {
             passes: options.passes(),
             entered: options.entered().map(|_| all.into_owned()),
             is_offer: false,
+            keeps_presale: false,
         }
     }
 
@@ -95,18 +98,26 @@ impl Inventory {
         let is_exchange = credit.exchanged.contains(&self.top(sku.id));
         let (old, brought, passes) = (units_of(&credit.old, sku.id), units_of(&credit.brought, sku.id), credit.passes);
         let clock = self.clock;
-        let named = presales::running(sku, name, clock);
-        let overrides_presale = passes.has(Passes::PRESALE) && presales::any_runs(sku, clock);
-        let stop = self.stop(sku, credit.caller(is_exchange), clock, |exception| match exception {
+        let named = if credit.keeps_presale { presales::before_opening(sku, name, clock) } else { presales::running(sku, name, clock) };
+        let overrides_presale = passes.has(Passes::PRESALE) && presales::all_running(sku, clock).next().is_some();
+        let is_met = |exception: Exception| match exception {
             Exception::InPresale => named.is_some(),
             Exception::AddsNothing => is_exchange && (units <= old || self.may_enter(credit, sku, clock)),
             Exception::BringsUnits => brought > 0,
             Exception::OverridesHours => passes.has(Passes::HOURS),
             Exception::OverridesPresale => overrides_presale,
             Exception::OverridesLine => passes.has(Passes::LINE),
-        });
+        };
+        let caller = credit.caller(is_exchange);
+        let stop = self.stop(sku, caller, clock, is_met);
         let stop = stop.filter(|reason| credit.entered.as_ref().is_none_or(|all| !self.passes_by_goods(sku, *reason, all)));
         let by_line = refuse_by_hours(sku, stop, clock, named.is_some())?;
+        if units > old && !passes.has(Passes::HOURS | Passes::PRESALE) {
+            self.validate_presale_goods(sku, name, clock)?;
+        }
+        let own_presale = name.filter(|_| caller != Caller::Entered);
+        let by_line =
+            by_line.or_else(|| self.refusal_by_presale_line((sku, own_presale), caller, clock, credit.entered.as_deref(), is_met));
         let presale = named.filter(|_| !passes.has(Passes::HOURS) && !overrides_presale);
         let own = if credit.is_same_buyer { old } else { 0 };
         if units > own && !passes.has(Passes::LIMIT) {

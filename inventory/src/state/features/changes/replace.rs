@@ -78,6 +78,10 @@ impl Inventory {
         let are_options_valid = are_options_valid && (options.replaces().is_some() || options.former().is_none() && !options.writes_off());
         let is_hold_for = |old| options.replaces() == Some(old) && options.hold_ttl() != Some(Millis(0));
         let are_options_valid = are_options_valid && options.pending().is_none_or(is_hold_for);
+        // A changed offer stays in the presale of its line, whatever the request names.
+        let in_presale = self.presale_of_offer(options).map(|name| options.iter().cloned().chain([OrderOption::Presale(name.into())]));
+        let in_presale: Option<OrderOptions> = in_presale.map(Iterator::collect);
+        let options = in_presale.as_ref().unwrap_or(options);
         let import = options.entered().and_then(|entered| entered.import);
         if let Some(order) = import.and_then(|id| self.imported(id)) {
             return Outcome::Replayed { order };
@@ -154,7 +158,7 @@ impl Inventory {
         let is_same_buyer = old.as_ref().is_some_and(|old| *old.former.buyer == *request.buyer);
         let credit = self.credit(&request.lines, old_lines, &house, is_same_buyer, options);
         let offer = old.as_ref().and_then(Old::offer);
-        let credit = if offer.is_some() { credit.in_turn() } else { credit };
+        let credit = if offer.is_some() { credit.in_turn(self.presale_of_offer(options).is_some()) } else { credit };
         let buyer = self.ledger.buyers().get(hash);
         let previous = buyer.map(|buyer| buyer.latest.order());
         let basket = Basket { session: Some(proposer.session), buyer };

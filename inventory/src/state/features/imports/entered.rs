@@ -66,9 +66,7 @@ impl Inventory {
     ) {
         for line in lines.iter().filter(|_| passes.has(Passes::LINE)) {
             let (top, units) = (self.top(line.sku), line.units.saturating_sub(units_of(old, line.sku)));
-            if self.skus.get(top).is_some_and(|top| top.waiting > Some(0) || self.is_kept_for_draw(top.id)) {
-                self.note_passed(cx, top, units);
-            }
+            self.note_passed(cx, top, units);
         }
         let note = if passes == Passes::default() { String::new() } else { format!("pass={passes}, ") };
         let who = options.audited().cloned().unwrap_or_else(Who::anyone);

@@ -8,10 +8,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::line::WaitingLine;
+use super::phase::LineName;
 use crate::state::Inventory;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::PAGE_PLACES;
-use crate::{MAX_TAG_BYTES, PlaceRef, PlaceStatus, Secret, SkuId, Stamp, Ticket};
+use crate::{MAX_TAG_BYTES, PlaceRef, PlaceStatus, Secret, Stamp, Ticket};
 
 const _: () = assert!(PAGE_PLACES * MAX_TAG_BYTES <= u16::MAX as usize);
 
@@ -155,19 +156,19 @@ fn position(ticket: Ticket) -> (usize, usize) {
 impl Inventory {
     /// The tag of a place. It must never reach a buyer or the public.
     pub fn tag(&self, at: PlaceRef) -> Option<&str> {
-        self.lines.get(at.sku)?.places.arrivals.tag(at.ticket)
+        self.lines.get(at.line())?.places.arrivals.tag(at.in_line())
     }
 
     /// When a place got its ticket, rounded down to a second. None if that was below level 14.
     pub fn joined_at(&self, at: PlaceRef) -> Option<Stamp> {
-        let line = self.lines.get(at.sku).filter(|line| at.ticket.0 < line.places.len())?;
-        let seconds = &line.places.arrivals.pages.get(position(at.ticket).0)?.seconds;
-        let (_, second) = seconds[..seconds.partition_point(|(first, _)| *first <= at.ticket)].last()?;
+        let line = self.lines.get(at.line()).filter(|line| at.in_line().0 < line.places.len())?;
+        let seconds = &line.places.arrivals.pages.get(position(at.in_line()).0)?.seconds;
+        let (_, second) = seconds[..seconds.partition_point(|(first, _)| *first <= at.in_line())].last()?;
         Some(Stamp(u64::from(*second) * 1_000))
     }
 
-    /// The places of a SKU's line, unless it has ended. This copies none of them.
-    pub fn tagged_places(&self, sku: SkuId) -> Option<TaggedPlaces> {
-        self.lines.by_sku.get(&sku).filter(|line| !line.head.ended).cloned().map(TaggedPlaces)
+    /// The places of a line, unless it has ended. This copies none of them.
+    pub fn tagged_places(&self, line: impl LineName) -> Option<TaggedPlaces> {
+        self.lines.by_id.get(&line.id(self)?).filter(|line| !line.head.ended).cloned().map(TaggedPlaces)
     }
 }

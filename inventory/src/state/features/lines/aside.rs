@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use super::choices::Rooms;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::PAGE_PLACES;
 use crate::{Rank, Secret};
@@ -16,7 +15,7 @@ use crate::{Rank, Secret};
 pub(super) type Chunk = Arc<VecDeque<Rank>>;
 
 /// The key of a queue: the number that the waiting line has given to the requested SKU (its *choice*), and the requested quantity.
-pub(super) type QueueKey = (u8, u8);
+pub(super) type QueueKey = (u16, u8);
 
 #[derive(Clone)]
 pub(super) struct Aside {
@@ -61,13 +60,20 @@ impl Aside {
         self.sum = self.sum.wrapping_add(hash);
     }
 
-    /// Removes and returns the earliest set-aside rank that can be served now. `rooms` says how many units each requested SKU has free.
-    pub(super) fn pop(&mut self, rooms: &Rooms) -> Option<Rank> {
-        let fitting = self.queues.iter().filter(|((choice, quantity), _)| rooms.fits(*choice, *quantity));
-        let (rank, queue_key) = fitting.filter_map(|(queue_key, queue)| Some((*queue.front()?.front()?, *queue_key))).min()?;
+    pub(super) fn first(&self, queue_key: QueueKey) -> Option<Rank> {
+        self.queues.get(&queue_key)?.front()?.front().copied()
+    }
+
+    /// The key and the first rank of each queue, sorted by key.
+    pub(super) fn firsts(&self) -> impl Iterator<Item = (QueueKey, Rank)> {
+        self.queues.iter().filter_map(|(queue_key, queue)| Some((*queue_key, *queue.front()?.front()?)))
+    }
+
+    /// Removes and returns the first rank of a queue.
+    pub(super) fn pop(&mut self, queue_key: QueueKey) -> Option<Rank> {
         let queue = self.queues.get_mut(&queue_key)?;
         let chunk = Arc::make_mut(queue.front_mut()?);
-        chunk.pop_front();
+        let rank = chunk.pop_front()?;
         if chunk.is_empty() {
             queue.pop_front();
         }

@@ -13,7 +13,7 @@ use super::places::Claim;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::{
-    Barring, DrawChange, Fate, Level, MAX_BARRED_AT_ONCE, Party, PlaceRef, PlaceStatus, Refusal, SkuDone, SkuId, SkuRefusal, Ticket,
+    Barring, DrawChange, Fate, Level, LineId, MAX_BARRED_AT_ONCE, Party, PlaceRef, PlaceStatus, Refusal, SkuDone, SkuId, SkuRefusal, Ticket,
 };
 
 impl Inventory {
@@ -33,33 +33,44 @@ impl Inventory {
         if tickets.len() > MAX_BARRED_AT_ONCE {
             return Err(SkuRefusal::OutOfBounds);
         }
-        let removed = self.lines.running(sku).ok_or(SkuRefusal::NoLine)?.record.removed;
+        if !self.has_running_line(sku) {
+            return Err(SkuRefusal::NoLine);
+        }
         // Validation is done: change the state.
         let mut replayed = true;
-        for &ticket in tickets {
+        for id in self.lines.ids(sku) {
+            replayed &= !self.bar_in(cx, id, tickets, undo);
+        }
+        Ok(SkuDone { sku, version, replayed, index: cx.index })
+    }
+
+    /// Deals with those `tickets` that are of this line. Returns whether that changed anything.
+    fn bar_in(&mut self, cx: &mut EntryContext, id: LineId, tickets: &[Ticket], undo: bool) -> bool {
+        let (removed, mut has_changed) = (self.lines.get(id).map(|line| line.record.removed), false);
+        for named in tickets.iter().map(|&ticket| PlaceRef { sku: id.sku, ticket }).filter(|place| place.line() == id) {
             // The buyer may have got another ticket since the node looked the name up.
-            let Some(place) = self.claim(PlaceRef { sku, ticket }).and_then(|(buyer, _)| self.place_of(sku, buyer)) else { continue };
+            let Some(place) = self.claim(named).and_then(|(buyer, _)| self.place_of(id, buyer)) else { continue };
             let Ok((barring, claim)) = self.decide_barring(place, undo) else { continue };
-            self.change_line(cx, sku, |line| line.places.set(place.ticket, claim));
+            self.change_line(cx, id, |line| line.places.set(place.in_line(), claim));
             self.change_mark(place, |mark| match barring {
                 Barring::Barred if mark.fate.is_none() => mark.with(Some(Fate::Removed), Some(Party::Operator)),
                 Barring::Restored => mark.with(None, None),
                 _ => mark,
             });
-            replayed = false;
+            has_changed = true;
         }
         // The record does not show the bar of a buyer who has left or was served.
-        if !replayed && self.lines.get(sku).is_some_and(|line| line.record.removed == removed) {
-            self.count_if_awaited(sku, DrawChange::Removals, 1);
+        if has_changed && self.lines.get(id).map(|line| line.record.removed) == removed {
+            self.count_if_awaited(id, DrawChange::Removals, 1);
         }
-        Ok(SkuDone { sku, version, replayed, index: cx.index })
+        has_changed
     }
 
     /// What happens to the place, and what it is afterwards. An error if it stays as it is.
     fn decide_barring(&self, place: PlaceRef, undo: bool) -> Result<(Barring, Claim), Barring> {
         let named = self.claim(place).filter(|(buyer, _)| kept_receipt(buyer).is_none());
-        let (line, (_, claim)) = self.lines.get(place.sku).zip(named).ok_or(Barring::Unchanged)?;
-        let (fate, may_return) = (line.record.mark(place.ticket).fate, self.may_return(line, place.ticket));
+        let (line, (_, claim)) = self.lines.get(place.line()).zip(named).ok_or(Barring::Unchanged)?;
+        let (fate, may_return) = (line.record.mark(place.in_line()).fate, self.may_return(line, place.in_line()));
         if claim.status == PlaceStatus::Served && self.level >= Level::WINNERS_CAN_BE_BARRED {
             let has_ended = matches!(fate, Some(Fate::Expired | Fate::Returned));
             let barring = match (undo, claim.is_barred_winner, has_ended) {
@@ -95,7 +106,7 @@ impl Inventory {
     pub(super) fn validate_not_removed(&self, line: &WaitingLine, place: PlaceRef, claim: Claim) -> Result<(), Refusal> {
         let for_good = claim.bars_buyer();
         let is_in_draw = self.level >= Level::BARS && line.head.freezes_at().is_some_and(|at| self.clock < at);
-        if for_good || is_in_draw && line.record.mark(place.ticket).fate == Some(Fate::Removed) {
+        if for_good || is_in_draw && line.record.mark(place.in_line()).fate == Some(Fate::Removed) {
             return Err(Refusal::Removed { place, for_good });
         }
         Ok(())

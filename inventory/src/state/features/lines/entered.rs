@@ -16,7 +16,9 @@ use super::places::Claim;
 use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::{Hashes, Inventory};
-use crate::{DrawChange, Level, Mark, OrderLine, OrderOption, OrderOptions, OrderRef, PlaceRef, PlaceStatus, Ticket};
+use crate::{
+    DrawChange, Level, LineId, Mark, OrderLine, OrderOption, OrderOptions, OrderRef, PlaceFlags, PlaceRef, PlaceStatus, SkuId, Ticket,
+};
 
 impl Inventory {
     pub(in crate::state::features) fn settle_places(
@@ -35,35 +37,48 @@ impl Inventory {
             (options.is_import(), self.level >= Level::ENTERED_LOWERS_PLACE, options.has(&OrderOption::SettlesPlace));
         let is_whole = any_goods || is_import && !is_noted;
         for &OrderLine { sku: goods, units } in lines {
-            let Some(place) = self.place_of(self.top(goods), buyer) else { continue };
-            let Some((_, claim)) = self.claim(place).filter(|(_, claim)| claim.status.is_waiting()) else { continue };
-            self.change_line(cx, place.sku, |line| {
-                let chosen = claim.picks.numbers().find(|number| line.choice(*number).is_none_or(|choice| choice.sku == goods));
+            let Some((line, ticket, claim)) = self.first_waiting_place(self.top(goods), buyer) else { continue };
+            let has_goods = |number: &u16| *number == 0 || self.goods_for(line, line.chosen(*number)).any(|other| other == goods);
+            let (place, chosen) = (line.id.place(ticket), claim.picks.numbers().find(has_goods));
+            self.change_line(cx, place.line(), |line| {
                 let Some(number) = chosen.or_else(|| claim.picks.numbers().next().filter(|_| any_goods)) else { return };
                 let left = u8::try_from(u32::from(claim.quantity).saturating_sub(units)).ok().filter(|left| *left > 0 && !is_whole);
                 if is_noted {
                     let units = left.map_or(0, |left| claim.quantity - left);
-                    line.exchanges.note_taken(order, Taken { ticket: place.ticket, units, is_import });
+                    line.exchanges.note_taken(order, Taken { ticket: place.in_line(), units, is_import });
                 }
                 if let Some(quantity) = left {
-                    return line.let_wait(place.ticket, Claim { quantity, ..claim });
+                    return line.let_wait(place.in_line(), Claim { quantity, ..claim });
                 }
-                line.places.set(place.ticket, Claim { status: PlaceStatus::Served, picks: claim.picks.served(number), ..claim });
-                line.record.offer(order, place.ticket, None);
-                line.exchanges.link(place.ticket, order, goods);
+                line.places.set(place.in_line(), Claim { status: PlaceStatus::Served, picks: claim.picks.served(number), ..claim });
+                line.record.offer(order, place.in_line(), None);
+                line.exchanges.link(place.in_line(), order, goods);
             });
         }
+    }
+
+    /// The buyer's waiting place in the earliest phase that is not past.
+    fn first_waiting_place(&self, sku: SkuId, buyer: &str) -> Option<(&WaitingLine, Ticket, Claim)> {
+        let places = self.live_lines(sku).filter_map(|line| {
+            let ticket = line.places.find(buyer)?;
+            Some((line, ticket, line.places.get(ticket)?.1))
+        });
+        places.filter(|(_, _, claim)| claim.status.is_waiting()).min_by_key(|(line, ..)| self.reach(line, sku).opens_at)
+    }
+
+    /// What an entered order has taken from a place in a line of the sale above `goods`.
+    fn taken_by(&self, order: OrderRef, goods: SkuId) -> Option<(LineId, Taken)> {
+        self.lines.of(self.top(goods)).find_map(|line| Some((line.id, line.exchanges.taken_by(order)?)))
     }
 
     /// Gives the places what an order of the box office has taken from them, when it is cancelled. A cancelled import gives nothing back:
     /// it stands for a purchase that its buyer has made elsewhere, maybe in this very line before a restore.
     pub(in crate::state) fn give_places_back(&mut self, cx: &mut EntryContext, order: OrderRef, lines: &[OrderLine]) {
-        if self.lines.by_sku.is_empty() {
+        if self.lines.by_id.is_empty() {
             return;
         }
         for goods in lines.chunks(1) {
-            let taken = self.lines.get(self.top(goods[0].sku)).and_then(|line| line.exchanges.taken_by(order));
-            if taken.is_some_and(|taken| !taken.is_import) {
+            if self.taken_by(order, goods[0].sku).is_some_and(|(_, taken)| !taken.is_import) {
                 self.unsettle_places(cx, order, goods);
             }
         }
@@ -73,13 +88,11 @@ impl Inventory {
     /// that it has lowered.
     pub(in crate::state::features) fn unsettle_places(&mut self, cx: &mut EntryContext, order: OrderRef, lines: &[OrderLine]) {
         for goods in lines.chunks(1) {
-            let sale = self.top(goods[0].sku);
-            let taken = self.lines.get(sale).and_then(|line| line.exchanges.taken_by(order));
-            if let Some(taken) = taken {
-                self.change_line(cx, sale, |line| line.exchanges.forget_taken(order));
+            if let Some((id, taken)) = self.taken_by(order, goods[0].sku) {
+                self.change_line(cx, id, |line| line.exchanges.forget_taken(order));
                 self.unsettle_place(cx, order, goods);
-                self.raise_place(cx, PlaceRef { sku: sale, ticket: taken.ticket }, taken.units);
-                self.count_if_awaited(sale, DrawChange::Removals, 1);
+                self.raise_place(cx, id.place(taken.ticket), taken.units);
+                self.count_if_awaited(id, DrawChange::Removals, 1);
             } else {
                 self.unsettle_place(cx, order, goods);
             }
@@ -88,27 +101,30 @@ impl Inventory {
 
     fn raise_place(&mut self, cx: &mut EntryContext, place: PlaceRef, units: u8) {
         let Some((_, claim)) = self.claim(place).filter(|(_, claim)| units > 0 && claim.status.is_waiting()) else { return };
-        self.change_line(cx, place.sku, |line| {
+        self.change_line(cx, place.line(), |line| {
             let most = u8::try_from(line.head.terms.max_quantity).unwrap_or(claim.quantity).max(claim.quantity);
-            line.let_wait(place.ticket, Claim { quantity: claim.quantity.saturating_add(units).min(most), ..claim });
+            line.let_wait(place.in_line(), Claim { quantity: claim.quantity.saturating_add(units).min(most), ..claim });
         });
     }
 
     fn unsettle_place(&mut self, cx: &mut EntryContext, order: OrderRef, goods: &[OrderLine]) {
         let Some(place) = self.place_of_offer(order, goods) else { return };
         // A buyer who has joined again keeps only her new place.
-        let Some((_, claim)) = self.claim(place).filter(|(buyer, _)| self.place_of(place.sku, buyer) == Some(place)) else { return };
+        let Some((_, claim)) = self.claim(place).filter(|(buyer, _)| self.place_of(place.line(), buyer) == Some(place)) else { return };
         // An import may also have replaced an offer of the line, whose idempotency key cannot be used twice.
         let had_offer = self.order_of_key(Hashes::new(*self.secret()).place_key(place)).is_some();
         if had_offer
             || claim.is_barred_winner
             || self.erased.contains(order)
-            || self.lines.change(place.sku, |line| line.exchanges.unlink(place.ticket, order)) != Some(true)
+            || self.lines.change(place.line(), |line| line.exchanges.unlink(place.in_line(), order)) != Some(true)
         {
             return;
         }
         self.change_mark(place, |mark| Mark { fate: None, by: None, ..mark });
-        self.change_line(cx, place.sku, |line| line.let_wait(place.ticket, Claim { picks: claim.picks.unserved(), ..claim }));
+        self.change_line(cx, place.line(), |line| {
+            line.let_wait(place.in_line(), Claim { picks: claim.picks.unserved(), ..claim });
+            line.record.set_flags(place.in_line(), PlaceFlags { is_finished: false, ..line.record.flags(place.in_line()) });
+        });
     }
 }
 

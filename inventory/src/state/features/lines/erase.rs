@@ -10,7 +10,7 @@ use super::places::Claim;
 use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::{Hashes, Inventory};
-use crate::{Fate, Party, PlaceRef, PlaceStatus, Receipt, SkuId, Ticket};
+use crate::{Fate, LineId, Party, PlaceRef, PlaceStatus, Receipt, Ticket};
 
 /// The length of a receipt in hexadecimal digits.
 const DIGITS: usize = 2 * size_of::<Receipt>();
@@ -25,24 +25,24 @@ impl Inventory {
     /// All tickets of a buyer in all waiting lines, ascending. This scans each line in which the buyer has several tickets, so call it on a
     /// clone of the state instead of holding the lock.
     pub fn tickets_of(&self, buyer: &str) -> Vec<PlaceRef> {
-        let lines = self.lines.by_sku.iter();
-        lines.flat_map(|(&sku, line)| line.places.tickets_of(buyer).into_iter().map(move |ticket| PlaceRef { sku, ticket })).collect()
+        let lines = self.lines.by_id.iter();
+        lines.flat_map(|(&id, line)| line.places.tickets_of(buyer).into_iter().map(move |ticket| id.place(ticket))).collect()
     }
 
     /// Returns the listed places that are not erased yet, plus all other tickets of their buyers in the same lines. Scans a line only if
     /// the list may be missing one of those tickets.
     pub(in crate::state) fn places_to_erase(&self, listed: &[PlaceRef]) -> Vec<PlaceRef> {
-        let mut by_buyer = BTreeMap::<(SkuId, &str), BTreeSet<Ticket>>::new();
+        let mut by_buyer = BTreeMap::<(LineId, &str), BTreeSet<Ticket>>::new();
         for place in listed {
             if let Some((buyer, _)) = self.claim(*place).filter(|(name, _)| kept_receipt(name).is_none()) {
-                by_buyer.entry((place.sku, buyer)).or_default().insert(place.ticket);
+                by_buyer.entry((place.line(), buyer)).or_default().insert(place.in_line());
             }
         }
         let mut all = Vec::new();
-        for ((sku, buyer), tickets) in by_buyer {
-            let Some(line) = self.lines.get(sku) else { continue };
+        for ((id, buyer), tickets) in by_buyer {
+            let Some(line) = self.lines.get(id) else { continue };
             let tickets = if line.places.count_of(buyer) == Some(tickets.len()) { tickets } else { line.places.tickets_of(buyer) };
-            all.extend(tickets.into_iter().map(|ticket| PlaceRef { sku, ticket }));
+            all.extend(tickets.into_iter().map(|ticket| id.place(ticket)));
         }
         all
     }
@@ -53,11 +53,11 @@ impl Inventory {
         planted!(LoseReceipt => let buyer = "");
         let receipt = Hashes::new(*self.secret()).receipt(place, buyer);
         let waits = claim.status.is_waiting();
-        self.change_line(cx, place.sku, |line| {
-            line.places.rename(place.ticket, &format!(" {:0DIGITS$x}", u128::from_le_bytes(receipt.0)));
-            line.places.arrivals.erase_tag(place.ticket);
+        self.change_line(cx, place.line(), |line| {
+            line.places.rename(place.in_line(), &format!(" {:0DIGITS$x}", u128::from_le_bytes(receipt.0)));
+            line.places.arrivals.erase_tag(place.in_line());
             if waits {
-                line.places.set(place.ticket, Claim { status: PlaceStatus::Gone, ..claim });
+                line.places.set(place.in_line(), Claim { status: PlaceStatus::Gone, ..claim });
             }
         });
         if waits {

@@ -16,7 +16,7 @@ use crate::order::units_of;
 use crate::state::Inventory;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::PAGE_PLACES;
-use crate::{Fate, Level, OrderLine, OrderOptions, OrderRef, Party, PlaceRef, Rank, Secret, SkuId, Ticket, codec};
+use crate::{Fate, Level, LineId, OrderLine, OrderOptions, OrderRef, Party, Rank, Secret, SkuId, Ticket, codec};
 
 /// The latest exchange by one winner of a waiting line: the order that replaced the winner's previous order, for example in another size.
 /// The serialized layout is frozen and hashed: never add a field.
@@ -207,11 +207,11 @@ impl Inventory {
         let pools: Vec<_> = has.iter().filter_map(|line| Some((line.sku, self.skus.get(line.sku)?.pool))).collect();
 
         self.change_mark(place, |mark| mark.with(Some(Fate::Paid), None));
-        self.lines.change(place.sku, |line| {
-            line.record.push_offer(order, place.ticket);
-            line.exchanges.follow(place.ticket, order, goods, Party::from(options.author()).max(Party::Shop));
+        self.lines.change(place.line(), |line| {
+            line.record.push_offer(order, place.in_line());
+            line.exchanges.follow(place.in_line(), order, goods, Party::from(options.author()).max(Party::Shop));
             for OrderLine { sku, units } in freed {
-                (0..units).for_each(|_| line.exchanges.free(sku, place.ticket));
+                (0..units).for_each(|_| line.exchanges.free(sku, place.in_line()));
             }
             // The new order may have taken units that another exchange had freed, so drop those from the list.
             for (sku, pool) in pools {
@@ -222,13 +222,13 @@ impl Inventory {
 
     /// Called before the place at `rank` gets the units `served`. If an earlier winner freed some of them by exchanging an order, names the
     /// author of that exchange in the public record (the `Mark`) of that winner's ticket.
-    pub(super) fn pass_on_freed(&mut self, sale: SkuId, rank: Rank, served: OrderLine) {
-        if self.lines.get(sale).is_none_or(|line| line.exchanges.latest.is_empty()) {
+    pub(super) fn pass_on_freed(&mut self, id: LineId, rank: Rank, served: OrderLine) {
+        if self.lines.get(id).is_none_or(|line| line.exchanges.latest.is_empty()) {
             return;
         }
         let pools: Vec<_> = self.upwards(served.sku).map(|sku| (sku.id, sku.pool)).collect();
         let mut givers = Vec::new();
-        self.lines.change(sale, |line| {
+        self.lines.change(id, |line| {
             for (sku, pool) in pools {
                 // If more units are listed as freed than the pool has, orders from outside the line took the excess. Drop it from the list.
                 while line.exchanges.take_freed(sku, pool).is_some() {}
@@ -239,7 +239,7 @@ impl Inventory {
             }
         });
         for (ticket, by) in givers {
-            self.change_mark(PlaceRef { sku: sale, ticket }, |mark| mark.changed(Some(by)));
+            self.change_mark(id.place(ticket), |mark| mark.changed(Some(by)));
         }
     }
 }

@@ -1,100 +1,130 @@
 //! What a waiting line forbids: sales that would pass it, and settings of its SKU that conflict with its terms. The settings are checked
 //! whenever they or the terms change.
 
-use super::line::Head;
+use super::choices::Wanted;
+use super::line::{Head, WaitingLine};
+use super::phase::end_in;
+use super::search::Search;
 use crate::order::units_of;
 use crate::planted::planted;
 use crate::state::selling::{Caller, Reason, Selling};
 use crate::state::{Inventory, Sku};
-use crate::{Level, LineTerms, OrderLine, Settings, SkuId, SkuRefusal, Stamp};
+use crate::{Level, LineTerms, OrderLine, SaleRefusal, Settings, SkuId, SkuRefusal, Stamp};
 
 impl Inventory {
-    /// Whether the SKU's units are reserved for an upcoming draw. That applies even if nobody has joined yet.
-    pub(in crate::state::features) fn is_kept_for_draw(&self, sku: SkuId) -> bool {
-        let is_pending = self.lines.running(sku).is_some_and(|line| line.turns.is_none());
+    /// Whether the line keeps its units for an upcoming draw, or until it can be joined. That applies even if nobody has joined yet.
+    pub(super) fn keeps_units(&self, line: &WaitingLine, clock: Stamp) -> bool {
         planted!(SellBeforeTheDraw => return false);
-        is_pending && self.level >= Level::DRAW_KEEPS_UNITS
+        let is_pending = line.turns.is_none() && self.level >= Level::DRAW_KEEPS_UNITS;
+        !line.head.ended && (is_pending || line.phase.terms.joins_at > Some(clock))
     }
 
-    /// Whether the line of `sku` gives this reason not to sell its free units at `clock`.
-    pub(in crate::state) fn line_claims(&self, sku: &Sku, reason: Reason, clock: Stamp) -> bool {
-        let anybody_waits = sku.waiting > Some(0);
-        match reason {
-            Reason::Draw => self.is_kept_for_draw(sku.id),
-            Reason::HeldBack => anybody_waits && self.waits_for_pause(sku.id),
-            Reason::Queue => anybody_waits && !self.waits_only_for_goods_that_are_over(sku.id, clock),
+    /// The number of places that wait in the line of `presale`, or else in the SKU's own, if that line gives this reason not to sell free
+    /// units at `clock`. With `taken`, only buyers who need those units count.
+    pub(in crate::state) fn line_claims(
+        &self,
+        (sku, presale): (SkuId, Option<&str>),
+        reason: Reason,
+        clock: Stamp,
+        taken: Option<&[OrderLine]>,
+    ) -> Option<u32> {
+        let line = self.lines.named(sku, presale)?;
+        let anybody_waits = line.places.waiting() > 0;
+        let claims = match reason {
+            Reason::Draw => self.keeps_units(line, clock),
+            Reason::HeldBack => anybody_waits && self.waits_for_pause(line),
+            Reason::Queue => anybody_waits && !self.waits_only_for_goods_that_are_over(line, clock),
             // The line's stored time of work, `due`, would miss units that this entry has freed.
-            Reason::Turn => anybody_waits && self.work_at(sku.id, clock).is_some(),
+            Reason::Turn => anybody_waits && Search::new(self, line).work_at(self, line, clock).is_some(),
             Reason::LeftWaiting => anybody_waits,
             Reason::Ended | Reason::CalledOff | Reason::Paused | Reason::Shortfall | Reason::Closed | Reason::NotOpen => false,
-        }
+        };
+        (claims && taken.is_none_or(|taken| self.is_awaited(line, taken, reason == Reason::LeftWaiting))).then(|| line.places.waiting())
     }
 
-    /// Whether a buyer in the line of `sku` could miss the units `taken`, which include the implied lines. She could if she waits for
+    /// Whether a buyer in the line could miss the units `taken`, which include the implied lines. She could if she waits for
     /// the same goods or for a capacity above them, and too few are left for all who wait. Seats are never plenty, because each has its own
     /// place. Goods that will not sell again count only with `also_over`.
-    pub(in crate::state) fn is_awaited(&self, sku: SkuId, taken: &[OrderLine], also_over: bool) -> bool {
-        self.is_awaited_with(sku, taken, also_over, |sku| sku.pool.saturating_sub(units_of(taken, sku.id).into()))
+    pub(super) fn is_awaited(&self, line: &WaitingLine, taken: &[OrderLine], also_over: bool) -> bool {
+        self.is_awaited_with(line, taken, also_over, |sku| units_of(taken, sku).into())
     }
 
-    /// `left` gives the free units of a SKU without `taken`.
-    pub(super) fn is_awaited_with(&self, sku: SkuId, taken: &[OrderLine], also_over: bool, left: impl Fn(&Sku) -> u64) -> bool {
-        let Some(line) = self.lines.get(sku) else { return false };
-        let waited_for = |(_, goods): &(u8, SkuId)| also_over || !self.selling(*goods, Caller::Line, self.clock).is_over();
+    /// `to_take` gives those units of `taken` that a SKU still counts as free.
+    pub(super) fn is_awaited_with(&self, line: &WaitingLine, taken: &[OrderLine], also_over: bool, to_take: impl Fn(SkuId) -> u64) -> bool {
+        let mut wanted = self.wanted(line);
+        wanted.retain(|(number, goods)| line.places.waiting_for(*number) > 0 && (also_over || !self.is_over_for(line, *goods)));
         // A capacity is of no use to a buyer whose own goods are sold out. Whatever brings those back frees their capacity too.
-        let demand_on = |shared: SkuId, (number, goods): (u8, SkuId)| {
+        let demand_on = |shared: SkuId, (number, goods): Wanted| {
             let below = self.upwards(goods).take_while(|sku| sku.id != shared).map(|sku| sku.pool);
             self.upwards(goods).any(|sku| sku.id == shared).then(|| below.fold(line.places.units_for(number), u64::min))
         };
         taken.iter().filter_map(|line| self.skus.get(line.sku)).any(|shared| {
             planted!(LateTakesSharedCapacity if shared.is_sale() => return false);
-            let demand: u64 = line.numbered(sku).filter(waited_for).filter_map(|choice| demand_on(shared.id, choice)).sum();
-            demand > 0 && (shared.has_plan() || left(shared) < demand)
+            let demand: u64 = wanted.iter().filter_map(|choice| demand_on(shared.id, *choice)).sum();
+            let free = if shared.id == line.id.sku { shared.pool.min(self.ceiling(line).0) } else { shared.pool };
+            demand > 0 && (shared.has_plan() || free.saturating_sub(to_take(shared.id)) < demand)
         })
     }
 
     /// Whether all places in a sale's waiting line wait only for goods that will not sell again, such as this morning's time slot.
-    fn waits_only_for_goods_that_are_over(&self, sale: SkuId, clock: Stamp) -> bool {
+    fn waits_only_for_goods_that_are_over(&self, line: &WaitingLine, clock: Stamp) -> bool {
         let passes_call_off = self.level >= Level::CALLED_OFF_BLOCKS_NOBODY;
         planted!(CalledOffBlocks => let passes_call_off = false);
-        let blocks_nobody = |goods| match self.selling(goods, Caller::Line, clock) {
+        let blocks_nobody = |goods: SkuId| match self.selling(goods, Caller::Line, clock) {
             Selling::Over(Reason::CalledOff) => passes_call_off,
             Selling::Over(_) => true,
-            Selling::Yes | Selling::Waiting(_) => false,
+            Selling::Yes | Selling::Waiting(_) => !self.sells(line, goods),
         };
-        let line = self.lines.get(sale).filter(|line| self.level >= Level::ENDED_GOODS_BLOCK_NOBODY && !line.choices.is_empty());
-        line.is_some_and(|line| line.numbered(sale).all(|(number, goods)| line.places.waiting_for(number) == 0 || blocks_nobody(goods)))
+        let is_idle =
+            |(number, choice): (u16, SkuId)| line.places.waiting_for(number) == 0 || self.goods_for(line, choice).all(blocks_nobody);
+        self.level >= Level::ENDED_GOODS_BLOCK_NOBODY && !line.choices.is_empty() && line.numbered().all(is_idle)
     }
 
-    /// Whether the SKU's waiting line forbids postponing the end of its presales. Buyers who have joined rely on how long presale orders
+    /// Whether the SKU's own line forbids postponing the end of its presales. Buyers who have joined rely on how long presale orders
     /// may go ahead of them.
     pub(in crate::state) fn fixes_end_of_presales(&self, sku: SkuId) -> bool {
-        self.lines.running(sku).is_some_and(|line| self.level < Level::PRESALES_BESIDE_LINES || line.head.joined > 0)
+        let own = self.lines.named(sku, None).filter(|line| !line.head.ended);
+        own.is_some_and(|line| self.level < Level::PRESALES_BESIDE_LINES || line.head.joined > 0)
     }
 
+    /// Whether the SKU has any line that has not ended.
     pub(in crate::state) fn has_running_line(&self, sku: SkuId) -> bool {
-        self.lines.running(sku).is_some()
+        self.lines.of(sku).any(|line| !line.head.ended)
     }
 
-    /// Validates new settings of a SKU against the running waiting line of the SKU itself or of its top sale.
+    /// The places that wait in all lines of the SKU that are not past.
+    pub fn waiting_in_all_phases(&self, sku: SkuId) -> u32 {
+        self.live_lines(sku).map(|line| line.places.waiting()).sum()
+    }
+
+    /// Validates new settings of a SKU against the lines of the SKU itself or of its top sale.
     pub(in crate::state) fn validate_settings_by_line(&self, sku: &Sku, settings: &Settings) -> Result<(), SkuRefusal> {
-        match self.lines.running(self.top(sku.id)).map(|line| &line.head) {
-            None => Ok(()),
-            Some(head) if sku.sale().is_none() => self.validate_together(sku, &head.terms, settings),
-            Some(_) if sku.is_sale() => Ok(()),
-            Some(head) => self.validate_offers(head, &sku.settings, &head.terms, settings),
-        }
+        self.live_lines(self.top(sku.id)).try_for_each(|line| match line.presale() {
+            _ if sku.sale().is_some() && sku.is_sale() => Ok(()),
+            _ if sku.sale().is_some() => self.validate_offers(&line.head, &sku.settings, &line.head.terms, settings),
+            Some(name) if settings.options.presales().iter().all(|presale| *presale.name != *name) => {
+                Err(SaleRefusal::PresaleHasLine.into())
+            }
+            presale => self.validate_together(sku, presale, &line.head.terms, settings),
+        })
     }
 
-    /// Checks that a line's `terms` and its SKU's `settings` are compatible. Only changed values are refused, because an older level may
-    /// have allowed the existing ones.
-    pub(super) fn validate_together(&self, sku: &Sku, terms: &LineTerms, settings: &Settings) -> Result<(), SkuRefusal> {
+    /// Checks that the `terms` of a SKU's line and that SKU's `settings` are compatible. Only changed values are refused, because an older
+    /// level may have allowed the existing ones.
+    pub(super) fn validate_together(
+        &self,
+        sku: &Sku,
+        presale: Option<&str>,
+        terms: &LineTerms,
+        settings: &Settings,
+    ) -> Result<(), SkuRefusal> {
         if self.level < Level::LINE_GUARDS_SETTINGS {
             return Ok(());
         }
-        let head = self.lines.running(sku.id).map(|line| &line.head).filter(|head| head.terms.order == terms.order);
-        let moves_a_time = head.is_none_or(|head| head.drawn.is_none() && settings.closes_at != sku.settings.closes_at);
-        if let Some((draw_at, closes_at)) = terms.order.draw_at().zip(settings.closes_at)
+        let head = self.lines.named(sku.id, presale).map(|line| &line.head).filter(|head| !head.ended && head.terms.order == terms.order);
+        let closing = |settings: &Settings| settings.closes_at.into_iter().chain(presale.map(|name| end_in(settings, name))).min();
+        let moves_a_time = head.is_none_or(|head| head.drawn.is_none() && closing(settings) != closing(&sku.settings));
+        if let Some((draw_at, closes_at)) = terms.order.draw_at().zip(closing(settings))
             && moves_a_time
             && closes_at <= draw_at
         {

@@ -2,17 +2,17 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::aside::Aside;
-use super::choices::{Choice, Reach, Rooms};
+use super::aside::{Aside, QueueKey};
+use super::choices::Choice;
 use super::exchanges::Exchanges;
-use super::held_back::HeldBack;
+use super::phase::LinePhase;
 use super::places::{Claim, Places};
 use super::record::Record;
 use crate::planted::planted;
 use crate::state::hashing::{Keyed, StateHash};
 use crate::state::limits::PACE_CREDIT;
 use crate::{
-    DrawSecret, Drawn, EMPTY_ROLL, LineOrder, LineTerms, Millis, Notice, Rank, Receipt, Secret, Shuffle, SkuId, Stamp, Ticket, codec,
+    DrawSecret, Drawn, EMPTY_ROLL, LineId, LineOrder, LineTerms, Millis, Notice, Rank, Receipt, Secret, Shuffle, Stamp, Ticket, codec,
     next_roll,
 };
 
@@ -68,6 +68,11 @@ impl Head {
         }
     }
 
+    /// The first stamp at which the pace allows a turn.
+    pub(super) fn next_turn(&self) -> Option<Stamp> {
+        self.next_turn_ns.div_ceil(NANOS_PER_MILLI).try_into().ok().map(Stamp)
+    }
+
     pub(super) fn set_pace_back(&mut self, by: Millis) {
         self.next_turn_ns = self.next_turn_ns.saturating_sub(u128::from(by.0) * NANOS_PER_MILLI);
     }
@@ -79,7 +84,9 @@ impl Head {
 
 #[derive(Clone)]
 pub(super) struct WaitingLine {
+    pub(super) id: LineId,
     pub(super) head: Head,
+    pub(super) phase: LinePhase,
     /// The goods that places have chosen. Empty unless the line belongs to a sale.
     pub(super) choices: Vec<Choice>,
     pub(super) places: Places,
@@ -93,7 +100,7 @@ pub(super) struct WaitingLine {
 
 impl StateHash for WaitingLine {
     fn hash_into(&self, hash: &mut Keyed) {
-        let Self { head, choices, places, aside, record, notice, exchanges, turns: _ } = self;
+        let Self { id, head, phase, choices, places, aside, record, notice, exchanges, turns: _ } = self;
         hash.bytes(&codec::encode(head)).u128(places.sum()).u128(aside.sum());
         record.hash_into(hash);
         exchanges.hash_into(hash);
@@ -103,14 +110,28 @@ impl StateHash for WaitingLine {
         if !choices.is_empty() {
             hash.bytes(&codec::encode(choices));
         }
+        if self.has_phase() {
+            hash.u64(id.number.into()).bytes(&codec::encode(phase));
+        }
     }
 }
 
 impl WaitingLine {
     /// Creates a line that has no places yet.
-    pub(super) fn new(head: Head, secret: Secret) -> Self {
+    pub(super) fn new(id: LineId, head: Head, phase: LinePhase, secret: Secret) -> Self {
         let (places, aside, record) = (Places::new(secret), Aside::new(secret), Record::new(secret));
-        Self { turns: head.turns(), head, choices: Vec::new(), places, aside, record, notice: None, exchanges: Exchanges::new(secret) }
+        Self {
+            id,
+            turns: head.turns(),
+            head,
+            phase,
+            choices: Vec::new(),
+            places,
+            aside,
+            record,
+            notice: None,
+            exchanges: Exchanges::new(secret),
+        }
     }
 
     pub(super) fn push(&mut self, buyer: &str, claim: Claim, receipt: Receipt) {
@@ -121,33 +142,11 @@ impl WaitingLine {
         }
     }
 
-    /// The earliest stamp, not before `clock`, at which the line can close its draw or serve a place, assuming that only time passes.
-    pub(super) fn work_at(&self, sku: SkuId, clock: Stamp, held: HeldBack, reach: impl Fn(SkuId) -> Reach) -> Option<Stamp> {
-        if let Some(at) = self.head.freezes_at() {
-            return Some(at.max(clock));
-        }
-        self.turns.as_ref()?;
-        let soonest = Stamp(self.head.next_turn_ns.div_ceil(NANOS_PER_MILLI).try_into().ok()?).max(clock);
-        let mut first = None;
-        for (choice, goods) in self.numbered(sku).filter(|(choice, _)| !held.has(*choice)) {
-            let Reach { free, opens_at, closes_at } = reach(goods);
-            let at = soonest.max(opens_at);
-            if closes_at.is_none_or(|closes_at| at < closes_at) && self.places.any_fits(choice, free) {
-                if at == soonest {
-                    return Some(at);
-                }
-                first = first.into_iter().chain([at]).min();
-            }
-        }
-        first
-    }
-
-    /// Picks the place whose turn is next: the earliest set-aside rank for which enough units are now free, or else the rank at the front
-    /// of the line. `rooms` has the free units of each requested SKU.
-    pub(super) fn take_turn(&mut self, rooms: &Rooms) -> Option<(Rank, Ticket)> {
+    /// Picks the place whose turn is next: the first of a queue of set-aside places, or without one the rank at the front of the line.
+    pub(super) fn take_turn(&mut self, queue: Option<QueueKey>) -> Option<(Rank, Ticket)> {
         let turns = self.turns.as_ref()?;
-        let front = &mut self.head.front;
-        let rank = self.aside.pop(rooms).or_else(|| (front.0 < self.places.len()).then(|| std::mem::replace(front, Rank(front.0 + 1))))?;
+        let (aside, front) = (queue.and_then(|queue| self.aside.pop(queue)), &mut self.head.front);
+        let rank = aside.or_else(|| (front.0 < self.places.len()).then(|| std::mem::replace(front, Rank(front.0 + 1))))?;
         planted!(ServeByTicket => return Some((rank, Ticket(rank.0))));
         Some((rank, turns.ticket(rank)))
     }

@@ -6,11 +6,13 @@
 //! * She adds no units to goods that such a place has chosen, or to a sale above them, unless enough remain for all set-aside places.
 //! * She takes no new seat while only the pace or a pause keeps such a place from seats of that map. Seats that are too few for the place
 //!   are hers to take, because the line would give them to a later rank too.
+//!
+//! Her turn in a presale gives her no head start in later phases: once it has ended, she takes nothing new that their buyers wait for.
 
+use super::choices::wanted_by;
 use super::line::WaitingLine;
 use crate::order::units_of;
 use crate::state::Inventory;
-use crate::state::selling::Caller;
 use crate::{
     Fate, Former, Level, MAX_OFFER_LOOKS, Order, OrderLine, OrderOptions, OrderRef, OrderRequest, Party, PlaceRef, PlaceStatus, Rank,
     Refusal, Seated, SkuId,
@@ -27,7 +29,8 @@ impl Inventory {
     ) -> Result<(), Refusal> {
         let sale =
             old.lines.first().map(|line| self.top(line.sku)).filter(|_| self.level >= Level::OFFERS_CHANGE).ok_or(Refusal::Offered)?;
-        let most = match self.place_of_offer(old.at, &old.lines).and_then(|place| self.place(place)) {
+        let offered = self.place_of_offer(old.at, &old.lines);
+        let most = match offered.and_then(|place| self.place(place)) {
             Some(place) if place.mark.changed_by.is_none() => place.quantity,
             // The offer is older than the public record, so its rank is unknown.
             None if self.has_running_line(sale) => 0,
@@ -36,7 +39,8 @@ impl Inventory {
         };
         let is_within = total(&request.lines) <= most && request.lines.iter().all(|line| self.top(line.sku) == sale);
         let keeps_terms = *request.buyer == *old.buyer && !request.confirm && options.hold_ttl().is_none();
-        let is_removed = self.place_of(sale, &request.buyer).and_then(|at| self.claim(at)).is_some_and(|(_, claim)| claim.bars_buyer());
+        let latest = offered.and_then(|place| self.place_of(place.line(), &request.buyer));
+        let is_removed = latest.and_then(|at| self.claim(at)).is_some_and(|(_, claim)| claim.bars_buyer());
         if is_within && keeps_terms && !is_removed { Ok(()) } else { Err(Refusal::Offered) }
     }
 
@@ -48,7 +52,9 @@ impl Inventory {
         seats: &[Seated],
     ) -> Result<(), Refusal> {
         let Some(place) = self.place_of_offer(old, &former.lines) else { return Ok(()) };
-        let Some(line) = self.lines.running(place.sku).filter(|line| line.places.aside() > 0) else { return Ok(()) };
+        let Some(line) = self.lines.running(place.line()).filter(|line| line.places.aside() > 0 || self.is_past(line)) else {
+            return Ok(());
+        };
         let (had, plenty) = (self.with_implied(&former.lines), u64::from(line.places.aside()) * u64::from(line.head.terms.max_quantity));
         let takes_units = |goods: SkuId| {
             self.upwards(goods).any(|sku| {
@@ -59,12 +65,20 @@ impl Inventory {
         let has_new_seat =
             |new: &&Seated| new.seats.iter().any(|seat| !former.seats.iter().any(|own| own.map == new.map && own.seats.contains(seat)));
         let maps: Vec<SkuId> = seats.iter().filter(has_new_seat).map(|new| new.map).collect();
-        let (rooms, held) = (self.rooms(place.sku, self.clock), self.held_back(place.sku));
-        let is_harmed = |number: u8, quantity: u8| {
-            let goods = line.choice(number).map_or(place.sku, |choice| choice.sku);
-            let is_due = rooms.fits(number, quantity) || held.has(number) && u64::from(quantity) <= self.reach(goods).free;
-            is_due && self.upwards(goods).any(|sku| maps.contains(&sku.id))
-                || takes_units(goods) && !self.selling(goods, Caller::Line, self.clock).is_over()
+        if self.is_past(line) {
+            let added = all.iter().map(|new| OrderLine { units: new.units.saturating_sub(units_of(&had, new.sku)), ..*new });
+            let added: Vec<OrderLine> = added.filter(|added| added.units > 0 || maps.contains(&added.sku)).collect();
+            let harmed = self.live_lines(place.sku).find(|later| self.is_awaited(later, &added, false));
+            return harmed.map_or(Ok(()), |later| Err(Refusal::InLine { sku: place.sku, waiting: later.places.waiting() }));
+        }
+        let wanted = self.wanted(line);
+        let held = self.held_back(line, &wanted);
+        let is_harmed = |number: u16, quantity: u8| {
+            wanted_by(&wanted, number).iter().any(|&(_, goods)| {
+                let reach = self.reach(line, goods);
+                let is_due = u64::from(quantity) <= if held.has(number) { reach.free } else { reach.room(self.clock) };
+                is_due && self.upwards(goods).any(|sku| maps.contains(&sku.id)) || takes_units(goods) && !self.is_over_for(line, goods)
+            })
         };
         if line.has_earlier(place, is_harmed) { Err(Refusal::InLine { sku: place.sku, waiting: line.places.waiting() }) } else { Ok(()) }
     }
@@ -82,30 +96,30 @@ impl Inventory {
         let Some((place, first)) = self.place_of_offer(old, had).zip(lines.first()) else { return };
         let changer = (by == Party::Operator || total(lines) < total(had)).then_some(by);
         self.change_mark(place, |mark| mark.with(Some(Fate::Held), None).changed(changer));
-        self.lines.change(place.sku, |line| {
-            line.record.push_offer(order, place.ticket);
-            line.exchanges.follow(place.ticket, order, first.sku, by);
+        self.lines.change(place.line(), |line| {
+            line.record.push_offer(order, place.in_line());
+            line.exchanges.follow(place.in_line(), order, first.sku, by);
         });
     }
 
     /// Called before the offer `old` becomes `lines`. Like a new offer, it may take units that the exchange of an earlier winner has freed.
     pub(in crate::state::features) fn pass_on_to_offer(&mut self, (old, had): (OrderRef, &[OrderLine]), lines: &[OrderLine]) {
         let Some(place) = self.place_of_offer(old, had) else { return };
-        let Some(rank) = self.lines.get(place.sku).and_then(|line| line.rank_of(place)) else { return };
+        let Some(rank) = self.lines.get(place.line()).and_then(|line| line.rank_of(place)) else { return };
         for line in lines.iter().filter(|line| line.units > units_of(had, line.sku)) {
-            self.pass_on_freed(place.sku, rank, OrderLine { units: line.units - units_of(had, line.sku), ..*line });
+            self.pass_on_freed(place.line(), rank, OrderLine { units: line.units - units_of(had, line.sku), ..*line });
         }
     }
 }
 
 impl WaitingLine {
     fn rank_of(&self, place: PlaceRef) -> Option<Rank> {
-        self.turns.as_ref().map(|turns| turns.rank(place.ticket))
+        self.turns.as_ref().map(|turns| turns.rank(place.in_line()))
     }
 
     /// Whether a place before `place` is set aside with a choice and a quantity that `matters` accepts. The queues also list places that
     /// wait no more. After [`MAX_OFFER_LOOKS`] of those the answer is yes, which is the safe one.
-    fn has_earlier(&self, place: PlaceRef, matters: impl Fn(u8, u8) -> bool) -> bool {
+    fn has_earlier(&self, place: PlaceRef, matters: impl Fn(u16, u8) -> bool) -> bool {
         let Some((turns, own)) = self.turns.as_ref().zip(self.rank_of(place)) else { return false };
         let mut earlier =
             self.aside.before(own, |(number, quantity)| self.places.any_fits(number, quantity.into()) && matters(number, quantity));

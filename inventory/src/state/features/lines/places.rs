@@ -1,5 +1,5 @@
 //! The places of one waiting line, by ticket. A place occupies its buyer's name, two bytes for the name's offset, and one byte for
-//! everything else. In the line of a sale, its choices take four more bytes.
+//! everything else. In the line of a sale, its choices take ten more bytes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 
 use super::arrivals::Arrivals;
 use super::by_ticket::ByTicket;
-use super::choices::Picks;
 use super::names::Names;
+use super::picks::{Numbers, Picks};
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::{FREED_PLACES, PAGE_PLACES};
-use crate::{Level, MAX_BUYER_BYTES, MAX_NAME_BYTES, MAX_PLACE_UNITS, PlaceStatus, Secret, Ticket};
+use crate::{Level, MAX_BUYER_BYTES, MAX_NAME_BYTES, MAX_PLACE_UNITS, PlaceStatus, Secret, Ticket, codec};
 
 /// Longest name of a place's buyer, in bytes.
 pub(super) fn longest_buyer(level: Level) -> usize {
@@ -112,8 +112,10 @@ pub(super) struct Places {
     len: u32,
     /// The number of waiting places, indexed by the number of the SKU that they ask for, and then by their quantity minus one.
     demand: Vec<[u32; MAX_PLACE_UNITS as usize]>,
-    /// The number of waiting places that have chosen both of two goods, by the bits of their numbers. Derived from the pages.
-    pairs: BTreeMap<u128, u32>,
+    /// The number of waiting places that have chosen both of two goods, by their numbers. Derived from the pages.
+    pairs: BTreeMap<(u16, u16), u32>,
+    /// For each number, the others with which it has a count above zero in `pairs`.
+    beside: Vec<Numbers>,
     waiting: u32,
     /// How many of the waiting places are set aside.
     aside: u32,
@@ -136,6 +138,7 @@ impl Places {
             len: 0,
             demand: Vec::new(),
             pairs: BTreeMap::new(),
+            beside: Vec::new(),
             waiting: 0,
             aside: 0,
             sum: 0,
@@ -164,18 +167,18 @@ impl Places {
         self.waiting
     }
 
-    pub(super) fn waiting_for(&self, choice: u8) -> u32 {
+    pub(super) fn waiting_for(&self, choice: u16) -> u32 {
         self.demand.get(usize::from(choice)).map_or(0, |demand| demand.iter().sum())
     }
 
     /// The units that all waiting places with this choice ask for.
-    pub(super) fn units_for(&self, choice: u8) -> u64 {
+    pub(super) fn units_for(&self, choice: u16) -> u64 {
         self.demand.get(usize::from(choice)).into_iter().flatten().zip(1_u64..).map(|(places, units)| u64::from(*places) * units).sum()
     }
 
-    /// Each two goods that some waiting place has both chosen, as the bits of their numbers.
-    pub(super) fn chosen_together(&self) -> impl Iterator<Item = u128> {
-        self.pairs.iter().filter(|(_, places)| **places > 0).map(|(pair, _)| *pair)
+    /// The choices that some waiting place has beside this one.
+    pub(super) fn chosen_beside(&self, choice: u16) -> Numbers {
+        self.beside.get(usize::from(choice)).copied().unwrap_or_default()
     }
 
     pub(super) fn aside(&self) -> u32 {
@@ -183,7 +186,7 @@ impl Places {
     }
 
     /// Whether `free` units of the SKU with the number `choice` are enough for at least one place that waits for that SKU.
-    pub(super) fn any_fits(&self, choice: u8, free: u64) -> bool {
+    pub(super) fn any_fits(&self, choice: u16, free: u64) -> bool {
         self.demand.get(usize::from(choice)).is_some_and(|demand| (1..=free).zip(demand).any(|(_, waiting)| *waiting > 0))
     }
 
@@ -307,13 +310,15 @@ impl Places {
             add(&mut self.aside);
         }
         for (at, one) in claim.picks.numbers().enumerate() {
+            self.demand.resize(self.demand.len().max(usize::from(one) + 1), [0; _]);
+            self.beside.resize(self.demand.len(), Numbers::default());
+            add(&mut self.demand[usize::from(one)][usize::from(claim.quantity - 1)]);
             for other in claim.picks.numbers().take(at) {
-                add(self.pairs.entry((1 << one) | (1 << other)).or_default());
+                let places = self.pairs.entry((one.min(other), one.max(other))).or_default();
+                add(places);
+                self.beside[usize::from(one)].set(other, *places > 0);
+                self.beside[usize::from(other)].set(one, *places > 0);
             }
-        }
-        for choice in claim.picks.numbers().map(usize::from) {
-            self.demand.resize(self.demand.len().max(choice + 1), [0; _]);
-            add(&mut self.demand[choice][usize::from(claim.quantity - 1)]);
         }
     }
 
@@ -328,57 +333,14 @@ impl Places {
     fn hash(&self, ticket: Ticket, buyer: &str, claim: Claim) -> u128 {
         let mut hash = Keyed::new(&self.secret, Domain::Record);
         hash.u64(u64::from(ticket.0) << 8 | u64::from(claim.byte())).bytes(buyer.as_bytes());
-        if claim.picks != Picks::NONE {
-            hash.u64(u32::from_le_bytes(claim.picks.0).into());
-        }
+        match claim.picks.narrow() {
+            _ if claim.picks == Picks::NONE => &mut hash,
+            Some(bytes) => hash.u64(u32::from_le_bytes(bytes).into()),
+            None => hash.bytes(&codec::encode(&claim.picks)),
+        };
         hash.wide()
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use std::iter::repeat;
-
-    use super::*;
-
-    #[test]
-    fn discarded_places_are_freed_in_steps() {
-        let mut places = Places::new(Secret([1; 16]));
-        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting, is_barred_winner: false, picks: Picks::NONE };
-        (0..=FREED_PLACES).for_each(|buyer| places.push(&buyer.to_string(), claim));
-        let rest = places.free_some().unwrap();
-        assert_eq!(rest.pages().len(), 1);
-        assert!(rest.free_some().is_none());
-    }
-
-    #[test]
-    fn pages_of_long_names_read_back() {
-        let claim = Claim { quantity: 1, confirm: false, status: PlaceStatus::Waiting, is_barred_winner: false, picks: Picks::NONE };
-        // Long names make a page's 16-bit offsets wrap around. Names of 128 bytes are the edge case: they fill exactly 65,536 bytes.
-        for length in [MAX_BUYER_BYTES, 200, 128] {
-            let (mut places, mut read) = (Places::new(Secret([1; 16])), Places::new(Secret([1; 16])));
-            let name = |buyer: u32| format!("{buyer:x>length$}");
-            (0..900).for_each(|buyer| places.push(&name(buyer), claim));
-            let pages: Vec<Page> = places.pages().iter().map(|page| Page { beyond: 0, ..Page::clone(page) }).collect();
-            assert!(!read.push_page(&pages[0], repeat(Picks::NONE), Level::L5_REPAIRS));
-            assert!(pages.iter().all(|page| read.push_page(page, repeat(Picks::NONE), Level::L6_SAFEGUARDS)));
-            assert!((0..900).all(|buyer| read.get(Ticket(buyer)) == Some((&*name(buyer), claim)) && read.find(&name(buyer)).is_some()));
-            assert_eq!((read.sum(), read.pages()), (places.sum(), places.pages()));
-        }
-    }
-
-    #[test]
-    fn each_buyer_finds_the_latest_ticket_also_among_equal_tags() {
-        const BUYERS: u32 = 200_000;
-        let mut places = Places::new(Secret([1; 16]));
-        let claim = Claim { quantity: 16, confirm: true, status: PlaceStatus::Waiting, is_barred_winner: false, picks: Picks::NONE };
-        (0..BUYERS).chain(0..1_000).for_each(|buyer| places.push(&buyer.to_string(), claim));
-        let tags: BTreeSet<u32> = (0..BUYERS).map(|buyer| places.tag(&buyer.to_string())).collect();
-        assert!(tags.len() < BUYERS as usize, "no two names share a tag");
-        for buyer in 0..BUYERS {
-            let (name, latest) = (buyer.to_string(), Ticket(if buyer < 1_000 { BUYERS + buyer } else { buyer }));
-            assert_eq!((places.find(&name), places.get(latest)), (Some(latest), Some((&*name, claim))));
-        }
-        assert_eq!(places.find("nobody"), None);
-    }
-}
+mod tests;

@@ -14,7 +14,7 @@ use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::limits::PAGE_PLACES;
 use crate::state::tables::records::Phase;
-use crate::{Author, Fate, Level, Mark, Millis, OrderLine, OrderRef, Party, PlaceRef, Secret, SkuId, Ticket, codec};
+use crate::{Author, Fate, Level, Mark, Millis, OrderLine, OrderRef, Party, PlaceFlags, PlaceRef, Secret, SkuId, Ticket, codec};
 
 /// A chunk of orders with their tickets, sorted by order and never empty. Clones of the state share it.
 pub(super) type Offers = Arc<Vec<(OrderRef, Ticket)>>;
@@ -22,6 +22,8 @@ pub(super) type Offers = Arc<Vec<(OrderRef, Ticket)>>;
 #[derive(Clone)]
 pub(super) struct Record {
     marks: ByTicket,
+    /// Empty below level 16.
+    flags: ByTicket,
     offers: Vec<Offers>,
     pub(super) shortest_offer: Option<Millis>,
     /// Number of places that were removed from the line. Derived from `marks`, which says what happened to each ticket.
@@ -32,7 +34,7 @@ pub(super) struct Record {
     pub(super) choices_changed: u64,
     /// None until a draw is frozen, and below level 14.
     pub(super) watch: Option<Watch>,
-    /// Sum of the hashes of all entries in `marks` and `offers`, for the digest.
+    /// Sum of the hashes of all entries in `marks`, `flags` and `offers`, for the digest.
     sum: u128,
     secret: Secret,
 }
@@ -41,6 +43,7 @@ impl Record {
     pub(super) fn new(secret: Secret) -> Self {
         Self {
             marks: ByTicket::default(),
+            flags: ByTicket::default(),
             offers: Vec::new(),
             shortest_offer: None,
             removed: 0,
@@ -70,6 +73,36 @@ impl Record {
 
     pub(super) fn mark(&self, ticket: Ticket) -> Mark {
         Mark::of_byte(self.marks.get(ticket))
+    }
+
+    pub(super) fn flags(&self, ticket: Ticket) -> PlaceFlags {
+        PlaceFlags::of_byte(self.flags.get(ticket))
+    }
+
+    pub(super) fn set_flags(&mut self, ticket: Ticket, flags: PlaceFlags) {
+        let (before, byte) = (self.flags.get(ticket), flags.byte());
+        if before != byte {
+            // No mark has the top bit, so the hashes differ from those of marks.
+            let hash = |byte: u8| if byte == 0 { 0 } else { self.hash_mark(ticket, byte | 0x80) };
+            self.sum = self.sum.wrapping_sub(hash(before)).wrapping_add(hash(byte));
+            self.flags.set(ticket, byte);
+        }
+    }
+
+    pub(super) fn flag_pages(&self) -> impl Iterator<Item = (Ticket, &BytePage)> {
+        self.flags.pages()
+    }
+
+    /// Like [`push_marks`](Self::push_marks), for a page of flags.
+    pub(super) fn push_flags(&mut self, first: Ticket, page: &[u8], places: u32) -> bool {
+        let mut flags = (first.0..=u32::MAX).map(Ticket).zip(page).filter(|(_, byte)| **byte != 0);
+        flags.all(|(ticket, &byte)| {
+            let is_valid = ticket.0 < places && PlaceFlags::of_byte(byte).byte() == byte;
+            if is_valid {
+                self.set_flags(ticket, PlaceFlags::of_byte(byte));
+            }
+            is_valid
+        })
     }
 
     /// Records the order that the line created for a ticket. `hold` is how long the order is held, or None if it is confirmed at once.
@@ -157,16 +190,19 @@ impl Inventory {
     /// If a waiting line created the order, notes in the public record of its ticket who has just returned the order or a part of it.
     pub(in crate::state) fn note_return_of_offer(&mut self, order: OrderRef, lines: &[OrderLine], by: &Author) {
         let place = self.place_of_offer(order, lines);
-        self.watch_returned(lines, place.map(|place| place.sku), by);
+        self.watch_returned(lines, place.map(PlaceRef::line), by);
         if let Some(place) = place {
             let by = Some(by.into());
             self.change_mark(place, |mark| if mark.fate == Some(Fate::Returned) { Mark { by, ..mark } } else { mark.changed(by) });
         }
     }
 
-    /// Counts units that staff have entered past the SKU's waiting line.
+    /// Counts units that staff have entered past those lines of the SKU that had a claim to them.
     pub(in crate::state::features) fn note_passed(&mut self, cx: &mut EntryContext, sku: SkuId, units: u32) {
-        self.change_line(cx, sku, |line| line.record.passed = line.record.passed.saturating_add(units.into()));
+        let passed = self.live_lines(sku).filter(|line| line.places.waiting() > 0 || self.keeps_units(line, self.clock));
+        for id in passed.map(|line| line.id).collect::<Vec<_>>() {
+            self.change_line(cx, id, |line| line.record.passed = line.record.passed.saturating_add(units.into()));
+        }
     }
 
     /// Changes a place's `Mark`, the public record of what happened to its ticket. Has no effect below `Level::L6_SAFEGUARDS`. The entry
@@ -175,17 +211,20 @@ impl Inventory {
         if self.level < Level::LINE_RECORD {
             return;
         }
-        self.lines.change(place.sku, |line| {
-            let mut mark = change(line.record.mark(place.ticket));
+        self.lines.change(place.line(), |line| {
+            let mut mark = change(line.record.mark(place.in_line()));
             planted!(BlameTheBuyer => mark.by = mark.by.and(Some(Party::Buyer)));
-            line.record.set(place.ticket, mark);
+            line.record.set(place.in_line(), mark);
         });
     }
 
     pub(super) fn place_of_offer(&self, order: OrderRef, lines: &[OrderLine]) -> Option<PlaceRef> {
-        lines.iter().find_map(|line| {
-            let sku = self.top(line.sku);
-            Some(PlaceRef { sku, ticket: self.lines.get(sku)?.record.ticket_of(order)? })
-        })
+        if self.lines.by_id.is_empty() {
+            return None;
+        }
+        lines
+            .iter()
+            .flat_map(|goods| self.lines.of(self.top(goods.sku)))
+            .find_map(|line| Some(line.id.place(line.record.ticket_of(order)?)))
     }
 }

@@ -12,13 +12,18 @@ use crate::order::units_of;
 use crate::state::entry::EntryContext;
 use crate::state::hashing::{Domain, Keyed};
 use crate::state::{Inventory, Sku};
-use crate::{Author, BY_THE_LINE, DrawChange, Level, NodeId, OrderLine, OrderOptions, Settings, SkuId, SkuOption, codec};
+use crate::{
+    Author, BY_THE_LINE, DrawChange, Level, LineId, MoreTerms, NodeId, OrderLine, OrderOptions, Presale, Settings, SkuId, SkuOption, codec,
+};
 
 /// The kinds of terms, in the order of their hashes.
 const TERMS: [DrawChange; 7] = {
     use DrawChange::{Halts, Hours, Items, Limits, Presales, Removals, Stock};
     [Items, Hours, Stock, Presales, Limits, Halts, Removals]
 };
+
+/// The position of the presales among them.
+const OF_PRESALES: usize = 3;
 
 /// The serialized layout is frozen and hashed: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,25 +42,35 @@ impl Watch {
 impl Inventory {
     /// Counts the changes of terms that this entry has made.
     pub(in crate::state) fn watch_touched_draws(&mut self, cx: &EntryContext) {
+        if self.lines.by_id.is_empty() {
+            return;
+        }
         for touched in &cx.touched {
-            self.watch_draw(touched.sku);
+            for id in self.lines.ids(touched.sku) {
+                self.watch_draw(id);
+            }
         }
     }
 
     /// For what touches no SKU: the raise to level 14, and a restore.
     pub(in crate::state) fn watch_all_draws(&mut self) {
-        for sku in self.lines.by_sku.keys().copied().collect::<Vec<_>>() {
-            self.watch_draw(sku);
+        for id in self.lines.by_id.keys().copied().collect::<Vec<_>>() {
+            self.watch_draw(id);
         }
     }
 
-    /// If the SKU has a frozen draw, counts the terms that differ from the last call. The first call begins the counts.
-    pub(super) fn watch_draw(&mut self, sku: SkuId) {
-        let Some(line) = self.lines.running(sku).filter(|line| line.head.frozen.is_some() && self.level >= Level::DRAWS_ARE_WATCHED) else {
+    /// If the line has a frozen draw, counts the terms that differ from the last call. The first call begins the counts.
+    pub(super) fn watch_draw(&mut self, id: LineId) {
+        let Some(line) = self.lines.running(id).filter(|line| line.head.frozen.is_some() && self.level >= Level::DRAWS_ARE_WATCHED) else {
             return;
         };
-        let seen = self.hash_terms(sku, line);
-        self.lines.change(sku, |line| {
+        // A past line serves nobody, so only a change of its own presale matters. Others count if the presale runs again.
+        let mut seen = line.record.watch.as_ref().filter(|_| self.is_past(line)).map_or_else(|| self.hash_terms(line), |watch| watch.seen);
+        if let Some((sku, Presale { name, opens_at, closes_at: _, up_to, per_buyer_limit })) = self.line_presale(line) {
+            let own = (opens_at, self.presale_end(line), up_to, per_buyer_limit, sku.settings.options.presale_goods(name));
+            seen[OF_PRESALES] = Keyed::new(self.secret(), Domain::Record).bytes(&codec::encode(&own)).narrow();
+        }
+        self.lines.change(id, |line| {
             let watch = line.record.watch.get_or_insert_with(|| Watch { seen, counts: BTreeMap::new() });
             let before = std::mem::replace(&mut watch.seen, seen);
             // A new item brings its own hours, stock and limits, which are no further changes.
@@ -64,22 +79,35 @@ impl Inventory {
         });
     }
 
-    /// Counts units that something other than an offer takes from a line's SKU. A `new` order has its buyer and options.
+    /// Counts units that something other than a line's own offer takes from its SKU. A `new` order has its buyer and options.
     ///
     /// A winner's exchange keeps what she has won. One by staff counts: it can take the size or part the seats that another buyer waits for.
     #[inline]
     pub(in crate::state) fn watch_taken(&mut self, lines: &[OrderLine], node: NodeId, new: Option<(&str, &OrderOptions)>) {
-        if self.lines.by_sku.is_empty() || node == BY_THE_LINE {
+        let presale = new.and_then(|(_, options)| options.presale());
+        if self.lines.by_id.is_empty() || node == BY_THE_LINE && presale.is_none() {
             return;
         }
         for &OrderLine { sku, units } in lines {
+            // An offer of the SKU's own line may name a presale too, once a buyer has changed it with her token.
+            let offered_by = (node == BY_THE_LINE).then(|| self.live_lines(sku).find(|line| line.presale() == presale).map(|line| line.id));
+            if offered_by == Some(None) {
+                continue;
+            }
             let is_by_goods = self.level >= Level::LINES_JUDGE_BY_GOODS && new.is_none_or(|(_, options)| options.entered().is_some());
-            let matters = || !is_by_goods || self.is_kept_for_draw(sku) || self.is_awaited_with(sku, lines, true, |sku| sku.pool);
-            if self.skus.get(sku).is_some_and(|sku| sku.waiting > Some(0)) && matters() {
+            let matters =
+                |line: &&WaitingLine| !is_by_goods || self.keeps_units(line, self.clock) || self.is_awaited_with(line, lines, true, |_| 0);
+            let others = self.watched_lines(sku, offered_by.flatten()).filter(matters);
+            for id in others.map(|line| line.id).collect::<Vec<_>>() {
                 let won = new.and_then(|(buyer, options)| self.units_won(sku, buyer, options));
-                self.count_if_awaited(sku, DrawChange::Units, units.saturating_sub(won.unwrap_or(0)));
+                self.count_if_awaited(id, DrawChange::Units, units.saturating_sub(won.unwrap_or(0)));
             }
         }
+    }
+
+    /// The SKU's lines other than `except` whose draws have closed, and in which somebody waits.
+    fn watched_lines(&self, sku: SkuId, except: Option<LineId>) -> impl Iterator<Item = &WaitingLine> {
+        self.live_lines(sku).filter(move |line| Some(line.id) != except && line.record.watch.is_some() && line.places.waiting() > 0)
     }
 
     /// The units of `sku` in the order that a winner of its line replaces with these `options`.
@@ -92,30 +120,31 @@ impl Inventory {
 
     /// Counts returned units that no line had offered. Staff could keep some back, and free them if a friend is next. `offered_by` is the
     /// line whose record shows the return anyway.
-    pub(super) fn watch_returned(&mut self, lines: &[OrderLine], offered_by: Option<SkuId>, by: &Author) {
-        if *by != Author::Buyer && !self.lines.by_sku.is_empty() {
-            for line in self.with_implied(lines).iter().filter(|line| Some(line.sku) != offered_by) {
-                self.count_if_awaited(line.sku, DrawChange::Returns, line.units);
+    pub(super) fn watch_returned(&mut self, lines: &[OrderLine], offered_by: Option<LineId>, by: &Author) {
+        if *by != Author::Buyer && !self.lines.by_id.is_empty() {
+            for returned in self.with_implied(lines).iter() {
+                for id in self.watched_lines(returned.sku, offered_by).map(|line| line.id).collect::<Vec<_>>() {
+                    self.count_if_awaited(id, DrawChange::Returns, returned.units);
+                }
             }
         }
     }
 
     /// Counts a change of hours if the number comes after an item has closed, or after two have opened at different times. An earlier draw
     /// would have served other choices, and the merchant picks the moment.
-    pub(super) fn watch_delay(&mut self, sku: SkuId) {
-        let Some((top, frozen_at)) = self.skus.get(sku).zip(self.lines.get(sku).and_then(|line| line.head.terms.order.draw_at())) else {
-            return;
-        };
-        let has_closed =
-            self.goods_of(top).any(|goods| self.has_closed_by(goods.id, self.clock) && !self.has_closed_by(goods.id, frozen_at));
+    pub(super) fn watch_delay(&mut self, id: LineId) {
+        let Some((top, line)) = self.skus.get(id.sku).zip(self.lines.get(id)) else { return };
+        let Some(frozen_at) = line.head.terms.order.draw_at() else { return };
+        let sold = || self.goods_of(top).map(|goods| goods.id).filter(|goods| self.sells(line, *goods));
+        let has_closed = sold().any(|goods| self.has_closed_by(goods, self.clock) && !self.has_closed_by(goods, frozen_at));
         let openings: BTreeSet<_> =
-            self.goods_of(top).map(|goods| self.reach(goods.id).opens_at.max(frozen_at)).filter(|at| *at <= self.clock).collect();
-        self.count_if_awaited(sku, DrawChange::Hours, u32::from(has_closed || openings.len() > 1));
+            sold().map(|goods| self.reach(line, goods).opens_at.max(frozen_at)).filter(|at| *at <= self.clock).collect();
+        self.count_if_awaited(id, DrawChange::Hours, u32::from(has_closed || openings.len() > 1));
     }
 
     /// For what decides nothing while nobody waits.
-    pub(super) fn count_if_awaited(&mut self, sku: SkuId, change: DrawChange, more: u32) {
-        self.lines.change(sku, |line| {
+    pub(super) fn count_if_awaited(&mut self, id: LineId, change: DrawChange, more: u32) {
+        self.lines.change(id, |line| {
             let matters = more > 0 && line.places.waiting() > 0;
             if let Some(watch) = line.record.watch.as_mut().filter(|_| matters) {
                 watch.count(change, more);
@@ -125,12 +154,15 @@ impl Inventory {
 
     /// The patterns are exhaustive, so that a new setting or option does not compile until it has its kind. Snapshots have these hashes: a
     /// new one must add nothing while it has its default.
-    fn hash_terms(&self, top: SkuId, line: &WaitingLine) -> [u64; TERMS.len()] {
+    fn hash_terms(&self, line: &WaitingLine) -> [u64; TERMS.len()] {
         let mut hashes = TERMS.map(|_| Keyed::new(self.secret(), Domain::Record));
         let [items, hours, units, presales, limits, halts, removals] = &mut hashes;
         limits.bytes(&codec::encode(&line.head.terms));
+        if line.phase.terms != MoreTerms::default() {
+            limits.bytes(&codec::encode(&line.phase.terms));
+        }
         removals.u64(line.record.removed.into());
-        for sku in self.skus.get(top).into_iter().chain(self.under(top)) {
+        for sku in self.skus.get(line.id.sku).into_iter().chain(self.under(line.id.sku)) {
             let Sku { id, settings, stopped, halt, is_short, .. } = sku;
             let Settings { title: _, opens_at, closes_at, per_buyer_limit, hold_ttl, late_confirm, options } = &**settings;
             items.u64(id.0.into());
@@ -143,6 +175,7 @@ impl Inventory {
                     SkuOption::InSale(sale) => _ = items.u64(sale.map_or(u64::MAX, |sale| sale.0.into())),
                     SkuOption::MaxHoldTtl(ttl) => _ = limits.u64(ttl.map_or(0, |ttl| ttl.0)),
                     SkuOption::Presales(all) => _ = presales.bytes(&codec::encode(all)),
+                    SkuOption::PresaleGoods(all) => _ = presales.bytes(&codec::encode(all)),
                     // Fixed at the creation, or only displayed.
                     SkuOption::IsSale | SkuOption::Plan(_) | SkuOption::Stops(_) | SkuOption::Picture(_) => {}
                 }

@@ -129,7 +129,7 @@ impl Inventory {
 
     /// The openings, closings and draws after `began` and up to `ended`, earliest first.
     fn times_between(&self, began: Stamp, ended: Stamp) -> Vec<MissedTime> {
-        let draws = self.pending_draws().map(|(sku, at)| MissedTime { at, sku: sku.id, kind: MissedKind::Draw });
+        let draws = self.pending_draws().map(|(line, at)| MissedTime { at, sku: line.sku, kind: MissedKind::Draw });
         let mut times: Vec<_> = self.skus().flat_map(hours_of).chain(draws).filter(|time| began < time.at && time.at <= ended).collect();
         times.sort_unstable();
         times.dedup();

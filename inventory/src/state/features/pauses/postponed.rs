@@ -1,6 +1,6 @@
 //! The clock of an offer stands still from a postponement of its sale until the new opening, from level 15 on. Its winner would
 //! otherwise lose her turn to a later rank. Other holds run on, because their buyers have no turn to lose.
-//! A patch that closes a running sale until a later opening is a postponement too.
+//! A patch that closes a running sale until a later opening is a postponement too. A presale with a line ends it early.
 
 use std::sync::Arc;
 
@@ -32,7 +32,7 @@ impl Inventory {
 
     /// Lets a running postponement end with the SKU's opening, which an operator may just have changed.
     pub(in crate::state) fn follow_opening(&mut self, sku: SkuId) {
-        let opening = self.skus.get(sku).and_then(|sku| sku.settings.opens_at).unwrap_or_default().max(self.clock);
+        let opening = self.skus.get(sku).map_or_default(|it| self.offers_resume_at(sku, &it.settings)).max(self.clock);
         let last = self.pauses.postponed.get(&sku).and_then(|all| all.last());
         let Some(before) = last.map(|last| last.ended).filter(|ended| *ended > self.clock && *ended != opening) else { return };
         if let Some(running) = Arc::make_mut(&mut self.pauses.postponed).get_mut(&sku).and_then(|all| all.last_mut()) {

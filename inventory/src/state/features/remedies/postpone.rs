@@ -23,8 +23,8 @@ impl Inventory {
         let version = self.sku_of_version(id, if_version)?.version;
         let all = self.postponement(id, opens_at, cx.clock)?;
         let replayed = all.is_empty();
-        if !replayed {
-            self.keep_offers(cx, id, opens_at)?;
+        if let Some((_, own)) = all.last() {
+            self.keep_offers(cx, id, self.offers_resume_at(id, own))?;
         }
         // Validation is done: change the state.
         for (id, settings) in all {
@@ -34,7 +34,7 @@ impl Inventory {
         Ok(SkuDone { sku: id, version: Version(version.0 + u64::from(!replayed)), replayed, index: cx.index })
     }
 
-    /// The SKUs that putting a sale off at `now` would change, with their new settings. Changes nothing.
+    /// The SKUs that putting a sale off at `now` would change, with their new settings: its own come last. Changes nothing.
     pub fn postponement(&self, id: SkuId, opens_at: Stamp, now: Stamp) -> Result<Vec<(SkuId, Settings)>, SkuRefusal> {
         let sku = self.skus.get(id).ok_or(SkuRefusal::Unknown)?;
         if sku.settings.opens_at == Some(opens_at) {

@@ -101,7 +101,9 @@ impl Inventory {
             Hours::At(clock, name) => {
                 presale = presales::running(sku, name, clock);
                 let stop = self.stop(sku, Caller::Order, clock, |exception| exception == Exception::InPresale && presale.is_some());
-                refuse_by_hours(sku, stop, clock, presale.is_some())?
+                let by_line = refuse_by_hours(sku, stop, clock, presale.is_some())?;
+                self.validate_presale_goods(sku, name, clock)?;
+                by_line.or_else(|| presale.and_then(|_| self.refusal_by_presale_line((sku, name), Caller::Order, clock, None, |_| false)))
             }
             Hours::Late(late) => {
                 let overrides_hours = late.passes.has(Passes::HOURS | Passes::PRESALE);
@@ -112,7 +114,9 @@ impl Inventory {
                     Some(Reason::NotOpen) => return Err(presales::full(sku)),
                     Some(reason) if !reason.is_of_line() => return Err(Refusal::Closed { sku: sku.id }),
                     Some(reason) if late.passes.has(Passes::LINE) || self.passes_by_goods(sku, reason, late.all) => None,
-                    stop => stop.map(|_| in_line(sku)),
+                    Some(_) => Some(in_line(sku)),
+                    None if late.passes.has(Passes::LINE) => None,
+                    None => self.refusal_by_presale_line((sku, None), Caller::LateConfirm, self.clock, Some(late.all), |_| false),
                 }
             }
             Hours::Any => self.stop_by_line(sku, Caller::Order, self.clock, |_| false).map(|_| in_line(sku)),

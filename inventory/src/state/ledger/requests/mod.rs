@@ -62,7 +62,7 @@ impl Inventory {
             Action::TakeBack(step, back) => self.take_back(cx, step, options, back).unwrap_or_else(Outcome::Refused),
             Action::ReturnPart(part, phase) => self.return_part(cx, part, phase, options),
             Action::ReturnUnits(sku, units) => self.return_units(cx, proposer, sku, units),
-            Action::Join(join) => self.join(cx, join, options.choices(), options.tag()),
+            Action::Join(join) => self.join(cx, join, options),
             Action::Leave { place, apply_before } => self.leave(cx, place, apply_before, options.author()),
             Action::ChangePlace(change) => self.change_place(cx, change, options),
             Action::Malformed => Outcome::Refused(Refusal::UnknownOrder),

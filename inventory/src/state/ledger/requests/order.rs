@@ -15,13 +15,13 @@ use crate::state::batch_hashes::RequestHashes;
 use crate::state::entry::EntryContext;
 use crate::state::ledger::requests::batch::Proposer;
 use crate::state::ledger::sku::{Taken, Use};
-use crate::state::sales::presales::running;
+use crate::state::sales::presales::{before_opening, running};
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, HeldOrder, Hold, KeyEntry, Marks, OrderRecord, Phase, key_kept_until};
 use crate::state::{Hashes, Inventory, hashing, hooks};
 use crate::{
-    BuyerHash, EventKind, Fingerprint, KeyHash, Level, Millis, Order, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef,
-    OrderRequest, Outcome, Passes, Refusal, Seats, SkuId, Stamp, Status,
+    BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Level, Millis, Order, OrderLine, OrderLines, OrderOption, OrderOptions,
+    OrderRef, OrderRequest, Outcome, Passes, Refusal, Seats, SkuId, Stamp, Status,
 };
 
 /// A validated order: everything needed to write its records.
@@ -83,7 +83,9 @@ impl Inventory {
         let (order, status) = self.carry_out_order(cx, proposer, &request.buyer, &request.lines, decision);
         if !options.is_empty() {
             // From level 12 on, history names the presale that admitted the order, because the presale's hours may change later.
-            let runs = |line: &OrderLine| self.skus.get(line.sku).is_some_and(|sku| running(sku, options.presale(), cx.clock).is_some());
+            // An offer stays in its presale when that has ended.
+            let admitting = if proposer.node == BY_THE_LINE { before_opening } else { running };
+            let runs = |line: &OrderLine| self.skus.get(line.sku).is_some_and(|sku| admitting(sku, options.presale(), cx.clock).is_some());
             let is_presold = self.level >= Level::HISTORY_NAMES_PRESALE && options.presale().is_some() && decision.all.iter().any(runs);
             let is_noted = |option: &&OrderOption| option.is_noted() || is_presold && matches!(option, OrderOption::Presale(_));
             cx.annotate_with(order, options.iter().filter(is_noted));
@@ -199,7 +201,7 @@ impl Inventory {
     }
 
     /// Takes the units and seats of a validated order, and writes its records and its event.
-    pub(in crate::state) fn carry_out_order(
+    fn carry_out_order(
         &mut self,
         cx: &mut EntryContext,
         proposer: Proposer,
