@@ -108,7 +108,10 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
         ProblemType::LineFull => {
             ("the line has given out its `max_places` tickets, or the cluster all its places", "`sku`, `rule`, `index`")
         }
-        ProblemType::PlaceState => ("the buyer has a place on other terms, or the place to leave has an order", "`place`, `index`"),
+        ProblemType::PlaceState => (
+            "the buyer has a place on other terms, or the place to leave has an unpaid offer, or has bought without one",
+            "`place`, `index`",
+        ),
         ProblemType::NoLine => ("the SKU has no line", "`sku`, `index`"),
         ProblemType::UnknownPlace => ("the place does not exist", "`index`"),
         ProblemType::UnknownKey => ("no key has this name", ""),

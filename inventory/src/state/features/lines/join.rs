@@ -73,7 +73,7 @@ impl Inventory {
         let is_new = line.is_some_and(|line| options.has(&OrderOption::Stay) || self.list_takes_joins(line, cx.clock));
         if is_new {
             self.change_line(cx, place.line(), |line| {
-                line.record.set_flags(place.in_line(), PlaceFlags { stays: true, ..PlaceFlags::default() })
+                line.record.set_flags(place.in_line(), PlaceFlags { stays: true, ..PlaceFlags::default() });
             });
         }
         is_new
