@@ -73,7 +73,7 @@ kinds! {
     F32 => "lasting slowness of all links and disks, and the leader killed",
     F33 => "two payments for each of some orders meanwhile",
     F34 => "presales meanwhile, with entitled and other buyers",
-    F35 => "lines over a sale meanwhile, with choices",
+    F35 => "lines over a sale meanwhile, with choices and phases",
     F36 => "forgotten orders cancelled at all nodes at once meanwhile",
     F37 => "settings changed meanwhile",
     F38 => "SKUs and sales retired meanwhile, and their orders cancelled",

@@ -27,13 +27,14 @@ use super::site::Site;
 use super::tally::Tally;
 use crate::turn::Turn;
 
-const FEATURES: [(FaultKind, Feature); 19] = [
+const FEATURES: [(FaultKind, Feature); 20] = [
     (F49, Feature::Archive),
     (F28, Feature::Keys),
     (F30, Feature::Line),
     (F33, Feature::Payments),
     (F34, Feature::Presales),
     (F35, Feature::Choices),
+    (F35, Feature::Phases),
     (F36, Feature::OldOrders),
     (F37, Feature::Settings),
     (F38, Feature::Retiring),

@@ -18,7 +18,8 @@ struct Options {
     /// 3000000000 on a past season, those from 4000000000 on seats, those from 5000000000 on half-broken links, those from
     /// 6000000000 on changes of orders, those from 7000000000 on copies of disks, another cluster, starved nodes or two faults at once,
     /// those from 8000000000 on sales that go wrong and entered orders, those from 9000000000 on a burst of buyers,
-    /// those from 10000000000 on changed offers, and those from 11000000000 on an outage and late payments.
+    /// those from 10000000000 on changed offers, those from 11000000000 on an outage and late payments,
+    /// and those from 12000000000 on a line for each phase of a sale.
     #[arg(long, default_value_t = 0)]
     from: u64,
     /// Run only this seed and print its trace.

@@ -57,6 +57,10 @@ pub const OFFERS_FROM: u64 = 10_000_000_000;
 /// In the million seeds from this one on, all nodes are away for so long that it is an outage, while buyers change orders and pay late.
 pub const OUTAGES_FROM: u64 = 11_000_000_000;
 
+/// The million seeds from this one on have a line for each phase of a sale, unless time is skipped during their sale. So have those with an
+/// outage, and eight in 41 of the first million, but none that once found a bug, and none of the first [`SEARCHED_SEEDS`].
+pub const PHASES_FROM: u64 = 12_000_000_000;
+
 /// Whether shops extend holds until a time, buyers pay late, and staff honour their orders.
 pub(crate) fn has_checkouts(seed: u64) -> bool {
     is_among(seed, OUTAGES_FROM)
@@ -273,6 +277,12 @@ impl RunPlan {
     /// Whether two more lines run, whose winners change their offers.
     pub(crate) fn changes_offers(&self, seed: u64) -> bool {
         !self.skips_time() && (is_among(seed, OFFERS_FROM) || is_among(seed, OUTAGES_FROM))
+    }
+
+    /// Whether one more sale has a line for each phase. The remainders are those of no seed that once found a bug.
+    pub(crate) fn has_phases(&self, seed: u64) -> bool {
+        let is_ordinary = is_among(seed, 0) && seed >= SEARCHED_SEEDS && matches!(seed % 41, 5..=12);
+        !self.skips_time() && (is_ordinary || is_among(seed, PHASES_FROM) || is_among(seed, OUTAGES_FROM))
     }
 
     /// Whether sales go wrong too, and staff enter orders. The remainders are those of no seed that once found a bug.

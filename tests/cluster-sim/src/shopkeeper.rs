@@ -143,6 +143,7 @@ impl Shopkeeper {
         let has_offers = self.plan.changes_offers(self.seed);
         all.extend(open(&[(has_offers, Feature::Offers), (has_offers, Feature::SeatOffers)]).await?);
         all.extend(open(&[(has_checkouts(self.seed), Feature::Checkouts)]).await?);
+        all.extend(open(&[(self.plan.has_phases(self.seed), Feature::Phases)]).await?);
         Ok(all)
     }
 

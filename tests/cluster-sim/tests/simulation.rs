@@ -7,8 +7,8 @@ use std::process::Command;
 use holdfast_inventory::planted::{self, Planted as Core};
 use holdfast_raft::planted::{self as in_raft, Planted as Raft};
 use holdfast_simulation::{
-    BURSTS_FROM, CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, MISHAPS_FROM, OFFERS_FROM, OUTAGES_FROM, Outcome, Planted, SALES_FROM,
-    SCENARIOS_FROM, SEARCHED_SEEDS as SEEDS, SEATS_FROM, YEARS_FROM, plant, run, trace,
+    BURSTS_FROM, CHANGES_FROM, HALF_BROKEN_FROM, LINES_FROM, MISHAPS_FROM, OFFERS_FROM, OUTAGES_FROM, Outcome, PHASES_FROM, Planted,
+    SALES_FROM, SCENARIOS_FROM, SEARCHED_SEEDS as SEEDS, SEATS_FROM, YEARS_FROM, plant, run, trace,
 };
 use holdfast_storage::planted::{self as in_storage, Planted as Storage};
 
@@ -39,6 +39,7 @@ fn a_seed_repeats_byte_for_byte() {
         BURSTS_FROM,
         OFFERS_FROM,
         OUTAGES_FROM,
+        PHASES_FROM,
     ]) {
         let (one, two) = (kept(seed), kept(seed));
         assert!(one.lines > 1_000, "seed {seed} told {} lines", one.lines);
@@ -146,6 +147,25 @@ const CHECKOUTS: [&str; 8] = [
 #[test]
 fn every_case_of_checkouts_is_drawn() {
     assert_drawn(&CHECKOUTS, OUTAGES_FROM);
+}
+
+/// The same for the phases of a sale.
+const PHASES: [&str; 10] = [
+    "Phases: a presale's line refused before the upgrade",
+    "Phases: an offer in a presale",
+    "Phases: an order past a line refused",
+    "Phases: a place over the limit",
+    "Phases: a repeated join after paying",
+    "Phases: a new place after paying",
+    "Phases: a lapsed place taken up again",
+    "Phases: an offer of the waiting list",
+    "Phases: an offer of a line that was set again",
+    "Phases: a draw verified after its presale",
+];
+
+#[test]
+fn every_case_of_phases_is_drawn() {
+    assert_drawn(&PHASES, PHASES_FROM);
 }
 
 #[test]
@@ -287,6 +307,22 @@ fn planted_bugs_of_checkouts_are_found() {
     assert_eq!(missed, [], "not found within {SEEDS} seeds");
 }
 
+/// Searched for among the seeds that have phases.
+const IN_PHASES: [Core; 6] = [
+    Core::SellPastPresaleLine,
+    Core::LinePastCeiling,
+    Core::PresaleSellsAll,
+    Core::BestIsWorst,
+    Core::AbsentStay,
+    Core::RepeatedJoinBuysAgain,
+];
+
+#[test]
+fn planted_bugs_of_phases_are_found() {
+    let missed: Vec<Core> = IN_PHASES.into_iter().filter(|bug| !is_found(bug)).collect();
+    assert_eq!(missed, [], "not found within {SEEDS} seeds");
+}
+
 /// Searched for among the seeds that have mishaps. No goods move here, and few steps are under way when a call-off ends.
 const IN_CALL_OFFS: [Core; 2] = [Core::RefundSpared, Core::DecisionOutlastsCallOff];
 
@@ -333,7 +369,7 @@ fn search_for_what_is_planted() {
     let Ok(name) = std::env::var(PLANTED) else { return };
     let name = name.as_str();
     plant(named(name, Planted::ALL));
-    let core = [&IN_THE_CORE[..], &IN_THE_LINE, &IN_SALES, &IN_THE_PAST, &IN_SEATS, &IN_CHANGES, &IN_CHECKOUTS, &IN_CALL_OFFS];
+    let core = [&IN_THE_CORE[..], &IN_THE_LINE, &IN_SALES, &IN_THE_PAST, &IN_SEATS, &IN_CHANGES, &IN_CHECKOUTS, &IN_CALL_OFFS, &IN_PHASES];
     planted::plant(named(name, core.concat()));
     in_raft::plant(named(name, IN_RAFT.into_iter().chain(IN_LINKS).chain(IN_SCENARIOS)));
     in_storage::plant(named(name, IN_STORAGE));
@@ -351,6 +387,8 @@ fn search_for_what_is_planted() {
         OUTAGES_FROM
     } else if named(name, IN_CALL_OFFS).is_some() {
         MISHAPS_FROM
+    } else if named(name, IN_PHASES).is_some() {
+        PHASES_FROM
     } else if named(name, IN_LINKS).is_some() {
         HALF_BROKEN_FROM
     } else if named(name, IN_SCENARIOS).is_some() {

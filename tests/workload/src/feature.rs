@@ -9,7 +9,7 @@ use crate::checkouts::Checkouts;
 use crate::closing::Feed;
 use crate::entered::Entering;
 use crate::keys::Keys;
-use crate::lines::{Choices, Queue};
+use crate::lines::{Choices, Phases, Queue};
 use crate::mishaps::Mishaps;
 use crate::money::Money;
 use crate::past::{Archive, Guests, OldOrders, Season};
@@ -63,6 +63,8 @@ pub enum Feature {
     SeatOffers,
     /// Extensions until a time, payments with `if_units` and `reseat`, and expired orders that staff honour.
     Checkouts,
+    /// A line for a presale and one for the public sale, a waiting list, and a line that is set again.
+    Phases,
 }
 
 /// One sale of a feature, or all of it in a run. Every error is a violation.
@@ -92,6 +94,7 @@ enum State {
     Mishaps(Box<Mishaps>),
     Entered(Box<Entering>),
     Checkouts(Checkouts),
+    Phases(Box<Phases>),
 }
 
 impl Feature {
@@ -123,6 +126,7 @@ impl Feature {
             Self::Mishaps => State::Mishaps(Mishaps::new(actor).into()),
             Self::Entered => State::Entered(Box::pin(Entering::open(actor)).await?.into()),
             Self::Checkouts => State::Checkouts(Box::pin(Checkouts::open(actor)).await?),
+            Self::Phases => State::Phases(Box::pin(Phases::open(actor, number)).await?.into()),
         })
     }
 }
@@ -149,6 +153,7 @@ impl Workload {
             State::Mishaps(mishaps) => mishaps.play().boxed_local(),
             State::Entered(entering) => entering.play().boxed_local(),
             State::Checkouts(checkouts) => checkouts.play(actor).boxed_local(),
+            State::Phases(phases) => phases.play(actor).boxed_local(),
         };
         played.await.context(self.name.clone())
     }
@@ -188,6 +193,7 @@ impl Workload {
                 State::Mishaps(mishaps) => Box::pin(mishaps.check(*node, feed)).await,
                 State::Entered(entering) => Box::pin(entering.check(*node, feed)).await,
                 State::Checkouts(checkouts) => Box::pin(checkouts.check(actor, *node, feed)).await,
+                State::Phases(phases) => Box::pin(phases.check(actor, *node, feed)).await,
                 State::Keys(_) | State::Tour(_) | State::Settings => Ok(()),
             };
             checked.with_context(|| format!("{} at node {node}", self.name))

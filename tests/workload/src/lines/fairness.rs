@@ -157,7 +157,7 @@ mod tests {
             let (began_us, fate) = (u64::from(ticket) * 10, if ticket == 1 { Fate::Left } else { Fate::Stays });
             Joined { place: from_value(place).unwrap(), began_us, ended_us: began_us + 5, fate, is_settled: true }
         };
-        let line = Line { sku: "x".into(), turns: Turns::Arrival, lapses: false };
+        let line = Line { sku: "x".into(), presale: None, turns: Turns::Arrival, lapses: false };
         Sale { line, units: 1, buyers: (0..4).map(joined).collect(), returned: vec!["o0".into()] }
     }
 

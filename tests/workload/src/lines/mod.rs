@@ -8,19 +8,23 @@
 //! | `queue`, `fairness` | a line of one SKU; its judge |
 //! | `choices` | a line over a sale |
 //! | `offers` | winners who change their offers |
+//! | `phases` | a line for each phase of a sale |
 
 mod choices;
 mod fairness;
 mod offers;
+mod phases;
 mod queue;
 
 use anyhow::{Result, ensure};
-use holdfast_client::api::{Board, LineBoard, LinePlace, PlaceStatus, Time};
+use holdfast_client::api::{Board, LineBoard, LinePlace, PlaceStatus, RollPage, Time};
+use holdfast_client::draw::Examiner;
 use holdfast_client::oracle::Step;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
 pub(crate) use self::choices::Choices;
+pub(crate) use self::phases::Phases;
 pub(crate) use self::queue::Queue;
 use crate::buyer::change;
 use crate::limits::{LONG_HOLD_MS, PLACE_READ_EVERY};
@@ -45,6 +49,8 @@ enum Turns {
 #[derive(Debug)]
 pub(crate) struct Line {
     pub(crate) sku: String,
+    /// `None` for the SKU's own line.
+    presale: Option<&'static str>,
     turns: Turns,
     lapses: bool,
 }
@@ -63,11 +69,16 @@ impl Line {
     /// Odd ones are drawn.
     pub(crate) fn new(actor: &Actor, name: &str, number: u64, lapses: bool) -> Self {
         let turns = if number % 2 == 1 { *actor.any(&[Turns::Draw, Turns::Beacon, Turns::Format, Turns::Format]) } else { Turns::Arrival };
-        Self { sku: format!("aside-{name}-{number}"), turns, lapses }
+        Self { sku: format!("aside-{name}-{number}"), presale: None, turns, lapses }
     }
 
     fn path(&self) -> String {
         format!("/v1/skus/{}/line", self.sku)
+    }
+
+    /// The path of an operator's call or a read. `end` is empty, or such as `/roll`.
+    fn path_to(&self, end: &str) -> String {
+        format!("{}{end}{}", self.path(), self.presale.map_or_default(|name| format!("?presale={name}")))
     }
 
     fn offer_ms(&self) -> u64 {
@@ -106,7 +117,7 @@ impl Line {
             frozen = Some(self.board_when(actor, None, |board| board.draw.iter().any(|draw| draw.roll.is_some())).await?.board);
             actor.pause(0..15).await;
             let number = format!("{}{}", if self.lapses { "4 8 " } else { "" }, actor.number(9..100));
-            let drawn = actor.insist(&Request::post(format!("{}/draw", self.path()), &json!({ "beacon": number })).admin()).await?;
+            let drawn = actor.insist(&Request::post(self.path_to("/draw"), &json!({ "beacon": number })).admin()).await?;
             ensure!(drawn.is_ok() || !drawn.is_first, "the line is not drawn: {drawn:?}");
         }
         match self.board_when(actor, None, |board| board.draw.iter().all(|draw| draw.seed.is_some())).await?.board.draw {
@@ -119,13 +130,26 @@ impl Line {
 
     /// A board may be a second old.
     async fn board_when(&self, actor: &Actor, node: Option<u64>, holds: impl Fn(&Board) -> bool) -> Result<LineBoard> {
-        let request = Request::get(self.path()).at(node);
+        let request = Request::get(self.path_to("")).at(node);
         let read = async || {
             let shown: LineBoard = actor.get(&request).await?;
             ensure!(holds(&shown.board), "I20: the line does not get on: {shown:?}");
             Ok(shown)
         };
         actor.eventually(read).await
+    }
+
+    /// Reads the board at index `from` or later, and the roll, and recomputes the draw. `frozen` is the board from before its number.
+    async fn examine(&self, actor: &Actor, node: Option<u64>, from: u64, frozen: Option<&Board>) -> Result<(LineBoard, RollPage)> {
+        let shown = self.board_when(actor, node, |board| board.index >= from).await?;
+        let page: RollPage = actor.get(&Request::get(self.path_to("/roll")).at(node)).await?;
+        if self.turns >= Turns::Draw {
+            let mut examiner = Examiner::new(&shown)?;
+            frozen.map_or(Ok(()), |frozen| examiner.compare(&frozen.clone().into()))?;
+            examiner.read(&page)?;
+            examiner.finish()?;
+        }
+        Ok((shown, page))
     }
 
     /// Waits for a buyer to come, and returns their request. Every other one has a token, if the run has keys and a token allows it.
@@ -155,16 +179,23 @@ impl Joiner {
 
     /// Reads the place until it is served, or final at `from` or later. `waits` gets each read that shows it as waiting.
     pub(crate) async fn learn_result(&mut self, actor: &Actor, from: u64, waits: impl Fn(&LinePlace)) -> Result<()> {
+        self.watch(actor, from, waits).await?;
+        let place = &self.shown.place;
+        ensure!(matches!(place.status, PlaceStatus::Served | PlaceStatus::Waiting), "a place has ended without an order: {place:?}");
+        Ok(())
+    }
+
+    /// The same for a place that may end without an order.
+    async fn watch(&mut self, actor: &Actor, from: u64, waits: impl Fn(&LinePlace)) -> Result<()> {
         let began = Instant::now();
         loop {
             self.shown = actor.get(&self.request("GET")).await?;
             let LinePlace { place, is_final, .. } = &self.shown;
-            if place.status == PlaceStatus::Served {
-                return Ok(());
+            let is_waiting = place.status == PlaceStatus::Waiting;
+            if is_waiting {
+                waits(&self.shown);
             }
-            ensure!(place.status == PlaceStatus::Waiting, "a place has ended without an order: {place:?}");
-            waits(&self.shown);
-            if *is_final && place.index >= from {
+            if place.status == PlaceStatus::Served || place.index >= from && (*is_final || !is_waiting) {
                 return Ok(());
             }
             ensure!(!actor.driver.is_overdue(began), "I17: neither served nor final: {:?}", self.shown);

@@ -4,12 +4,12 @@
 use anyhow::{Result, ensure};
 use futures_util::future::try_join_all;
 use holdfast_client::api::{Board, FeedChange, OrderStatus, Party, Place, PlaceStatus, RollPage, TicketFate};
-use holdfast_client::draw::{Examiner, Shuffle};
+use holdfast_client::draw::Shuffle;
 use holdfast_client::oracle::Step;
 use serde_json::json;
 
 use super::fairness::{Fate, Joined, Sale};
-use super::{Joiner, Line, Turns};
+use super::{Joiner, Line};
 use crate::buyer::change;
 use crate::closing::Feed;
 use crate::{Actor, Request, Ware};
@@ -52,14 +52,7 @@ impl Queue {
     /// The node has each acknowledged place, its feed shows a fair sale, and its public record is true.
     pub(crate) async fn check(&self, actor: &Actor, node: u64, feed: &Feed) -> Result<()> {
         let Sale { line, units, buyers, .. } = &self.sale;
-        let shown = line.board_when(actor, Some(node), |board| board.index >= feed.end).await?;
-        let page: RollPage = actor.get(&Request::get(format!("{}/roll", line.path())).at(node)).await?;
-        if line.turns >= Turns::Draw {
-            let mut examiner = Examiner::new(&shown)?;
-            self.frozen.iter().try_for_each(|frozen| examiner.compare(&frozen.clone().into()).map(drop))?;
-            examiner.read(&page)?;
-            examiner.finish()?;
-        }
+        let (shown, page) = line.examine(actor, Some(node), feed.end, self.frozen.as_ref()).await?;
         let (board, shuffle) = (&shown.board, shown.board.draw.as_ref().and_then(Shuffle::of));
         let served = self.sale.judge(&|ticket| shuffle.as_ref().map_or(ticket, |shuffle| shuffle.rank(ticket)), &feed.aside)?;
         let (joined, held) = if line.lapses { (page.record.len(), 0) } else { (buyers.len(), u64::from(*units)) };
