@@ -22,7 +22,7 @@ use super::limits::{AMPLE_STOCK, CONNECT_PAUSE, JOINED_BUYERS, LONGEST_SLEEP, PU
 use super::load::Load;
 use super::purchase::check_plan;
 use super::report::{Point, Report};
-use super::request::{METADATA, Uuids};
+use super::request::{self, METADATA, Uuids};
 use super::run::{conclude, report};
 use super::session::Session;
 use super::settings::{Settings, Watcher};
@@ -39,6 +39,8 @@ use crate::{ClientError, Holdfast, IdempotencyKey, OrderDraft};
 pub struct Plan {
     /// The number of concurrent buyers, over all threads. Each makes one purchase after the other.
     pub buyers: usize,
+    /// Whether each confirm says what was paid.
+    pub amounts: bool,
     /// The API key for the buyers' calls, such as a shop's. `None` uses the credential in `Settings`, which also creates the SKU.
     pub key: Option<Credential>,
     /// Calls in each joined request: at most 256, and at most `buyers`. By default a request has as many calls as these limits allow. If
@@ -54,7 +56,7 @@ pub struct Plan {
 
 impl Default for Plan {
     fn default() -> Self {
-        Self { buyers: JOINED_BUYERS, key: None, per_request: None, open_holds: 0, rate: None, purchases: None }
+        Self { buyers: JOINED_BUYERS, amounts: false, key: None, per_request: None, open_holds: 0, rate: None, purchases: None }
     }
 }
 
@@ -100,8 +102,8 @@ async fn through_client(session: &mut Session<'_>, plan: &Plan, sku: &Arc<str>) 
     let (what, measured) = ("joined purchases".to_owned(), session.settings.measured);
     let load = Load { what, connections: plan.buyers, pace: Pace::Closed, warm_up: WARM_UP, measured };
     let thread_main = |_| {
-        let (clients, sku, metadata) = (clients.clone(), Arc::clone(sku), metadata.clone());
-        move |setup: ThreadSetup| sell(clients[setup.number].clone(), sku, metadata, setup)
+        let (clients, sku, metadata, amounts) = (clients.clone(), Arc::clone(sku), metadata.clone(), plan.amounts);
+        move |setup: ThreadSetup| sell(clients[setup.number].clone(), sku, metadata, amounts, setup)
     };
     Ok(Point::of_purchases(&load, &session.measure_threads(&load, thread_main).await?))
 }
@@ -111,17 +113,18 @@ struct Shop {
     client: Holdfast,
     sku: Arc<str>,
     metadata: Metadata,
+    has_amounts: bool,
     signals: Arc<Signals>,
     tally: RefCell<Tally>,
 }
 
 /// Runs the buyers of one thread.
-async fn sell(client: Holdfast, sku: Arc<str>, metadata: Metadata, mut setup: ThreadSetup) -> Option<ThreadResult> {
+async fn sell(client: Holdfast, sku: Arc<str>, metadata: Metadata, has_amounts: bool, mut setup: ThreadSetup) -> Option<ThreadResult> {
     setup.ready.send(Ok(())).await.ok()?;
     let window = (*setup.go.wait_for(Option::is_some).await.ok()?)?;
     sleep_until(window.start.into()).await;
     let before = machine::thread_use();
-    let shop = Rc::new(Shop { client, sku, metadata, signals: setup.signals, tally: RefCell::new(Tally::new(window)) });
+    let shop = Rc::new(Shop { client, sku, metadata, has_amounts, signals: setup.signals, tally: RefCell::new(Tally::new(window)) });
     let mut buyers = JoinSet::new();
     for _ in &setup.targets {
         buyers.spawn_local(Rc::clone(&shop).buy());
@@ -157,7 +160,9 @@ impl Shop {
         let draft = OrderDraft::new(buyer).line(&*self.sku, 1).reference(format!("WEB-{}", &key[..13])).metadata(self.metadata.clone());
         let mut draft = draft.under(IdempotencyKey::new(&key).ok()?);
         let order = self.counted(Kind::Order, orders.create(&mut draft)).await?.order;
-        self.counted(Kind::Step, orders.confirm(&order.id, &ConfirmOrder::paid_by(&format!("pi_{payment}")))).await.map(drop)
+        let mut confirm = ConfirmOrder::paid_by(&format!("pi_{payment}"));
+        confirm.paid = self.has_amounts.then(|| request::paid(&self.sku));
+        self.counted(Kind::Step, orders.confirm(&order.id, &confirm)).await.map(drop)
     }
 
     async fn counted<T>(&self, kind: Kind, call: impl Future<Output = Result<T, ClientError>>) -> Option<T> {

@@ -24,11 +24,13 @@ use crate::limits::MAX_JOINED_CALLS;
 pub(super) async fn point(session: &mut Session<'_>, plan: &Plan, sku: &Arc<str>) -> Result<Point, BenchError> {
     session.targets = session.targets.drain(..).map(|target| target.with_credential(plan.key.as_ref())).collect();
     let (size, open_holds, held) = (calls_per_request(plan), plan.open_holds, Arc::<Held>::default());
+    let paid = serde_json::to_string(&request::paid(sku)).map_err(|error| BenchError::Generator(error.to_string()))?;
+    let amounts = if plan.amounts { format!(r#","paid":{paid}"#) } else { String::new() };
     let work = |left: u64| {
-        let (left, held) = (Arc::new(AtomicU64::new(left)), &held);
+        let (left, held, amounts) = (Arc::new(AtomicU64::new(left)), &held, &amounts);
         move |_| -> Box<dyn Work> {
             let (sku, held, left) = (Arc::clone(sku), Arc::clone(held), Arc::clone(&left));
-            Box::new(Purchases { uuids: Uuids::random(), next: 0, sku, size, held, open_holds, left, body: Vec::new() })
+            Box::new(Purchases { uuids: Uuids::random(), next: 0, sku, amounts: amounts.clone(), size, held, open_holds, left, body: Vec::new() })
         }
     };
     let connections = plan.buyers.div_ceil(size);
@@ -57,6 +59,8 @@ struct Purchases {
     /// The number of the next call.
     next: u64,
     sku: Arc<str>,
+    /// The field `paid` of each confirm after a comma, or nothing.
+    amounts: String,
     /// Calls in a request.
     size: usize,
     held: Arc<Held>,
@@ -81,7 +85,8 @@ impl Work for Purchases {
         let calls = first..self.next;
         if let Some(orders) = self.held.take_beyond(self.open_holds, self.size) {
             self.count_down(count);
-            request::payments(out, &mut self.body, host, orders.iter().zip(calls).map(|(order, call)| (&**order, uuids.get(2 * call))));
+            let payments = orders.iter().zip(calls).map(|(order, call)| (&**order, uuids.get(2 * call)));
+            request::payments(out, &mut self.body, host, &self.amounts, payments);
             return Request::Confirms { count };
         }
         request::checkouts(out, &mut self.body, host, &self.sku, calls.map(|call| [uuids.get(2 * call), uuids.get(2 * call + 1)]));

@@ -2,7 +2,7 @@
 //!
 //! `host` is the text of a [`Head`](super::target::Head), which may have a second header line.
 
-use holdfast_api::paths;
+use holdfast_api::{Paid, PaidLine, paths};
 
 /// Generates unique buyer names and idempotency keys. Each consists of a letter, `prefix` and the order's number.
 #[derive(Clone, Debug)]
@@ -82,11 +82,16 @@ pub(super) fn checkouts(out: &mut Vec<u8>, list: &mut Vec<u8>, host: &str, sku: 
     joined(out, host, paths::ORDERS_BATCH, br#"{"joined":true,"orders":["#, list);
 }
 
-/// Writes a joined request with a [`payment`] for each order. `list` is scratch space.
-pub(super) fn payments<'a>(out: &mut Vec<u8>, list: &mut Vec<u8>, host: &str, payments: impl Iterator<Item = (&'a str, Uuid)>) {
+/// What a buyer pays for one unit of `sku`: its price, and a fee.
+pub(super) fn paid(sku: &str) -> Paid {
+    Paid::new(13_150, vec![PaidLine::new(sku, 1, 12_900)])
+}
+
+/// Writes a joined request with a [`payment`] for each order. `list` is scratch space, and `more` has further fields, each after a comma.
+pub(super) fn payments<'a>(out: &mut Vec<u8>, list: &mut Vec<u8>, host: &str, more: &str, payments: impl Iterator<Item = (&'a str, Uuid)>) {
     list.clear();
     for (order, id) in payments {
-        append(list, &[br#",{"id":""#, order.as_bytes(), br#"","payment":"pi_"#, &id, br#""}"#]);
+        append(list, &[br#",{"id":""#, order.as_bytes(), br#"","payment":"pi_"#, &id, b"\"", more.as_bytes(), b"}"]);
     }
     joined(out, host, paths::ORDERS_CONFIRMS, br#"{"confirms":["#, list);
 }

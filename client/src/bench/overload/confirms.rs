@@ -141,7 +141,7 @@ impl Work for Confirms {
         let (_, paid) = lock(&self.crowd.state).queue.waiting.pop_first().expect("`take_due` has just found a confirm");
         let payments = paid.ids().map(|id| (id, self.uuids.get(self.hasher.hash_one(id))));
         if self.crowd.plan.per_request.is_some() {
-            request::payments(out, &mut self.body, host, payments);
+            request::payments(out, &mut self.body, host, "", payments);
         } else {
             payments.for_each(|(id, payment)| request::payment(out, host, id, &payment));
         }

@@ -31,6 +31,9 @@ pub(super) struct PurchaseArgs {
     /// Number of buyers with --joined. Each makes one purchase after the other.
     #[arg(long, default_value_t = JOINED_BUYERS, value_parser = connections, requires = "joined")]
     buyers: usize,
+    /// With --joined, each confirm says what was paid.
+    #[arg(long, requires = "joined")]
+    amounts: bool,
     /// Calls in each request with --joined. Default: 256. With --rate, the default is chosen so that about 500 requests are sent a second.
     #[arg(long, value_name = "CALLS", value_parser = |text: &str| within(text, MAX_BATCH_CONFIRMS), requires = "joined")]
     per_request: Option<usize>,
@@ -47,7 +50,7 @@ impl PurchaseArgs {
             let mut plan = joined::Plan::default();
             (plan.buyers, plan.key) = (self.buyers, credential_in(SHOP_KEY_VARIABLE));
             (plan.open_holds, plan.rate) = (self.open_holds.unwrap_or(0), self.rate);
-            (plan.per_request, plan.purchases) = (self.per_request, self.purchases);
+            (plan.per_request, plan.purchases, plan.amounts) = (self.per_request, self.purchases, self.amounts);
             return Load::Joined(plan);
         }
         let mut plan = purchase::Plan::default();

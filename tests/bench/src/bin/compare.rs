@@ -19,6 +19,7 @@ use tokio::signal::unix::{SignalKind, signal};
 ///
 /// Exit code 1: an error, failed requests, or a collapse under --floor. 3: the whole interval of a ratio misses its bound.
 #[derive(Debug, Parser)]
+#[allow(clippy::struct_excessive_bools, reason = "each is a flag")]
 struct Args {
     /// How often everything is measured.
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..))]
@@ -52,6 +53,9 @@ struct Args {
     /// What `joined` measures in each round. Default: all sides.
     #[arg(long, value_delimiter = ',')]
     sides: Vec<Side>,
+    /// In `joined`, the confirms for --program say what was paid. Those for --against do not, so it may be a build without amounts.
+    #[arg(long)]
+    amounts: bool,
     /// Purchases in each run of `joined` that pays later. Its other sides run for --seconds.
     #[arg(long, default_value_t = 1_200_000, value_parser = clap::value_parser!(u32).range(1..))]
     purchases: u32,
@@ -153,6 +157,7 @@ async fn whole(args: &Args) -> Result<Verdict> {
         slower,
         open_holds,
         sides: if args.sides.is_empty() { Side::value_variants().to_vec() } else { args.sides.clone() },
+        amounts: args.amounts,
         purchases: args.purchases,
         joined_rate: args.joined_rate,
         clients: args.clients,

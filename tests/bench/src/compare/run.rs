@@ -36,6 +36,8 @@ pub struct Compare {
     pub open_holds: u32,
     /// What the part `joined` measures.
     pub sides: Vec<Side>,
+    /// Whether its confirms say what was paid, except on the sides of the other build.
+    pub amounts: bool,
     /// Purchases in each of its runs that pay later.
     pub purchases: u32,
     /// Purchases a second of its sides with a fixed rate.

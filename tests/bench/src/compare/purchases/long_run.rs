@@ -23,8 +23,9 @@ pub(super) const PEAK_MEMORY: &str = "bytes of a node's memory an order, at the 
 pub(super) const SNAPSHOTS: &str = "snapshots, fewest of a node";
 pub(super) const SEALINGS: &str = "sealings, fewest of a node";
 
-/// Makes `--purchases` purchases. Processor time counts until the nodes have written their history and finished any sealing.
-pub(super) async fn measure(asked: &Compare, holdfast: &Holdfast, rate: Option<u32>) -> Result<Measured> {
+/// Makes `--purchases` purchases with these `options` of the generator. Processor time counts until the nodes have written their history
+/// and finished any sealing.
+pub(super) async fn measure(asked: &Compare, holdfast: &Holdfast, options: &str, rate: Option<u32>) -> Result<Measured> {
     let (pids, empty) = (holdfast.subject(System::Spread)?.watched, space::memory(holdfast)?);
     let mut files: Vec<_> = (1..=pids.len()).map(|id| NodeFiles::new(holdfast.data().join(format!("node-{id}")))).collect();
     let seconds = asked.purchases.div_ceil(rate.unwrap_or(SLOWEST_JOINED_RATE));
@@ -32,7 +33,7 @@ pub(super) async fn measure(asked: &Compare, holdfast: &Holdfast, rate: Option<u
         Some(rate) => format!("--buyers {FIXED_RATE_BUYERS} --rate {rate} --seconds {seconds}"),
         None => format!("--buyers {JOINED_BUYERS} --purchases {}", asked.purchases),
     };
-    let line = format!("purchase --joined --open-holds {} {pace}", asked.open_holds);
+    let line = format!("purchase {options} --open-holds {} {pace}", asked.open_holds);
     let nodes = holdfast.nodes(if asked.leader { System::Leader } else { System::Spread });
     let mut load = pin!(generator::run_within(&asked.holdfast, &nodes, &line, seconds));
     let report = loop {

@@ -142,11 +142,12 @@ async fn peer<P: Peer>(site: &Site<'_>, clients: &mut Option<u32>, seconds: u32)
 async fn own(asked: &Compare, side: Side, cluster: &Recommended) -> Result<Measured> {
     let nodes = cluster.holdfast.nodes(System::Spread);
     let program = if side == Side::OtherClient { asked.builds()?[1] } else { &asked.holdfast };
+    let joined = if asked.amounts && !side.is_other_build() { "--joined --amounts" } else { "--joined" };
     let bench = async |options: String| generator::purchases(program, &nodes, &options, asked.seconds).await;
     match side {
-        Side::Three | Side::OtherThree | Side::One | Side::OtherOne => long_run::measure(asked, &cluster.holdfast, None).await,
-        Side::Rate | Side::OtherRate => long_run::measure(asked, &cluster.holdfast, Some(asked.joined_rate)).await,
-        Side::Client | Side::OtherClient => bench(format!("--joined --buyers {JOINED_BUYERS}")).await,
+        Side::Three | Side::OtherThree | Side::One | Side::OtherOne => long_run::measure(asked, &cluster.holdfast, joined, None).await,
+        Side::Rate | Side::OtherRate => long_run::measure(asked, &cluster.holdfast, joined, Some(asked.joined_rate)).await,
+        Side::Client | Side::OtherClient => bench(format!("{joined} --buyers {JOINED_BUYERS}")).await,
         Side::Shop(place) => shop::measure(&asked.shops[place], &nodes, asked.seconds).await,
         _ => sell(asked, cluster).await,
     }
