@@ -1,7 +1,7 @@
 //! The read-only calls that the console and the shop page use.
 
 use holdfast_api::{
-    CallerInfo, Holdings, ImportLookup, KnownImports, OrderHistory, RefundPage, RefundQuery, ReportProgress, SkuTable, SkuTableQuery, paths,
+    CallerInfo, ExportPage, Holdings, ImportLookup, KnownImports, OrderHistory, PaymentExportQuery, RefundPage, RefundQuery, ReportProgress, SkuTable, SkuTableQuery, paths,
 };
 
 use crate::call::Call;
@@ -40,6 +40,17 @@ impl Client {
     pub async fn refund_page(&self, sku: &str, query: &RefundQuery) -> Result<RefundPage, ClientError> {
         let target = with_query(&paths::fill(paths::REFUNDS, sku), &[("cursor", query.cursor.clone())]);
         self.answer(&Call::read(Listener::Admin, target)).await
+    }
+
+    /// One page of the payments and refunds of a period, as CSV. Pass the answer's `next` as the cursor of the next page.
+    pub async fn payment_export(&self, query: &PaymentExportQuery) -> Result<ExportPage, ClientError> {
+        let values = [
+            ("since", query.since.map(|since| since.to_string())),
+            ("until", query.until.map(|until| until.to_string())),
+            ("separator", query.separator.and_then(word)),
+            ("cursor", query.cursor.clone()),
+        ];
+        self.answer(&Call::read(Listener::Admin, with_query(paths::PAYMENTS_EXPORT, &values))).await
     }
 
     /// A sorted page of SKUs and sales, with the totals of all that match.

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::time::Duration;
 
-use holdfast_api::{Entered, KeyError, Metadata, NewKeyedOrder, NewLine, NewOrder, key_header, parse_key};
+use holdfast_api::{Entered, KeyError, Metadata, NewKeyedOrder, NewLine, NewOrder, Paid, PaidLine, key_header, parse_key};
 use thiserror::Error;
 
 use crate::ClientError;
@@ -90,6 +90,14 @@ impl OrderDraft {
         self
     }
 
+    /// Says what was paid for a [`confirmed`](Self::confirmed) order, so that its refund records have amounts. For an exchange, it is only
+    /// the amount of the surcharge.
+    #[must_use]
+    pub fn paid(mut self, paid: Paid) -> Self {
+        self.order.paid = Some(paid);
+        self
+    }
+
     /// Holds the order for `time` instead of its SKUs' hold time. Their `max_hold_ttl_ms` must allow that.
     #[must_use]
     pub fn held_for(mut self, time: Duration) -> Self {
@@ -119,17 +127,32 @@ impl OrderDraft {
         self
     }
 
-    /// Replaces the order `id` atomically: the buyer has either the old order or the new one. The draft describes the whole new order. It
-    /// must be [`confirmed`](Self::confirmed) if, and only if, the old order is. Not allowed in a batch. A buyer's token can replace
-    /// only her offer from a line.
+    /// Replaces the order `id` atomically: the buyer has either the old order or the new one. The draft describes the whole new order.
+    /// A hold needs a new hold. A paid order needs a [`confirmed`](Self::confirmed) one, or else a hold, which replaces it only when its
+    /// surcharge is confirmed. Not allowed in a batch. A buyer's token can replace only her offer from a line.
     #[must_use]
     pub fn replacing(mut self, id: impl Into<String>) -> Self {
         self.order.replaces = Some(Cow::Owned(id.into()));
         self
     }
 
+    /// [Replaces](Self::replacing) the old order only if it is not paid by now. Use it to edit a cart.
+    #[must_use]
+    pub fn if_held(mut self) -> Self {
+        self.order.if_held = true;
+        self
+    }
+
+    /// Says what all lines cost, when the draft [replaces](Self::replacing) a paid order. If that is less than before, a record refunds the
+    /// difference.
+    #[must_use]
+    pub fn value(mut self, lines: Vec<PaidLine>) -> Self {
+        self.order.value = Some(lines);
+        self
+    }
+
     /// [Replaces](Self::replacing) the old order only if it still has `units` units over all its lines. This keeps a change that was
-    /// prepared before a partial refund from bringing the refunded units back.
+    /// prepared before a partial refund from bringing the refunded units back. A paid order that has returned units needs it.
     #[must_use]
     pub fn if_units(mut self, units: u64) -> Self {
         self.order.if_units = Some(units);
@@ -210,7 +233,9 @@ impl OrderDraft {
         let order = &self.order;
         order.replaces.is_none()
             && order.if_units.is_none()
+            && order.value.is_none()
             && order.restock.is_none()
+            && !order.if_held
             && !order.any_age
             && !order.house
             && order.entered.is_none()

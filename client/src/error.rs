@@ -43,14 +43,14 @@ pub enum ClientError {
     },
 }
 
-/// Why [`Orders::settle`](crate::Orders::settle) has failed.
+/// Why [`Orders::settle`](crate::Orders::settle) or [`Orders::honour`](crate::Orders::honour) has failed.
 #[derive(Debug, Error)]
 #[error("{error}")]
 #[non_exhaustive]
 pub struct ConfirmError {
     /// The error that a plain confirm returns.
     pub error: ClientError,
-    /// The refund that is due, if the payment was refused.
+    /// The refund that is due: of the refused payment, or of the order to honour.
     pub refund: Option<Box<RefundRecord>>,
 }
 
@@ -74,7 +74,8 @@ impl ClientError {
         self.problem().and_then(|problem| problem.urn.strip_prefix(URN_PREFIX))
     }
 
-    /// Whether the payment of a refused confirm must go back to the buyer. After any other error the order may have been confirmed.
+    /// Whether the payment of a refused confirm has bought nothing. Its [record](crate::Refunds) says what to refund. After any other error
+    /// the order may have been confirmed.
     pub fn refund_required(&self) -> bool {
         matches!(self, Self::Refused(problem) if problem.refund_required == Some(true))
     }

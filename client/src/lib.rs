@@ -5,9 +5,8 @@
 //! ```no_run
 //! # use holdfast_client::api::OrderInfo;
 //! # async fn take_payment(_: &OrderInfo) -> Result<String, Box<dyn std::error::Error>> { Ok(String::new()) }
-//! # async fn refund(_: &str) {}
 //! # async fn buy() -> Result<(), Box<dyn std::error::Error>> {
-//! use holdfast_client::{ClientConfig, Holdfast, OrderDraft, api::ConfirmOrder};
+//! use holdfast_client::{ClientConfig, Holdfast, OrderDraft, api::{ConfirmOrder, Paid, PaidLine}};
 //!
 //! let holdfast = Holdfast::new(ClientConfig::with_api(["http://127.0.0.1:7110", "http://127.0.0.1:7120"]))?;
 //! let mut draft = OrderDraft::new("buyer-17").line("tee-m", 1);
@@ -16,8 +15,10 @@
 //!     placed => placed?.order, // After `Unknown`, place the same draft again later: it never buys twice.
 //! };
 //! let payment = take_payment(&order).await?; // The units are held until `order.expires_at`.
-//! match holdfast.orders().confirm(&order.id, &ConfirmOrder::paid_by(&payment)).await {
-//!     Err(error) if error.refund_required() => refund(&payment).await,
+//! let mut confirm = ConfirmOrder::paid_by(&payment);
+//! confirm.paid = Some(Paid::new(2_750, vec![PaidLine::new("tee-m", 1, 2_500)])); // In cents, with a fee.
+//! match holdfast.orders().confirm(&order.id, &confirm).await {
+//!     Err(error) if error.refund_required() => {} // It came too late, or is a second payment. A record has its refund.
 //!     Err(error) if error.is_payment_settled() => {} // A repeated notice: the order was changed since.
 //!     confirmed => drop(confirmed?), // After any other error, confirm again.
 //! }
@@ -28,8 +29,8 @@
 //! If the payment fails, call [`Orders::release`] or let the hold expire. If the hold expires before the payment is done, the confirm is
 //! refused with `hold-expired`. For a SKU with `late_confirm: reacquire` it buys the units again if there are any left.
 //!
-//! Every refund has a record, whatever its cause. A shop can refund each record once, by its id, in place of the rule
-//! above. [`Orders::settle`], [`Holdfast::refunds`] and [`Feed::with_refunds`] return the records.
+//! Every refund has a record, whatever its cause. Follow them with [`Feed::with_refunds`], or list them with [`Holdfast::refunds`],
+//! and pay each as [`Refunds`] says. [`Orders::settle`] also returns the record of a refused payment.
 //!
 //! # When the answer is unknown
 //!

@@ -74,8 +74,8 @@ pub(crate) const MAX_JOINED_CALLS: usize = holdfast_api::limits::MAX_BATCH_CONFI
 pub(crate) const MAX_JOINED_BYTES: usize = 60 << 10;
 /// Initial size of the buffer for one joined call, which is enough for a typical call.
 pub(crate) const USUAL_ITEM_BYTES: usize = 256;
-/// Longest confirm that is joined, in bytes. Every valid one fits.
-pub(crate) const MAX_JOINED_CONFIRM_BYTES: usize = 1 << 10;
+/// Longest confirm that is joined, in bytes. That is enough for the amounts of 16 lines.
+pub(crate) const MAX_JOINED_CONFIRM_BYTES: usize = 4 << 10;
 /// Calls are not joined for this long after a response suggests that a node or a proxy does not support joined requests, such as a 404.
 /// Timeouts, 429 and server errors do not start this pause.
 pub(crate) const JOIN_PAUSE: Duration = Duration::from_secs(10);

@@ -29,8 +29,8 @@ impl Client {
         self.confirm_order(id, &ConfirmOrder::default()).await
     }
 
-    /// Like [`confirm_info`](Self::confirm_info), and names the payment. The order keeps its first payment and refuses any other. Refund a
-    /// payment if, and only if, the error says [`refund_required`](ClientError::refund_required).
+    /// Like [`confirm_info`](Self::confirm_info), and names the payment. The order keeps its first payment and refuses any other. A
+    /// refused payment makes a [refund record](crate::Refunds).
     pub async fn confirm_payment(&self, id: &str, payment: &str) -> Result<OrderInfo, ClientError> {
         self.confirm_order(id, &ConfirmOrder::paid_by(payment)).await
     }
@@ -41,12 +41,11 @@ impl Client {
 
     pub(crate) async fn settle(&self, id: &str, body: &ConfirmOrder) -> Result<OrderInfo, ConfirmError> {
         let refund = Arc::default();
-        let confirmed = self.confirm_call(id, body, Some(&refund)).await;
-        confirmed.map_err(|error| ConfirmError { error, refund: refund.get().cloned().map(Box::new) })
+        self.confirm_call(id, body, Some(&refund)).await.map_err(|error| with_refund(error, &refund))
     }
 
     async fn confirm_call(&self, id: &str, body: &ConfirmOrder, refund: Option<&RefundSlot>) -> Result<OrderInfo, ClientError> {
-        // Without `if_units` and `reseat`: an unanswered attempt with other options may still spend this payment, so a refusal waits.
+        // Without the other options: an unanswered attempt with different ones may still spend this payment, so a refusal waits.
         let identity = self.shared.successes.identify((Kind::Confirm, id, &body.payment));
         let single = || {
             let call = Call { refund: refund.cloned(), ..step(paths::CONFIRM, id) };
@@ -123,8 +122,10 @@ impl Client {
         self.answer(&step(paths::EXTEND, id).with_body(&ExtendOrder::until(until))?).await
     }
 
-    pub(crate) async fn honour(&self, id: &str, body: &HonourOrder) -> Result<OrderInfo, ClientError> {
-        self.answer(&Call { listener: self.shared.admin_or_api(), ..step(paths::HONOUR, id) }.with_body(body)?).await
+    pub(crate) async fn honour(&self, id: &str, body: &HonourOrder) -> Result<OrderInfo, ConfirmError> {
+        let refund = RefundSlot::default();
+        let call = Call { listener: self.shared.admin_or_api(), refund: Some(Arc::clone(&refund)), ..step(paths::HONOUR, id) };
+        async { self.answer(&call.with_body(body)?).await }.await.map_err(|error| with_refund(error, &refund))
     }
 
     pub(crate) async fn refund_records(&self, query: &RefundSearch) -> Result<RefundRecords, ClientError> {
@@ -161,6 +162,10 @@ impl Client {
         );
         self.answer(&Call::read(listener, target)).await
     }
+}
+
+fn with_refund(error: ClientError, refund: &RefundSlot) -> ConfirmError {
+    ConfirmError { error, refund: refund.get().cloned().map(Box::new) }
 }
 
 fn step(pattern: &str, id: &str) -> Call {

@@ -13,6 +13,7 @@ pub struct Orders<'a>(pub(super) &'a Client);
 /// How to cancel.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
+#[allow(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct CancelOptions {
     /// Also cancel an order that is older than the cluster's cancel window, which is refused as [too old](ClientError::is_too_old) otherwise.
     pub any_age: bool,
@@ -21,6 +22,10 @@ pub struct CancelOptions {
     pub restock: bool,
     /// With `restock`: put house seats on public sale too.
     pub restock_house_seats: bool,
+    /// The money has left already, by a chargeback or by a refund at the provider. The record then has nothing to pay.
+    pub settled: bool,
+    /// With `settled`: only this payment's money has left. It also ends a hold, and the payment's late notice then buys nothing.
+    pub payment: Option<String>,
 }
 
 impl<'a> Orders<'a> {
@@ -62,7 +67,7 @@ impl<'a> Orders<'a> {
     }
 
     /// Sells a held order, usually [`paid_by`](ConfirmOrder::paid_by) a payment. The order keeps its first payment and refuses any other.
-    /// Refund a payment if, and only if, the error says [`refund_required`](ClientError::refund_required).
+    /// A refused payment makes a [refund record](super::Refunds). With [`paid`](ConfirmOrder::paid), the order's records have amounts.
     pub async fn confirm(self, id: &str, confirm: &ConfirmOrder) -> Result<OrderInfo, ClientError> {
         self.0.confirm_order(id, confirm).await
     }
@@ -76,7 +81,9 @@ impl<'a> Orders<'a> {
     }
 
     /// For staff: confirms an expired order of any age for a payment. The shop's notice of that payment then asks for no refund.
-    pub async fn honour(self, id: &str, honour: &HonourOrder) -> Result<OrderInfo, ClientError> {
+    ///
+    /// If the order has a refund due, the error shows it. Check that it is for another payment, and repeat with `not_refunded`.
+    pub async fn honour(self, id: &str, honour: &HonourOrder) -> Result<OrderInfo, ConfirmError> {
         self.0.honour(id, honour).await
     }
 
@@ -126,12 +133,13 @@ impl CancelOptions {
     fn body<'a>(&self, lines: Option<Vec<ReturnLine<'a>>>) -> CancelOrder<'a> {
         let mut body = CancelOrder::any_age(lines);
         (body.any_age, body.restock) = (self.any_age, (!self.restock || self.restock_house_seats).then_some(self.restock));
+        (body.settled, body.payment) = (self.settled, self.payment.clone());
         body
     }
 }
 
 impl Default for CancelOptions {
     fn default() -> Self {
-        Self { any_age: false, restock: true, restock_house_seats: false }
+        Self { any_age: false, restock: true, restock_house_seats: false, settled: false, payment: None }
     }
 }

@@ -6,7 +6,8 @@ use super::List;
 use super::list::complete;
 use crate::{Client, ClientError};
 
-/// The refunds that are due. Refund each record once, by its id.
+/// The refunds that are due. A record with `check` needs a person. Otherwise pay each of its `parts` once, under that part's key. If you
+/// confirm without amounts, a record has no parts: refund its `lines` or its whole payment once, under its id, unless it has no `payments`.
 ///
 /// The calls ask the admin listener if one is configured, and otherwise the api listener, which needs a key for them.
 #[derive(Clone, Copy, Debug)]

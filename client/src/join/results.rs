@@ -3,7 +3,7 @@
 //! A *plain* result is an order without seats or escapes, with its fields in the order in which nodes write them. It is parsed by hand in one
 //! pass, because serde's two passes were the largest cost of a call. Everything else is left to serde.
 
-use holdfast_api::{LineInfo, OrderInfo, OrderStatus, Time, json_parts, parse_metadata};
+use holdfast_api::{AmountPaid, LineAmount, LineInfo, OrderInfo, OrderStatus, Time, json_parts, parse_metadata};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
@@ -137,12 +137,34 @@ impl<'a> Reader<'a> {
         if self.after(r#","payment":"#).is_some() {
             order.payment = Some(self.text()?.to_owned());
         }
+        if self.after(r#","paid":"#).is_some() {
+            order.paid = Some(Box::new(self.paid()?));
+        }
         self.after("}").map(|_| order)
     }
 
+    fn paid(&mut self) -> Option<AmountPaid> {
+        let amount = self.after(r#"{"amount":"#)?.number()?;
+        let mut lines = vec![self.after(r#","lines":["#)?.priced_line()?];
+        while self.after(",").is_some() {
+            lines.push(self.priced_line()?);
+        }
+        self.after("]}").map(|_| AmountPaid::new(amount, lines))
+    }
+
+    fn priced_line(&mut self) -> Option<LineAmount> {
+        let ((sku, quantity), amount) = (self.units()?, self.after(r#","amount":"#)?.number()?);
+        self.after("}").map(|_| LineAmount::new(sku, quantity, amount))
+    }
+
     fn line(&mut self) -> Option<LineInfo> {
-        let (sku, quantity) = (self.after(r#"{"sku":"#)?.text()?, self.after(r#","quantity":"#)?.number()?.try_into().ok()?);
+        let (sku, quantity) = self.units()?;
         self.after("}").map(|_| LineInfo::new(sku, quantity))
+    }
+
+    /// Reads the start of a line.
+    fn units(&mut self) -> Option<(&'a str, u32)> {
+        Some((self.after(r#"{"sku":"#)?.text()?, self.after(r#","quantity":"#)?.number()?.try_into().ok()?))
     }
 
     fn time(&mut self, field: usize) -> Option<Time> {
@@ -195,7 +217,7 @@ mod tests {
         r#"{"sku":"t","quantity":1}],"created_at":"2026-11-20T12:00:00.000Z","expires_at":"2026-11-20T12:10:00.000Z","node":0,"index":12,"#,
         r#""reference":"ref","metadata":{"a":"b","c":[1]}}},{"problem":{"status":409}},{"order":{"id":"b"},"replayed":true},"#,
         r#"{"order":{"id":"c","status":"confirmed","buyer":"","lines":[{"sku":"t","quantity":1}],"created_at":"2026-11-20T12:00:00.000Z","#,
-        r#""node":1,"index":13,"payment":"p"}}]}"#
+        r#""node":1,"index":13,"payment":"p","paid":{"amount":10,"lines":[{"sku":"t","quantity":1,"amount":9}]}}}]}"#
     );
 
     fn assert_same_as_serde(body: &[u8]) {
