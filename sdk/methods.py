@@ -28,6 +28,7 @@ GENERATED = {
     "exportReport": "exports.report",
     "exportRefunds": "exports.refunds",
     "exportRefundRecords": "exports.refundRecords",
+    "exportPayments": "exports.payments",
     "exportPlaces": "exports.places",
     "readOverview": "cluster.overview",
     "readSettings": "cluster.settings",

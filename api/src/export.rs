@@ -100,6 +100,28 @@ pub struct RefundExportQuery {
     pub cursor: Option<String>,
 }
 
+/// Query of `GET /v1/exports/payments`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+#[non_exhaustive]
+pub struct PaymentExportQuery {
+    /// Only payments that came, and refunds that became due, at this time or later.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub since: Option<Time>,
+    /// Only those before this time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub until: Option<Time>,
+    /// Between the cells. Default: `comma`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(inline)]
+    pub separator: Option<Separator>,
+    /// Start of the page: `next` of the previous page. Opaque.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[param(pattern = "^[0-9]{1,14}-[0-9]{1,4}$")]
+    pub cursor: Option<String>,
+}
+
 /// Query of `GET /v1/exports/report`. Its pages are empty until the report is ready.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]

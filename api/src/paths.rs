@@ -106,6 +106,8 @@ pub const REFUNDS: &str = "/v1/skus/{sku}/refunds";
 pub const REFUND_RECORDS: &str = "/v1/refunds";
 /// The records of refunds as CSV.
 pub const REFUND_RECORDS_EXPORT: &str = "/v1/exports/refund-records";
+/// The payments and refunds of a period as CSV.
+pub const PAYMENTS_EXPORT: &str = "/v1/exports/payments";
 /// How a sale went.
 pub const REPORT: &str = "/v1/skus/{sku}/report";
 /// The report of a sale as CSV.

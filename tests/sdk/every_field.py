@@ -35,7 +35,7 @@ VALUES: Fields = {
     **{f"callOffSku.{name}": ["stall"] for name in ("refund", "spare")},
     "exportRefunds.sku": "cap",
     "listRefundRecords.order": "ORDER",
-    **{f"{name}.cursor": "1-0" for name in ("listRefundRecords", "exportRefundRecords")},
+    **{f"{name}.cursor": "1-0" for name in ("listRefundRecords", "exportRefundRecords", "exportPayments")},
     "extendOrder.until": NOW,
     "placed_at": NOW - DAY,
     "closes_at": NOW + 2 * DAY,

@@ -2,9 +2,11 @@
 
 Node 1 runs the release and node 2 the new program. Both get the same requests: the feed, orders with their histories, reports, refunds,
 exports, take-backs on trial, and payments for orders that have ended. Both programs also write the lists of what a restore leaves out.
-Responses and lists must agree byte for byte. The old nodes keep the cluster at their level.
+Responses and lists must agree byte for byte, but for further last columns. The old nodes keep the cluster at their level.
 """
 
+import csv
+import io
 import json
 import re
 import shutil
@@ -42,6 +44,15 @@ def where_they_part(old: str, new: str) -> str:
     return f"{old[max(at - 80, 0) : at + 80]!r} became {new[max(at - 80, 0) : at + 80]!r}"
 
 
+def as_wide_as(old: str, new: str) -> str:
+    """Cuts off the columns that the new program has appended to a CSV text."""
+    mark, text = new[: new.startswith("\ufeff")], io.StringIO()
+    old_rows, new_rows = (csv.reader(io.StringIO(sheet.removeprefix("\ufeff"), newline="")) for sheet in (old, new))
+    width = len(next(old_rows, []))
+    csv.writer(text, quoting=csv.QUOTE_ALL, lineterminator="\n").writerows(row[:width] for row in new_rows)
+    return mark + text.getvalue()
+
+
 class Comparison:
     def __init__(self, checks: Checks, what: str) -> None:
         self.checks, self.what = checks, what
@@ -77,6 +88,9 @@ class Responses(Comparison):
             time.sleep(0.1 * attempt**2)
             answers = [self.fetch(calls, path, body) for calls in (self.old, self.new)]
             old, new = (self.compared(answer, is_logged=kind == "payment") for answer in answers)
+            if kind == "export" and all(answer.status == 200 for answer in answers) and "exports/report" not in path:
+                sheets = [answer.body["csv"] for answer in answers]
+                new = new.replace(*(json.dumps(sheet, ensure_ascii=False) for sheet in (sheets[1], as_wide_as(*sheets))))
             if old == new:
                 break
         self.add(kind, f"{path} {body or ''}", old, new)
@@ -206,7 +220,8 @@ def compare_lists(log: Log, newer: Path, points: list[int], data: Path) -> None:
     for command in [*commands, *(("backup", "--data", data, "--may-lack-orders", "--before", points[0] // n) for n in (2, 20))]:
         old, new = (lists_of(program, log, *command) for program in (log.cluster.program, newer))
         for name in old:
-            comparison.add(command[0], f"{name} of {command[0]} before {command[-1]}", old[name], new[name])
+            written = new[name] if name == "printed" else as_wide_as(old[name], new[name])
+            comparison.add(command[0], f"{name} of {command[0]} before {command[-1]}", old[name], written)
     comparison.end(IN_LISTS)
 
 

@@ -6,13 +6,14 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `orders`, `places`, `refunds`, `stock` | the headings and rows of each export |
+//! | `orders`, `payments`, `places`, `refunds`, `stock` | the headings and rows of each export |
 //! | `report` | the sums of a sale, and their rows |
 //! | `csv` | cells as text |
 
 pub mod csv;
 mod limits;
 pub mod orders;
+pub mod payments;
 pub mod places;
 pub mod refunds;
 pub mod report;
@@ -27,7 +28,7 @@ use holdfast_api::Time;
 pub enum Cell<'a> {
     /// Stays text, whatever it looks like.
     Text(Cow<'a, str>),
-    /// A count.
+    /// A count, or an amount of money.
     Number(u64),
     /// An instant, which is written in UTC.
     Time(Time),
@@ -39,6 +40,10 @@ impl<'a> Cell<'a> {
     /// A cell with this text.
     pub fn text(text: impl Into<Cow<'a, str>>) -> Self {
         Self::Text(text.into())
+    }
+
+    fn amount(amount: Option<u64>) -> Self {
+        amount.map_or(Self::Empty, Self::Number)
     }
 
     fn optional(text: Option<impl Into<Cow<'a, str>>>) -> Self {

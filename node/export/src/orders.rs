@@ -1,6 +1,6 @@
 //! The export of orders: a row for each line of an order, and for each line of its partial returns.
 
-use holdfast_api::{Channel, LineInfo, Metadata, OrderFacts, OrderInfo, OrderPage, OrderStatus, PartialReturn, Time, UnknownOrder};
+use holdfast_api::{Channel, LineInfo, Metadata, OrderFacts, OrderInfo, OrderPage, OrderStatus, PartialReturn, PaymentMethod, Time, UnknownOrder};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::Serialize;
@@ -9,7 +9,7 @@ use crate::{Cell, csv, name_list};
 
 const HEADINGS: &str = "order status buyer reference sku units created_at expires_at payment seats from to retired replaces replaced_by";
 /// They follow the column of a time zone, which keeps its place.
-const FACTS: [&str; 6] = ["paid_at", "ended_at", "presale", "channel", "placed_at", "metadata"];
+const FACTS: [&str; 9] = ["paid_at", "ended_at", "presale", "channel", "placed_at", "metadata", "amount", "value", "paid_with"];
 
 /// The status of an order that may have changed in an accepted gap of history.
 pub const UNKNOWN: &str = "unknown";
@@ -108,20 +108,27 @@ impl Export {
         let (paid_at, ended_at) = facts.map_or((None, None), |facts| (facts.paid_at, facts.ended_at));
         let (presale, returns) = facts.map_or((None, &[][..]), |facts| (facts.presale.as_deref(), &facts.returns));
         let mut rows = Vec::new();
-        let mut add = |status: OrderStatus, lines: &'a [LineInfo], texts, later| {
+        // Only the first row has the payment's amount, so that the column adds up.
+        let mut amount = order.paid.as_ref().map(|paid| paid.amount);
+        let mut add = |status: OrderStatus, lines: &'a [LineInfo], texts, later: Later<'a>, kept: &dyn Fn(&str) -> bool| {
             for line in lines.iter().filter(|_| self.status.is_none_or(|wanted| wanted == status)) {
                 let retired = if order.retired.contains(&line.sku) { "yes" } else { "" };
+                let value = value_of(order, line, kept(&line.sku)).filter(|_| status != OrderStatus::Released);
+                let later = Later { amount: amount.take(), value, paid_with: order.paid_with, ..later };
                 rows.push(self.row([&order.id, status.word(), &order.buyer, retired], texts, line, order.created_at, later));
             }
         };
         let (channel, placed, metadata) = (order.channel, order.placed_at, order.metadata.as_ref());
-        let later = Later { expires: order.expires_at, paid: paid_at, ended: ended_at, presale, channel, placed, metadata };
-        add(order.status, &order.lines, [&order.reference, &order.payment, &order.replaces, &order.replaced_by], later);
-        for part in returns {
+        let later = Later { expires: order.expires_at, paid: paid_at, ended: ended_at, presale, channel, placed, metadata, ..Later::default() };
+        // A pending exchange has replaced nothing.
+        let replaces = if order.pending_exchange { &None } else { &order.replaces };
+        add(order.status, &order.lines, [&order.reference, &order.payment, replaces, &order.replaced_by], later, &|_| false);
+        for (place, part) in returns.iter().enumerate() {
             // A later replacement did not take these units over, and a later payment did not pay for them.
             let is_paid = part.status == OrderStatus::Cancelled;
             let later = Later { expires: None, paid: paid_at.filter(|_| is_paid), ended: Some(part.at), ..later };
-            add(part.status, &part.lines, [&order.reference, if is_paid { &order.payment } else { &None }, &order.replaces, &None], later);
+            let kept = |sku: &str| returns[place + 1..].iter().flat_map(|next| &next.lines).chain(&order.lines).any(|line| line.sku == sku);
+            add(part.status, &part.lines, [&order.reference, if is_paid { &order.payment } else { &None }, replaces, &None], later, &kept);
         }
         (Record::Known { order, paid_at, ended_at, presale, returns }, rows)
     }
@@ -145,8 +152,16 @@ impl Export {
         let cells = [id, status, buyer, reference, sku, units, created, expires, payment, seats, from, to, retired, replaces, replaced_by];
         let (channel, metadata) = (later.channel.map(|channel| channel.to_string()), later.metadata.map(json));
         let facts = [paid, ended, Cell::optional(later.presale), Cell::optional(channel), placed, Cell::optional(metadata)];
-        cells.into_iter().chain(local).chain(facts).collect()
+        let money = [Cell::amount(later.amount), Cell::amount(later.value), Cell::optional(later.paid_with.map(|how| how.to_string()))];
+        cells.into_iter().chain(local).chain(facts).chain(money).collect()
     }
+}
+
+/// What these units of an order cost. As in its records, the last unit of a SKU has the remainder, so these lack it if others were `kept`.
+fn value_of(order: &OrderInfo, line: &LineInfo, kept: bool) -> Option<u64> {
+    let price = order.value.iter().chain(order.paid.iter().flat_map(|paid| &paid.lines)).find(|price| price.sku == line.sku)?;
+    let (each, remainder) = (price.amount.checked_div(price.quantity.into())?, price.amount % u64::from(price.quantity));
+    Some(each.saturating_mul(line.quantity.into()).saturating_add(if kept { 0 } else { remainder }))
 }
 
 /// An import must not take an apostrophe of the metadata for one that guards a formula.
@@ -165,6 +180,9 @@ struct Later<'a> {
     channel: Option<Channel>,
     placed: Option<Time>,
     metadata: Option<&'a Metadata>,
+    amount: Option<u64>,
+    value: Option<u64>,
+    paid_with: Option<PaymentMethod>,
 }
 
 #[cfg(test)]

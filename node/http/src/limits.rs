@@ -73,6 +73,8 @@ pub const MAX_LOG_READS: u32 = 4;
 pub const MAX_REFUND_LINKS: usize = 1_000;
 /// Most orders in a page of refunds. Each needs its history, and a busy node must still respond within a client's timeout of 2 s.
 pub const MAX_REFUND_ORDERS: u32 = 200;
+/// Rows after which a page of the export of payments ends, and the bytes of history that it reads.
+pub const PAYMENTS_PAGE: (usize, usize) = (1_000, 256 << 10);
 /// Most records on a page of refunds, and most that one page looks at to find them.
 pub const REFUNDS_PAGE: (usize, usize) = (200, 4_000);
 /// How many of a buyer's newest orders are searched for a payment before staff enter or honour an order with it.

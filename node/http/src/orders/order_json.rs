@@ -175,7 +175,7 @@ pub(super) fn priced_to_api(lines: &[PricedLine], names: &Names<'_>) -> Vec<Line
     lines.iter().map(|line| LineAmount::new(names.name(line.sku), line.units, line.amount)).collect()
 }
 
-pub(super) fn method_to_api(method: PaymentMethod) -> api::PaymentMethod {
+pub(crate) fn method_to_api(method: PaymentMethod) -> api::PaymentMethod {
     match method {
         PaymentMethod::Cash => api::PaymentMethod::Cash,
         PaymentMethod::Card => api::PaymentMethod::Card,

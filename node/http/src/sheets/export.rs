@@ -3,11 +3,11 @@
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
 use holdfast_api::{
-    ExportPage, OrderExportQuery, OrderPage, OrderSearch, PlaceExportQuery, PlacesQuery, RefundExportQuery, RefundRecordExportQuery,
+    ExportPage, OrderExportQuery, OrderPage, OrderSearch, PaymentExportQuery, PlaceExportQuery, PlacesQuery, RefundExportQuery, RefundRecordExportQuery,
     RefundSearch, ReportExportQuery, Separator, SkuQuery, StockExportQuery,
 };
 use holdfast_node_export::orders::{Export, Zone};
-use holdfast_node_export::{Cell, csv, places, refunds, report, stock};
+use holdfast_node_export::{Cell, csv, payments, places, refunds, report, stock};
 use http::StatusCode;
 use serde::Deserialize as _;
 
@@ -36,6 +36,11 @@ pub(crate) async fn places<P: Port>(caller: Caller<P>, query: QueryOf<PlaceExpor
 /// Exports the records of refunds.
 pub(crate) async fn refund_records<P: Port>(caller: Caller<P>, query: QueryOf<RefundRecordExportQuery>) -> Response {
     caller.respond(async { of_refund_records(&caller, query.get()?).await }.await)
+}
+
+/// Exports payments and refunds.
+pub(crate) async fn payments<P: Port>(caller: Caller<P>, query: QueryOf<PaymentExportQuery>) -> Response {
+    caller.respond(async { of_payments(&caller, query.get()?).await }.await)
 }
 
 /// Exports the refunds of a sale.
@@ -99,6 +104,16 @@ async fn of_refund_records<P: Port>(caller: &Caller<P>, query: RefundRecordExpor
     written(move || {
         let mut page = page(is_first.then_some(&refunds::RECORD_HEADINGS), listed.refunds.iter().map(refunds::record_row), separator);
         (page.next, page.gaps, page.history_begin) = (listed.next, listed.gaps, listed.history_begin);
+        Ok(page)
+    })
+    .await
+}
+
+async fn of_payments<P: Port>(caller: &Caller<P>, query: PaymentExportQuery) -> Result<Response, Reply> {
+    let (rows, read) = super::payments::page(caller, &query).await?;
+    written(move || {
+        let mut page = page(query.cursor.is_none().then_some(&payments::HEADINGS), rows.into_iter(), query.separator);
+        (page.next, page.gaps, page.history_begin) = (read.next, read.gaps, read.history_begin);
         Ok(page)
     })
     .await

@@ -1,10 +1,11 @@
 //! The console's endpoints for files: previews of uploads, and CSV exports. Both share their code with the command line.
 
 mod export;
+mod payments;
 mod preview;
 
 use holdfast_api::{
-    ExportPage, ItemsPreview, OrderExportQuery, PlaceExportQuery, PlanPreview, ProblemType as P, RefundExportQuery,
+    ExportPage, ItemsPreview, OrderExportQuery, PaymentExportQuery, PlaceExportQuery, PlanPreview, ProblemType as P, RefundExportQuery,
     RefundRecordExportQuery, ReportExportQuery, StockExportQuery, Upload,
 };
 
@@ -35,6 +36,11 @@ endpoints! {
     EXPORT_REFUND_RECORDS = "exportRefundRecords" GET REFUND_RECORDS_EXPORT => export::refund_records {
         may: ReadSales, query: query::<RefundRecordExportQuery>(), answer: json::<ExportPage>(),
         problems: &[P::UnknownSku, P::NoLeader, P::Stale, P::Overloaded, P::Draining],
+    }
+    /// Exports payments and refunds as CSV, oldest first, a page at a time. A page may be empty although a next one exists.
+    EXPORT_PAYMENTS = "exportPayments" GET PAYMENTS_EXPORT => export::payments {
+        may: ReadSales, query: query::<PaymentExportQuery>(), answer: json::<ExportPage>(),
+        problems: &[P::NoLeader, P::Stale, P::Overloaded, P::Draining],
     }
     /// Exports the refunds of a SKU or a sale as CSV, a page at a time.
     EXPORT_REFUNDS = "exportRefunds" GET REFUNDS_EXPORT => export::refunds {

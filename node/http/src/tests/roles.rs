@@ -66,6 +66,7 @@ pub(super) const TABLE: &[(&str, &str)] = &[
     ("exportPlaces", "vmo"),
     ("exportRefunds", "vmo"),
     ("exportRefundRecords", "vmo"),
+    ("exportPayments", "vmo"),
     ("listRefunds", "vmo"),
     ("readOverview", "vmdo"),
     ("readSkuTable", "vmdo"),
