@@ -136,7 +136,8 @@ def buy_variously(cluster: Cluster, number: int) -> None:
         if step == "confirm":
             order = http("POST", f"{orders}/{order['id']}/confirm").body
         elif step == "replace":
-            order = place(replaces=order["id"], confirm=is_paid)
+            units = sum(line["quantity"] for line in order["lines"])
+            order = place(replaces=order["id"], confirm=is_paid, if_held=not is_paid, if_units=units)
         else:
             order = http("POST", back, {"lines": [{"sku": order["lines"][0]["sku"], "quantity": 1}]} if step == "part" else None).body
 

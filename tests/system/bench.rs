@@ -104,7 +104,7 @@ async fn joined_purchases_are_whole_purchases_and_the_cluster_has_them_all() -> 
 async fn joined_purchases_that_are_paid_later_end_after_their_number_or_keep_their_rate() -> Result<()> {
     let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     for (pace, figure, expected) in
-        [("--purchases 300", "/counts/steps", json!(300)), ("--rate 100 --seconds 1", "/offered_per_second", json!(200.0))]
+        [("--purchases 300 --amounts", "/counts/steps", json!(300)), ("--rate 100 --seconds 1", "/offered_per_second", json!(200.0))]
     {
         let line = format!("bench purchase --joined --open-holds 200 --buyers 40 --per-request 10 --json {pace}");
         let report = ask(&cluster, 1, &line.split(' ').collect::<Vec<_>>()).await?.json()?;

@@ -73,30 +73,69 @@ async fn every_command_shows_the_same_refunds() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_paid_entry_points_to_an_expired_order_which_staff_can_honour() -> Result<()> {
+async fn staff_sell_a_payment_once_and_honour_an_order_with_a_refund_only_after_a_yes() -> Result<()> {
     let cluster = start().await?;
     let shop = Operator(&cluster, "");
     let (old, entry) = (expired(&shop, "ann").await?, "buy gig --buyer ann --confirm --payment p-ann");
-    let (honour, sold) =
-        (format!("order honour {old} --payment p-ann"), async || shop.run("sku show gig").await.map(|sku| sku["confirmed"].clone()));
-    let said = typed(&cluster, entry, "n").await?;
-    ensure!(said.code == Some(1) && said.stdout.contains(&honour) && sold().await? == 0, "{said:?}");
-    let said = shop.enter(entry).await?;
-    ensure!(said.code == Some(0) && said.stderr.contains(&honour) && sold().await? == 1, "{said:?}");
-    assert_eq!(shop.enter("buy gig --buyer bob --confirm --payment p-bob").await?.stderr, "");
-
-    ensure!(said.stderr.contains("do not honour the old one"), "{said:?}");
-    shop.is_refused(&honour, "already has this payment").await?;
-
+    shop.run(entry).await?;
+    for line in [entry.to_owned(), format!("order honour {old} --payment p-ann")] {
+        shop.is_refused(&line, "already has this payment").await?;
+    }
+    shop.is_refused(&format!("order confirm {old} --payment p-ann"), "refused").await?;
     // The old order had a payment of its own.
-    assert_eq!(shop.run(&format!("order honour {old} --payment p-old")).await?["status"], "confirmed");
+    assert_eq!(shop.run(&format!("order honour {old} --payment p-old --price brief:1=700")).await?["paid"]["amount"], 700);
     shop.run(&format!("order confirm {old} --payment p-old")).await?;
-    let said = typed(&cluster, "buy gig --buyer ann --confirm --payment p-old", "n").await?;
-    ensure!(said.code == Some(1) && said.stdout.contains(&format!("{old} already has the payment")) && sold().await? == 2, "{said:?}");
     assert_eq!(shop.enter("order refunds --json").await?.stdout, "");
+
     let late = expired(&shop, "cy").await?;
     shop.is_refused(&format!("order confirm {late} --payment p-cy"), "Refund rf-").await?;
     shop.is_refused(&format!("order honour {late} --payment p-cy --not-refunded"), "refused this payment before").await?;
+    let honour = format!("order honour {late} --payment p-other");
+    shop.is_refused(&honour, "paid by p-cy").await?;
+    for (answer, code, status) in [("n", 1, "expired"), ("y", 0, "confirmed")] {
+        let said = typed(&cluster, &honour, answer).await?;
+        ensure!(said.code == Some(code) && said.stdout.contains("has a refund due: rf-"), "{said:?}");
+        assert_eq!(shop.run(&format!("order show {late}")).await?["status"], status);
+    }
+    cluster.end().await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_export_of_payments_has_all_money_that_came_and_went() -> Result<()> {
+    let cluster = start().await?;
+    let shop = Operator(&cluster, "");
+    shop.run("sku create vip --stock 9 --hold-ttl-ms 10m").await?;
+    let id = buy(&shop, "gig:3 --buyer ann --reference WEB-1").await?;
+    shop.run(&format!("order confirm {id} --payment p1 --price gig:3=1000 --paid 1100")).await?;
+    shop.is_refused(&format!("order confirm {id} --payment p2 --price gig:3=1000"), "the whole payment, 1000 from p2.").await?;
+    shop.run(&format!("order cancel {id} gig:1 --settled")).await?;
+    let upgrade = buy(&shop, &format!("vip:2 --buyer ann --replaces {id} --if-units 2 --price vip:2=900")).await?;
+    shop.run(&format!("verify --from http://{}", cluster.admin(1))).await?;
+    shop.run(&format!("order confirm {upgrade} --payment p3 --paid 233")).await?;
+    let returned = shop.enter(&format!("order cancel {upgrade} vip:1")).await?.stdout;
+    ensure!(returned.contains("1 × vip, 233 from p3, 217 from p1."), "{returned}");
+    assert_eq!(shop.run("buy gig --buyer cy --confirm --paid-with cash --price gig:1=400").await?["paid_with"], "cash");
+    let called_off = shop.run("sku call-off vip --settled --apply").await?;
+    ensure!(called_off["settled"] == 1 && called_off["in_call_off"] == 0, "{called_off}");
+
+    let rows = async |period: &str| -> Result<Vec<Vec<String>>> {
+        let text = shop.enter(&format!("order payments{period}")).await?.stdout.replace('"', "");
+        Ok(text.lines().skip(1).map(|row| row.split(',').map(str::to_owned).collect()).collect())
+    };
+    let all = rows("").await?;
+    let expected = [
+        "payment,1100,,p1",
+        "refused,1000,1000,p2",
+        "settled,,333,p1",
+        "payment,233,,p3",
+        "refund,,233,p3",
+        "refund,,217,p1",
+        "payment,400,,",
+        "settled,,550,p1",
+    ];
+    assert_eq!(all.iter().map(|row| row[1..5].join(",")).collect::<Vec<_>>(), expected);
+    assert_eq!(all[1][5..8], [id.as_str(), "ann", "WEB-1"]);
+    assert_eq!(rows(&format!(" --since {} --until {}", all[3][0], all[6][0])).await?, all[3..6]);
     cluster.end().await
 }
 

@@ -26,7 +26,12 @@ async fn every_answer_about_an_order_has_its_seats() -> Result<()> {
     let order = orders.create(&mut draft(4)).await?.order;
     let (id, one) = (&order.id.clone(), || vec![ReturnLine::new("hall", 1)]);
     assert_eq!([seats(order), seats(orders.extend(id).await?), seats(orders.release_units(id, &key(), one()).await?)], [4, 4, 3]);
-    assert_eq!(orders.confirm(id, &ConfirmOrder::paid_by("pay-1")).await?.payment.as_deref(), Some("pay-1"));
+    let mut confirm = ConfirmOrder::paid_by("pay-1");
+    confirm.paid = Some(Paid::new(950, vec![PaidLine::new("hall", 3, 900)]));
+    holdfast.client().gather(1);
+    let confirmed = orders.confirm(id, &confirm).await?;
+    holdfast.client().gather(0);
+    assert_eq!((confirmed.payment.as_deref(), confirmed.paid.map(|paid| paid.amount)), (Some("pay-1"), Some(950)));
     let mut write_off = CancelOptions::default();
     write_off.restock = false;
     assert_eq!([seats(orders.cancel_units(id, &key(), one(), write_off).await?), seats(orders.get(id).await?)], [2, 2]);

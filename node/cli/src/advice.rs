@@ -40,6 +40,7 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::UnknownPlan, _) => "`holdfast plan add` prints the id of a plan.".to_owned(),
         (ProblemKind::PlanInUse, Some("names")) => "On the command line, add --forget-names: that saves the plan first.".to_owned(),
         (ProblemKind::StockStale, _) => format!("`holdfast sku show {sku}` shows the stock."),
+        (ProblemKind::OrderStale, Some("/if_units")) => "`holdfast order show` shows its units, which --if-units takes.".to_owned(),
         (ProblemKind::OrderStale, _) => "`holdfast order show` shows its units.".to_owned(),
         (ProblemKind::HistoryInUse, _) => "To agree, add --sku NAME or --all-skus.".to_owned(),
         (ProblemKind::NoWriteOff, _) => "On the command line, leave out --no-restock.".to_owned(),
@@ -53,6 +54,7 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::Released(ProblemType::Capacity), None) => {
             "`holdfast settings show` has the capacities that can be raised.".to_owned()
         }
+        (ProblemKind::Released(ProblemType::Malformed), Some("/paid/lines")) => "Give --price once for each SKU.".to_owned(),
         (ProblemKind::Released(_), Some("/choices")) => "Give --choice once for each.".to_owned(),
         _ => return None,
     })

@@ -3,12 +3,13 @@
 use std::time::Duration;
 
 use clap::Args;
-use holdfast_client::api::{Consistency, Entered, Metadata, NewLine, ProblemType, Rule, Seating, parse_metadata};
+use holdfast_client::api::{Consistency, Entered, Metadata, NewLine, PaymentMethod, ProblemType, Rule, Seating, parse_metadata};
 use holdfast_client::{Client, ClientError, IdempotencyKey, OrderDraft};
 use thiserror::Error;
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
+use crate::order::amounts::Amounts;
 use crate::seats::{self, Journey, Names, read_names};
 use crate::values::{read_key, read_line, read_millis, read_word};
 use crate::{order, output};
@@ -61,16 +62,21 @@ pub(crate) struct BuyArgs {
     #[arg(long, value_name = "NAME")]
     presale: Option<String>,
     /// With --confirm and --seats: sell blocked seats. Each seat must be blocked, or belong to the order that this one replaces. With
-    /// --pass or --payment, seats that are on sale are accepted too.
+    /// --pass, --payment or --paid-with, seats that are on sale are accepted too.
     #[arg(long, requires = "confirm")]
     house: bool,
     /// With --confirm, for staff: exempt the order from these rules of the sale, separated by commas: hours, limit,
     /// presale or line. It can never exceed the stock or get a taken seat.
     #[arg(long, value_name = "RULE", value_parser = read_word::<Rule>, value_delimiter = ',', requires = "confirm")]
     pass: Vec<Rule>,
-    /// With --confirm, for staff: the id of the order's payment. If it was made for an order that has expired, use `holdfast order honour`.
+    /// With --confirm, for staff: the id of the order's payment. It is refused if another order of the buyer has it, or refunds it.
     #[arg(long, value_name = "ID", requires = "confirm")]
     payment: Option<String>,
+    /// With --confirm, for staff: how the order was paid: cash, card, transfer or other.
+    #[arg(long, value_name = "HOW", value_parser = read_word::<PaymentMethod>, requires = "confirm")]
+    paid_with: Option<PaymentMethod>,
+    #[command(flatten)]
+    amounts: Amounts,
     /// With --confirm, for staff: end the buyer's place in the line of this sale. Default: an entered order lowers it by its own units.
     #[arg(long, requires = "confirm")]
     settle_place: bool,
@@ -85,12 +91,17 @@ pub(crate) struct BuyArgs {
 
 // The options for replacing an existing order.
 #[derive(Debug, Args)]
+#[allow(clippy::struct_excessive_bools, reason = "each is a flag")]
 struct Replacement {
-    /// Replace this order atomically: the buyer has either the old order or the new one. List everything that the new order contains. Add
-    /// --confirm if, and only if, the old one is confirmed.
+    /// Replace this order atomically: the buyer has either the old order or the new one. List everything that the new order contains.
+    /// A paid order is replaced at once with --confirm, and otherwise when you confirm the new hold with its surcharge.
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
-    /// With --replaces: the number of units that you saw in the old order. The replacement is refused if some were returned since.
+    /// With --replaces: refuse if the old order is paid by now.
+    #[arg(long, requires = "replaces", conflicts_with = "confirm")]
+    if_held: bool,
+    /// With --replaces: the number of units that you saw in the old order. The replacement is refused if some were returned since. A paid
+    /// order that has returned units needs it.
     #[arg(long, value_name = "N", requires = "replaces")]
     if_units: Option<u64>,
     /// With --replaces: also replace an order that is older than the cluster's cancel window.
@@ -116,10 +127,6 @@ pub(crate) async fn run(args: BuyArgs) -> Result<(), Failure> {
     let advice = args.presale.as_ref().map(|name| format!("`holdfast presale list` shows whether the presale {name} runs."));
     let client = endpoints.client()?;
     let lines = lines(&client, &args).await?;
-    if let Some(payment) = args.payment.as_deref().filter(|_| args.replacement.replaces.is_none()) {
-        order::honour::point_to_paid(&endpoints, &args.buyer, payment).await?;
-        order::honour::point_to_expired(&endpoints, &args.buyer, payment).await?;
-    }
     let placed = client.place_info(&mut draft(args, lines)).await.map_err(|mut error| {
         if let (ClientError::Refused(problem), Some(advice), false) = (&mut error, advice, endpoints.json)
             && problem.kind() == Some(ProblemType::NotOpen)
@@ -176,13 +183,23 @@ fn draft(args: BuyArgs, lines: Vec<NewLine<'static>>) -> OrderDraft {
     if args.house {
         draft = draft.house();
     }
-    if !args.pass.is_empty() || args.payment.is_some() || args.settle_place {
+    if !args.pass.is_empty() || args.payment.is_some() || args.paid_with.is_some() || args.settle_place {
         let mut entered = Entered::passing(Rule::ALL.iter().copied().filter(|rule| args.pass.contains(rule)));
-        (entered.payment, entered.settle_place) = (args.payment, args.settle_place);
+        (entered.payment, entered.paid_with, entered.settle_place) = (args.payment, args.paid_with, args.settle_place);
         draft = draft.entered(entered);
+    }
+    let (paid, value) = if args.replacement.replaces.is_some() { args.amounts.of_exchange() } else { (args.amounts.paid(), None) };
+    if let Some(paid) = paid {
+        draft = draft.paid(paid);
+    }
+    if let Some(value) = value {
+        draft = draft.value(value);
     }
     if let Some(id) = args.replacement.replaces {
         draft = draft.replacing(id);
+    }
+    if args.replacement.if_held {
+        draft = draft.if_held();
     }
     if let Some(units) = args.replacement.if_units {
         draft = draft.if_units(units);

@@ -109,5 +109,3 @@ pub(crate) const REPORT_BAR_COLUMNS: u64 = 40;
 pub const MONITOR_WITHIN: std::ops::RangeInclusive<Duration> = Duration::from_secs(4)..=Duration::from_hours(366 * 24);
 /// Refunds in the table of `order refunds`. An export has all.
 pub(crate) const SHOWN_REFUNDS: usize = 1_000;
-/// Expired orders of a buyer that `buy --payment` names.
-pub(crate) const NAMED_EXPIRED_ORDERS: usize = 5;

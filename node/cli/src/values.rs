@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use clap::Arg;
 use holdfast_client::api::limits::MAX_STOCK;
-use holdfast_client::api::{AccessRole, LateConfirm, LineOrder, OrderStatus, PlaceStatus, Rule, Time, TimeError};
+use holdfast_client::api::{AccessRole, LateConfirm, LineOrder, OrderStatus, PaymentMethod, PlaceStatus, Rule, Time, TimeError};
 use holdfast_client::{BadKey, IdempotencyKey};
 use jiff::SpanRelativeTo;
 use jiff::fmt::friendly::SpanParser;
@@ -129,7 +129,7 @@ pub fn words(arg: &Arg) -> Option<Vec<&'static str>> {
     fn of<T: DeserializeOwned + 'static>(arg: &Arg) -> Option<Vec<&'static str>> {
         (arg.get_value_parser().type_id() == TypeId::of::<T>()).then(|| T::deserialize(Variants).err()).flatten().map(|words| words.0)
     }
-    let all = [of::<AccessRole>, of::<LateConfirm>, of::<LineOrder>, of::<OrderStatus>, of::<PlaceStatus>, of::<Rule>];
+    let all = [of::<AccessRole>, of::<LateConfirm>, of::<LineOrder>, of::<OrderStatus>, of::<PaymentMethod>, of::<PlaceStatus>, of::<Rule>];
     all.into_iter().find_map(|of| of(arg))
 }
 

@@ -73,6 +73,7 @@ impl ExportArgs {
 #[cfg(test)]
 mod tests {
     use holdfast_client::api::OrderPage;
+    use serde_json::{Value, json};
 
     use super::*;
 
@@ -111,8 +112,23 @@ mod tests {
         assert!(
             written(&page.unwrap(), &Export::default(), false)
                 .trim_end()
-                .ends_with(r#"Z","","pay-1","1-A, 1-B","Jinan","Nanjing","yes","b","c","","","","","","""#)
+                .ends_with(r#"Z","","pay-1","1-A, 1-B","Jinan","Nanjing","yes","b","c","","","","","","","","","""#)
         );
+    }
+
+    #[test]
+    fn the_values_of_an_orders_rows_add_up_to_its_prices() {
+        let line = |sku: &str, quantity: u32| json!({ "sku": sku, "quantity": quantity });
+        let prices = json!([{ "sku": "tee", "quantity": 3, "amount": 11 }, { "sku": "cap", "quantity": 2, "amount": 5 }]);
+        let returned = |lines: Value| json!({ "at": Time(6), "status": "cancelled", "lines": lines });
+        let page = json!({
+            "orders": [{ "id": "a", "status": "confirmed", "buyer": "ann", "lines": [line("tee", 2)], "created_at": Time(5), "node": 1,
+                         "index": 2, "paid": { "amount": 30, "lines": prices }, "paid_with": "cash" }],
+            "facts": [{ "id": "a", "returns": [returned(json!([line("tee", 1), line("cap", 1)])), returned(json!([line("cap", 1)]))] }],
+        });
+        let text = written(&serde_json::from_str(&page.to_string()).unwrap(), &Export::default(), false).replace('"', "");
+        let money: Vec<_> = text.lines().map(|row| row.splitn(22, ',').last().unwrap()).collect();
+        assert_eq!(money, ["amount,value,paid_with", "30,8,cash", ",3,cash", ",2,cash", ",3,cash"]);
     }
 
     #[test]
@@ -129,7 +145,7 @@ mod tests {
         let text = exported(&period, false);
         assert!(
             text.contains(r#""replaced_by","created in Asia/Kolkata","paid_at""#)
-                && text.trim_end().ends_with(r#","1970-01-01 05:30:00","","","","","","""#),
+                && text.trim_end().ends_with(r#","1970-01-01 05:30:00","","","","","","","","","""#),
             "{text}"
         );
         assert!(Zone::named("../../etc/passwd").is_err());

@@ -36,6 +36,9 @@ pub(super) struct CancelArgs {
     /// Put house seats on public sale too. Default: they are blocked again.
     #[arg(long, conflicts_with_all = ["sku", "no_restock"])]
     pub(super) restock: bool,
+    /// With --settled: only the money of this payment has left. For an unpaid order, the payment's late notice then buys nothing.
+    #[arg(long, value_name = "ID", requires = "settled", conflicts_with = "sku")]
+    pub(super) payment: Option<String>,
     #[command(flatten)]
     pub(super) all: AllOrders,
     #[command(flatten)]
@@ -85,6 +88,12 @@ impl Return {
     /// Sets whether a cancel puts the units on sale, and whether it does so with house seats.
     pub(super) fn restocking(mut self, units: bool, house_seats: bool) -> Self {
         (self.options.restock, self.options.restock_house_seats) = (units, house_seats);
+        self
+    }
+
+    /// Sets whether the money of a cancel has left already, and if so, whether only that of one payment.
+    pub(super) fn settled(mut self, is_settled: bool, payment: Option<String>) -> Self {
+        (self.options.settled, self.options.payment) = (is_settled, payment);
         self
     }
 

@@ -79,7 +79,10 @@ pub(super) fn show(list: &OrderPage, json: bool) -> Result<(), Failure> {
     let seats = |lines: &[LineInfo]| seated(lines).collect::<Vec<_>>().join("; ");
     let row = |order: &OrderInfo| {
         let (id, status, buyer) = (order.id.clone(), order.status.to_string(), output::buyer(&order.buyer));
-        let links = links(order.replaces.as_ref(), order.replaced_by.as_ref());
+        let links = match &order.replaces {
+            Some(old) if order.pending_exchange => format!("unpaid exchange for {old}"),
+            old => links(old.as_ref(), order.replaced_by.as_ref()),
+        };
         [id, status, buyer, marked_lines(&order.lines, &order.retired), order.created_at.to_string(), seats(&order.lines), links]
     };
     let unknown = |order: &UnknownOrder| {

@@ -1,11 +1,13 @@
 //! `holdfast order`: shows orders and changes their status.
 
+pub(crate) mod amounts;
 mod cancel_all;
 mod export;
 mod give_back;
-pub(crate) mod honour;
+mod honour;
 mod import;
 pub mod list;
+mod payments;
 pub(crate) mod refunds;
 mod show;
 
@@ -13,6 +15,7 @@ use clap::{Args, Subcommand};
 use holdfast_client::Holdfast;
 use holdfast_client::api::{ConfirmOrder, Time};
 
+use self::amounts::Amounts;
 pub(crate) use self::cancel_all::call_off::CallOffArgs;
 use self::export::ExportArgs;
 use self::give_back::{CancelArgs, ReleaseArgs};
@@ -20,6 +23,7 @@ use self::honour::HonourArgs;
 use self::import::ImportArgs;
 use self::import::take_back::TakeBackArgs;
 use self::list::ListArgs;
+use self::payments::PaymentsArgs;
 use self::refunds::RefundsArgs;
 pub(crate) use self::show::show;
 use crate::endpoints::Endpoints;
@@ -27,7 +31,7 @@ use crate::failure::Failure;
 use crate::output;
 use crate::values::read_time;
 
-/// Show, confirm, release, cancel, extend, honour, export or import orders, and list their refunds.
+/// Show, confirm, release, cancel, extend, honour, export or import orders, and list their payments and refunds.
 #[derive(Debug, Args)]
 pub struct OrderArgs {
     #[command(subcommand)]
@@ -45,9 +49,12 @@ enum OrderCommand {
         /// Id of the payment. An order keeps the first payment id that it gets, and refuses any other.
         #[arg(long, value_name = "ID")]
         payment: Option<String>,
-        /// The number of units that were paid for. If the order has another number, the payment is refused and its refund is due.
+        /// The number of units that were paid for. If the order has another number, the payment is refused and its refund is due. For a
+        /// hold that has released units, --payment needs this or --price.
         #[arg(long, value_name = "N")]
         if_units: Option<u32>,
+        #[command(flatten)]
+        amounts: Amounts,
         /// If the hold has expired and its seats are taken, accept the best other seats side by side. Not for a buyer who named her seats.
         #[arg(long)]
         reseat: bool,
@@ -71,6 +78,8 @@ enum OrderCommand {
     /// List the refunds that are due, newest first. Refund each once, by its id. With --out or --separator: as a spreadsheet. With --json:
     /// one refund on each line.
     Refunds(RefundsArgs),
+    /// Write the payments and refunds of a period as CSV, oldest first, to compare them with your provider's.
+    Payments(PaymentsArgs),
     /// List orders, newest first.
     List(ListArgs),
     /// Write all orders as CSV or as a workbook, newest first, with a row for each line of an order. With --json: one order on each line.
@@ -101,6 +110,7 @@ impl OrderCommand {
             Self::Show(one) | Self::Confirm { order: one, .. } | Self::Extend { order: one, .. } => &one.endpoints,
             Self::Honour(args) => &args.endpoints,
             Self::Refunds(args) => &args.endpoints,
+            Self::Payments(args) => &args.endpoints,
             Self::Release(args) => &args.endpoints,
             Self::Cancel(args) => &args.endpoints,
             Self::Export(args) => &args.endpoints,
@@ -122,16 +132,17 @@ pub(crate) async fn run(args: OrderArgs) -> Result<(), Failure> {
             let order = client.order_info(&one.id).await?;
             return show::with_refunds(&order, &refunds::of_order(one.endpoints.glancing_client()?, &order.id).await);
         }
-        OrderCommand::Confirm { order, payment, if_units, reseat } => {
+        OrderCommand::Confirm { order, payment, if_units, amounts, reseat } => {
             let mut confirm = ConfirmOrder::default();
-            (confirm.payment, confirm.if_units, confirm.reseat) = (payment, if_units, reseat);
+            (confirm.payment, confirm.if_units, confirm.paid, confirm.reseat) = (payment, if_units, amounts.paid(), reseat);
             holdfast.orders().settle(&order.id, &confirm).await?
         }
         OrderCommand::Honour(args) => args.send().await?,
         OrderCommand::Refunds(args) => return args.run().await,
+        OrderCommand::Payments(args) => return args.run(&client).await,
         OrderCommand::Release(args) => args.part.read()?.release(&client, &args.id).await?,
-        OrderCommand::Cancel(CancelArgs { id: Some(id), part, any_age, no_restock, restock, .. }) => {
-            part.read()?.restocking(!no_restock, restock).cancel(&client, &id, any_age).await?
+        OrderCommand::Cancel(CancelArgs { id: Some(id), part, any_age, no_restock, restock, payment, all, .. }) => {
+            part.read()?.restocking(!no_restock, restock).settled(all.is_settled(), payment).cancel(&client, &id, any_age).await?
         }
         OrderCommand::Cancel(args) => return args.all.run(&client, json).await,
         OrderCommand::Extend { order, until: Some(until) } => holdfast.orders().extend_until(&order.id, until).await?,

@@ -3,7 +3,7 @@
 use clap::Args;
 use holdfast_client::api::{RefundRecord, RefundRecords, RefundSearch, Time};
 use holdfast_client::{Client, ClientError, Holdfast};
-use holdfast_node_export::refunds::{RECORD_HEADINGS, due, note, record_row};
+use holdfast_node_export::refunds::{RECORD_HEADINGS, due, note, parts, record_row};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
@@ -61,18 +61,21 @@ impl RefundsArgs {
     }
 }
 
-fn table(rows: &[[String; 7]]) -> Result<(), Failure> {
+fn table(rows: &[[String; 9]]) -> Result<(), Failure> {
     if rows.is_empty() {
         return output::line("No refund is recorded.");
     }
     let (shown, others) = rows.split_at(rows.len().min(SHOWN_REFUNDS));
-    output::lines(&output::trimmed_table_lines(["REFUND", "AT", "ORDER", "REASON", "PAYMENTS", "DUE", "NOTE"], shown))?;
+    output::lines(&output::trimmed_table_lines(["REFUND", "AT", "ORDER", "BUYER", "REFERENCE", "REASON", "PAYMENTS", "DUE", "NOTE"], shown))?;
     if others.is_empty() { Ok(()) } else { output::line(&format!("These are the newest {SHOWN_REFUNDS}. --out FILE writes all.")) }
 }
 
-fn row(refund: &RefundRecord) -> [String; 7] {
-    let payments = output::or_dash(Some(refund.payments.join(" ")).filter(|text| !text.is_empty()));
-    [refund.id.clone(), refund.at.to_string(), refund.order.clone(), refund.reason.to_string(), payments, due(refund), note(refund)]
+fn row(refund: &RefundRecord) -> [String; 9] {
+    let payments = if refund.amount.is_some() { parts(refund) } else { refund.payments.join(" ") };
+    let [buyer, reference, payments] =
+        [refund.buyer.clone(), refund.reference.clone(), Some(payments).filter(|text| !text.is_empty())].map(output::or_dash);
+    let (id, at, order, reason) = (refund.id.clone(), refund.at.to_string(), refund.order.clone(), refund.reason.to_string());
+    [id, at, order, buyer, reference, reason, payments, due(refund), note(refund)]
 }
 
 /// The refunds of an order and its chain, oldest first.

@@ -4,6 +4,7 @@ use holdfast_client::api::{LineInfo, OrderInfo, RefundRecord};
 use holdfast_node_export::refunds::in_words;
 use serde_json::Value;
 
+use super::amounts::prices;
 use crate::failure::Failure;
 use crate::{output, seats};
 
@@ -33,7 +34,11 @@ pub(super) fn with_refunds(order: &OrderInfo, refunds: &[RefundRecord]) -> Resul
     fields.extend(order.placed_at.map(|at| ("placed", at.to_string())));
     fields.extend(order.reference.clone().map(|reference| ("reference", reference)));
     fields.extend(order.payment.clone().map(|payment| ("payment", payment)));
-    fields.extend(order.replaces.clone().map(|id| ("replaces", id)));
+    fields.extend(order.paid.as_ref().map(|paid| ("paid", paid.amount.to_string())));
+    fields.extend(order.paid_with.map(|method| ("paid with", method.to_string())));
+    let mut priced = order.paid.iter().map(|paid| &paid.lines).chain([&order.value]);
+    fields.extend(priced.rfind(|lines| !lines.is_empty()).map(|lines| ("prices", prices(lines))));
+    fields.extend(order.replaces.clone().map(|id| (if order.pending_exchange { "exchange for" } else { "replaces" }, id)));
     fields.extend(order.replaced_by.clone().map(|id| ("replaced by", id)));
     fields.extend(order.metadata.as_ref().map(|metadata| ("metadata", Value::from(metadata.clone()).to_string())));
     for refund in refunds {

@@ -12,6 +12,7 @@ use std::io::{self, BufWriter, IsTerminal as _, Read as _, Write};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use holdfast_client::api::Separator;
 use holdfast_node_export::Cell;
 use holdfast_node_export::csv::{self, BYTE_ORDER_MARK};
 use holdfast_node_process::terminal;
@@ -134,6 +135,20 @@ impl Export<'_> {
         };
         let is_due = self.pending.len() >= EXPORT_BUFFER_BYTES;
         added.and_then(|()| if is_due { self.flush() } else { Ok(()) }).map_err(|error| unwritable(self.path(), error))
+    }
+
+    /// What is between its cells. `None` unless the export is CSV.
+    pub(crate) fn separator(&self) -> Option<Separator> {
+        let Format::Csv { separator } = self.format else { return None };
+        [Separator::Comma, Separator::Semicolon, Separator::Tab].into_iter().find(|known| known.byte() == separator)
+    }
+
+    /// Writes so many `rows` of CSV that a node has made with that separator.
+    pub(crate) fn add_csv(&mut self, text: &str, rows: u32) -> Result<(), Failure> {
+        self.records += u64::from(rows);
+        self.progress.set(self.records);
+        self.pending.push_str(text);
+        self.flush().map_err(|error| unwritable(self.path(), error))
     }
 
     /// Whether the reader of standard output has closed the pipe, as `head` does.

@@ -26,7 +26,8 @@ impl Links {
             (None, Some(new)) => _ = self.missing.get_or_insert(format!("the order {id} is replaced by {new}, which does not name it")),
             _ => {}
         }
-        if let Some(old) = &order.replaces
+        // A pending exchange has replaced nothing.
+        if let Some(old) = order.replaces.as_ref().filter(|_| !order.pending_exchange)
             && let Some(other) = self.successors.insert(old.clone(), id.clone())
         {
             self.note(format!("the orders {id} and {other} both replace {old}"));

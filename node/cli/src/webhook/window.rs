@@ -113,7 +113,10 @@ fn subject(event: &FeedEvent) -> Subject {
         | FeedChange::SalePostponed { sku, .. }
         | FeedChange::SaleCalledOff { sku, .. }
         | FeedChange::SaleReopened { sku, .. } => Subject::Sku(sku.clone()),
-        other => other.order().map_or(Subject::Unknown, |order| Subject::Order(order.id.clone())),
+        // A pending exchange must get no queue of its own, or its confirm could overtake the end of the paid order.
+        other => other.order().map_or(Subject::Unknown, |order| {
+            Subject::Order(order.replaces.as_ref().filter(|_| order.pending_exchange).unwrap_or(&order.id).clone())
+        }),
     }
 }
 
@@ -154,6 +157,17 @@ mod tests {
         assert_eq!(window.accepted(&first), Some(third.clone()));
         assert_eq!(window.accepted(&third), None);
         assert!(window.queues.is_empty() && window.successors.is_empty());
+    }
+
+    #[test]
+    fn the_confirm_of_a_pending_exchange_waits_for_the_paid_order() {
+        let mut hold = OrderInfo::new("b".into(), OrderStatus::Held, "ann".into(), Vec::new(), Time(0), 1, 7);
+        (hold.replaces, hold.pending_exchange) = (Some("a".into()), true);
+        let held = FeedEvent::Change(ChangeEvent::new(EventId { index: 7, position: 0 }, Time(0), FeedChange::of_status(hold)));
+        let [old, new] = [confirmed(1, "a", None), confirmed(2, "b", Some("a"))];
+        let mut window = Window::new(held.id());
+        assert_eq!([&held, &old, &new].map(|event| window.push(event.clone()).is_some()), [true, false, false]);
+        assert_eq!([window.accepted(&held), window.accepted(&old)], [Some(old.clone()), Some(new)]);
     }
 
     #[test]

@@ -21,7 +21,7 @@ use crate::progress::Progress;
 use crate::spreadsheet::Target;
 
 const OUT: &str = "Write the refunds to this file. A name that ends with .xlsx gives a workbook. Default: print them";
-const MADE_ALREADY: &str = "If it refunds from webhooks or the feed, it makes those with a payment by itself. Make none twice.";
+const MADE_ALREADY: &str = "If it pays refund records, it makes these by itself, or asks a person. Make none twice.";
 
 #[derive(Debug, Args)]
 #[command(mut_arg("out", |out| out.help(OUT)), mut_arg("separator", |separator| separator.requires("out")))]
@@ -32,7 +32,7 @@ pub(crate) struct CallOffArgs {
     #[arg(long)]
     apply: bool,
     /// Cancel no further order: those that are left stay as they are. This also ends the alarm of a call-off that is undecided or stuck.
-    #[arg(long, conflicts_with_all = ["whole_orders", "past", "refund", "spare"])]
+    #[arg(long, conflicts_with_all = ["whole_orders", "past", "refund", "spare", "settled"])]
     keep_orders: bool,
     #[command(flatten)]
     choices: Choices,
@@ -65,6 +65,8 @@ struct Summary<'a> {
     others: u64,
     /// How many of `in_call_off` were due before the present call-off.
     earlier: u64,
+    /// The number of cancels whose money had left already. They count as no refund.
+    settled: u64,
     /// The list of refunds. `None` if `--out` writes it to a file.
     #[serde(skip_serializing_if = "Option::is_none")]
     refunds: Option<Vec<Refund>>,
@@ -160,9 +162,10 @@ impl CallOffArgs {
         let mut listed: Vec<&Refund> = summary.refunds.iter().flatten().collect();
         listed.sort_by_key(|refund| refund.in_call_off);
         if !listed.is_empty() {
+            let amount = if listed.iter().any(|refund| refund.amount.is_some()) { "AMOUNT" } else { "" };
             let rows: Vec<_> = listed.into_iter().map(row).collect();
             output::lines(&output::trimmed_table_lines(
-                ["ORDER", "IN CALL-OFF", "BUYER", "REFERENCE", "PAYMENTS", "UNITS", "NOTE"],
+                ["ORDER", "IN CALL-OFF", "BUYER", "REFERENCE", "PAYMENTS", "UNITS", amount, "NOTE"],
                 &rows,
             ))?;
         }
@@ -180,8 +183,12 @@ impl Summary<'_> {
                 (self.call_off, self.units_left) = (page.call_off, page.units_left);
             }
             for refund in page.refunds {
-                *(if refund.in_call_off { &mut self.in_call_off } else { &mut self.others }) += 1;
-                self.earlier += u64::from(is_of_earlier_call_off(&refund, self.call_off.as_ref()));
+                if refund.settled {
+                    self.settled += 1;
+                } else {
+                    *(if refund.in_call_off { &mut self.in_call_off } else { &mut self.others }) += 1;
+                    self.earlier += u64::from(is_of_earlier_call_off(&refund, self.call_off.as_ref()));
+                }
                 take(refund)?;
             }
             history::gather(&mut self.gaps, page.gaps);
@@ -213,6 +220,7 @@ impl Summary<'_> {
             history::passed(&self.gaps, "refunds"),
             history::begins(self.history_begin),
             (self.others > 0).then_some(others),
+            (self.settled > 0).then(|| format!("Not due, because the money had left already: {}.", counted(self.settled, "refund"))),
             state,
             (self.in_call_off > 0).then(|| MADE_ALREADY.to_owned()),
             (self.earlier > 0).then(|| {
@@ -230,9 +238,10 @@ impl Summary<'_> {
     }
 }
 
-fn row(refund: &Refund) -> [String; 7] {
+fn row(refund: &Refund) -> [String; 8] {
     let payments = or_dash((!refund.payments.is_empty()).then(|| refund.payments.join(" ")));
     let (buyer, reference, units) =
         (output::buyer(&refund.buyer), or_dash(refund.reference.as_ref()), marked_lines(&refund.lines, &refund.retired));
-    [refund.order.clone(), in_call_off(refund).into(), buyer, reference, payments, units, refund.note.clone()]
+    let amount = refund.amount.map_or_default(|amount| amount.to_string());
+    [refund.order.clone(), in_call_off(refund).into(), buyer, reference, payments, units, amount, refund.note.clone()]
 }

@@ -26,6 +26,9 @@ pub(super) struct Choices {
     /// Keep the paid orders of this item of the sale, whatever --past says. May be repeated.
     #[arg(long, value_name = "SKU")]
     pub(super) spare: Vec<String>,
+    /// The money has left already, by a chargeback or by refunds at your payment provider. The records then have nothing to pay.
+    #[arg(long)]
+    pub(super) settled: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ValueEnum)]
@@ -67,6 +70,8 @@ impl Choices {
         let mut request = CallOff::refund();
         request.past = self.past.map(|fate| if fate == Fate::Refund { ItemFate::Refund } else { ItemFate::Spare });
         (request.refund, request.spare, request.whole_orders) = (self.refund.clone(), self.spare.clone(), self.whole_orders);
+        // A repeat without the flag keeps what was said, so that nobody is refunded twice.
+        request.settled = self.settled.then_some(true);
         request
     }
 }

@@ -25,6 +25,7 @@ use self::report::{Action, Entry, Report};
 use self::scope::Scope;
 use crate::failure::Failure;
 use crate::limits::MAX_CANCELLED_ORDERS;
+use crate::output::word;
 use crate::progress::Progress;
 use crate::{history, output};
 
@@ -45,6 +46,11 @@ pub(super) struct AllOrders {
 }
 
 impl AllOrders {
+    /// Whether `--settled` is given, which the cancel of one order takes too.
+    pub(super) fn is_settled(&self) -> bool {
+        self.choices.settled
+    }
+
     pub(super) async fn run(&self, client: &Client, json: bool) -> Result<(), Failure> {
         let sku = client.sku_info(self.sku.as_deref().unwrap_or_default()).await?;
         let mut scope = Scope::read(client, sku, &self.choices).await?;
@@ -54,11 +60,9 @@ impl AllOrders {
         } else {
             (scope.plan().await?, Ok(()))
         };
-        if let unnamed @ 1.. = report.orders.iter().filter(|entry| entry.action == Action::Cancelled && entry.payment.is_none()).count() {
-            output::warning(&format!(
-                "note: cancelled without a payment id: {unnamed}. If your shop refunds by records, leave these alone until their \
-                 payment's notice comes. Only a shop on the older rules refunds them by order"
-            ));
+        if report.count(Action::Cancelled) > 0 {
+            let sku = word(&report.sku);
+            output::warning(&format!("note: `holdfast order refunds --sku {sku}` shows what is due, and what needs a person"));
         }
         if json { output::json(&report) } else { report.show(&scope.sku, &scope.goods) }.and(outcome)
     }

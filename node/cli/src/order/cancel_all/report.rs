@@ -95,7 +95,7 @@ impl Entry {
 
     pub(super) fn of(order: &OrderInfo) -> Self {
         let entry = Self::new(order.id.clone(), order.buyer.clone(), order.reference.clone());
-        Self { payment: order.payment.clone(), replaces: order.replaces.clone(), ..entry }
+        Self { payment: order.payment.clone(), replaces: order.replaces.clone().filter(|_| !order.pending_exchange), ..entry }
     }
 
     pub(super) fn set_payment(&mut self, own: Option<String>) {

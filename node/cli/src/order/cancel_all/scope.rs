@@ -34,6 +34,7 @@ impl<'a> Scope<'a> {
         let before = send(client, &sku.sku, &dry_run).await?;
         let items = match &before {
             Some(planned) => Items::of_cluster(planned, &sku, &under),
+            None if choices.settled => return Err(Failure::Failed("--settled works only after the cluster's upgrade is finished".into())),
             None => Items::judge(client, &sku, &under, &retired, choices).await?,
         };
         Ok(Self { client, goods: goods_of(&sku, under), sku, retired, items, request, before })
