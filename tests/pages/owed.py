@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from harness import NODES, call, http, until
-from office import act, console, enter, exported, follow, heads, says, sign_in, tick, visit
+from office import act, console, enter, exported, field, follow, heads, says, sign_in, tick, visit
 from playwright.sync_api import Route, expect
 from stage import Stage, staged
 from trade import key_of, merchant, sell
@@ -70,6 +70,11 @@ def a_merchant_lists_and_exports_the_refunds(stage: Stage) -> None:
     enter(page, {"Id of the payment": "pay-<b>"})
     act(page, "Honour the order")
     says(page, "Holdfast has refused this payment before")
+    enter(page, {"Id of the payment": "pay-other"})
+    act(page, "Honour the order")
+    says(page, "This order has a refund due")
+    says(page, "Payment pay-<b>")
+    expect(field(page, "I have checked that this payment is not refunded")).to_be_visible()
     act(page, "Back")
     visit(page, "orders")
     follow(page, "Refunds")
@@ -84,6 +89,36 @@ def a_merchant_lists_and_exports_the_refunds(stage: Stage) -> None:
     enter(page, {"Order id": "", "Due from": "2090-01-01T00:00"})
     act(page, "Find")
     says(page, "0 refunds.")
+
+
+def the_box_office_says_what_was_paid_and_its_records_have_amounts(stage: Stage) -> None:
+    create(stage, "x-6", stock=9)
+    page = merchant(stage, "sales/x-6")
+    follow(page, "Box office")
+    act(page, "Add", "Add", "Review the sale")
+    enter(page, {"Paid with": "card", "Price of 2 × Gala, in cents": "12.50"})
+    act(page, "Sell")
+    says(page, "Write only digits")
+    enter(page, {"Price of 2 × Gala, in cents": "2500"})
+    stage.look(page, "owed-till")
+    act(page, "Sell")
+    follow(page, "Show the order")
+    says(page, "Paid with\nCard terminal")
+    act(page, "Cancel the order")
+    tick(page, "A part of it")
+    enter(page, {"Units of Gala": "1"})
+    act(page, "Cancel these units")
+    says(page, "1,250 from a payment without an id")
+    says(page, "Check this:")
+    act(page, "Cancel the order")
+    tick(page, "The money has already left")
+    act(page, "Cancel these units")
+    says(page, "The money had already left, so nothing is due.")
+    stage.look(page, "owed-amounts")
+    visit(page, "export")
+    tick(page, "Payments and refunds")
+    rows = [(row["kind"], row["paid"], row["refunded"]) for row in exported(page) if row["paid_with"] == "card"]
+    assert rows == [("payment", "2500", ""), ("refund", "", "1250"), ("settled", "", "1250")], rows
 
 
 def a_reopening_leaves_a_call_off_that_came_just_before_it(stage: Stage) -> None:
@@ -145,6 +180,7 @@ if __name__ == "__main__":
         running.play(
             the_door_is_pointed_to_an_expired_order_and_honours_it,
             a_merchant_lists_and_exports_the_refunds,
+            the_box_office_says_what_was_paid_and_its_records_have_amounts,
             a_reopening_leaves_a_call_off_that_came_just_before_it,
             changed_choices_are_counted_apart,
             the_overview_and_status_report_an_outage,

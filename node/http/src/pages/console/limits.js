@@ -70,3 +70,5 @@ export const MAX_NOTICE_CHARS = 500;
 export const MAX_BLOCK_SEATS = 1000;
 export const MAX_STOPS = 65;
 export const MAX_STOP_BYTES = 64;
+/** The largest amount of money that the cluster takes. */
+export const MAX_AMOUNT = 9_999_999_999_999;

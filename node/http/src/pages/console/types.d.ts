@@ -21,6 +21,7 @@ export type OrderList = Sent<Api.OrderList>;
 export type Plan = Sent<Api.Plan>;
 export type PlanPreview = Sent<Api.PlanPreview>;
 export type Presale = Sent<Api.PresaleInfo>;
+export type Price = Sent<Api.LineAmount>;
 export type Problem = Sent<Api.Problem>;
 export type Refund = Sent<Api.Refund>;
 export type RefundList = Sent<Api.RefundList>;
@@ -71,7 +72,7 @@ export interface Phase extends LineName {
 }
 
 /** Ids of other orders. */
-export type Links = Pick<Order, "replaces" | "replaced_by">;
+export type Links = Pick<Order, "replaces" | "replaced_by" | "pending_exchange">;
 
 /** What the console's forms change of a SKU. */
 export type Settings = Partial<Pick<Sku, "title" | "opens_at" | "closes_at" | "per_buyer_limit" | "hold_ttl_ms" | "presales">>;

@@ -21,7 +21,7 @@ const STEPS = [
   "Orders, joins and payments for it will be refused.",
   "Unpaid orders will be given back whole.",
   "Paid orders will be cancelled. Buyers keep their other items. You choose for items that are retired or over.",
-  "You get the list of refunds. Holdfast moves no money and tells no buyer: your shop does both.",
+  "Each cancel makes a refund record. Your shop pays it, and tells the buyer.",
 ];
 const UNDECIDED = "It is called off, but nobody has said what happens to its paid orders. Until you do, their buyers get no refund.";
 const STUCK = "The call-off is stuck: the cluster cannot cancel the remaining orders. Try again, cancel them on their own pages, or keep them.";

@@ -16,11 +16,12 @@ import { cartFields } from "./cart.js";
 import { APART, refusalText } from "./refusals.js";
 import { haltText, ruleFields } from "./rules.js";
 import { chairOf, linesOf, without } from "./tickets.js";
+import { tillOfChange, tillOfSales } from "./till.js";
 
 /** @import { Catalog } from "../sales/catalog.js" */
 /** @import { Order } from "../types.js" */
 /** @import { Ticket } from "./tickets.js" */
-/** @typedef {import("../orders/unanswered.js").Noted & {body: {buyer: string, replaces?: string}}} Request */
+/** @typedef {import("../orders/unanswered.js").Noted & {body: {buyer: string, replaces?: string, entered?: object}}} Request */
 
 /**
  * The page that sends an order. Without `sold`, the new order's page is shown.
@@ -41,8 +42,15 @@ export const unitsOf = ({ lines }) => lines.reduce((sum, { quantity }) => sum + 
 /** The change of an order, or a sale at the box office, that may lack an answer. @param {string} subject @param {Desk} desk */
 function placing(subject, { items, rules, sold }) {
   /** @param {Request} request @returns {Promise<Order>} */
-  const attempt = ({ body, key, anyAge }) =>
-    call("/v1/orders", { method: "POST", body: { ...body, any_age: anyAge }, headers: { "Idempotency-Key": key } });
+  function attempt({ body, key, anyAge }) {
+    /** @param {object} more @returns {Promise<Order>} */
+    const post = (more) => call("/v1/orders", { method: "POST", body: { ...body, ...more }, headers: { "Idempotency-Key": key } });
+    return post({ any_age: anyAge }).catch((error) => {
+      if (!isFailure(error) || error.problem.rule !== "level" || body.replaces) throw error;
+      // The door must sell during an upgrade too.
+      return post({ paid: undefined, entered: { ...body.entered, paid_with: undefined } });
+    });
+  }
   const noted = notedRequest(`order ${subject}`, attempt);
 
   /** @param {Request} request */
@@ -53,7 +61,8 @@ function placing(subject, { items, rules, sold }) {
     });
     if (sold) await sold(order);
     else go(address(["orders", order.id]));
-    return request.body.replaces ? "The order is changed." : "The order is sold.";
+    if (request.body.replaces) return "The order is changed.";
+    return `The order is sold.${order.paid_with ? "" : " During the cluster’s upgrade, its payment is not recorded."}`;
   }
   return { ...noted, send };
 }
@@ -89,6 +98,7 @@ export async function counter(items, sale, order) {
   let [key, walkIn] = [newKey(), newWalkIn()];
   const cart = await cartFields(items, order?.lines ?? [], sale);
   const rules = ruleFields(items, sale, cart.old);
+  const till = order ? await tillOfChange(items, order) : tillOfSales(items);
   const desk = { items, rules, sold: order ? undefined : nextCustomer };
   const named = "Leave it empty for a walk-in. Or an id of your shop, or an e-mail address: limits count by it.";
   const hint = order ? "Enter another to transfer the order." : named;
@@ -123,10 +133,10 @@ export async function counter(items, sale, order) {
     const waiting = Math.max(0, ...freed.map(({ sku }) => items.topOf(sku)?.waiting ?? 0));
     const halt = items.haltOf(freed);
     const back = ` The returned units ${offSale.control.checked ? "stay off sale." : `${backOnSale(halt)}.${lineNote(waiting, halt)}`}`;
-    return (
-      "A new order replaces this one. Holdfast moves no money: in your shop, charge or refund any difference in price, and deliver " +
-      `the new order instead of the old one.${freed.length > 0 ? back : ""}`
-    );
+    const money = till.hasPrices
+      ? "If it costs less, a refund record has the difference, so do not refund that by hand."
+      : "Holdfast knows no prices of this order: in your shop, charge or refund any difference.";
+    return `A new order replaces this one, and is delivered instead. ${money}${freed.length > 0 ? back : ""}`;
   }
 
   async function review() {
@@ -144,10 +154,7 @@ export async function counter(items, sale, order) {
     const change = order && { replaces: order.id, if_units: unitsOf(order), restock: offSale.control.checked ? false : undefined };
     const names = { buyer: buyerName(), reference: newReference || undefined, metadata: isPrivate ? undefined : notesOf(order) };
     const lines = linesOf(tickets).map((line) => (isBest(line) && apart.control.checked ? { ...line, apart: true } : line));
-    // Only an order that passes a rule is entered.
-    const entered = rules.passed().length > 0 ? { pass: rules.passed() } : undefined;
-    /** @type {Request} */
-    const request = { key, at: now(), body: Object.assign({ lines, confirm: true, house, entered }, names, change) };
+    const [pass, money, noted] = [rules.passed(), till.ask(lines), { key, at: now() }];
     const summary = facts(
       ["Gives back", text(gives)],
       ["Gets", text(gets)],
@@ -167,8 +174,13 @@ export async function counter(items, sale, order) {
       question: order ? "Change the order?" : "Sell this?",
       effect: (order ? changeEffect(freed) : sold) + later,
       confirm: order ? "Change the order" : "Sell",
-      fields: expired ? [expired, summary] : [summary],
+      fields: [...(expired ? [expired] : []), summary, ...money.elements],
       run: async () => {
+        const { paid_with, ...amounts } = money.read();
+        // A change is entered only if it passes a rule.
+        const entered = paid_with || pass.length > 0 ? { pass, paid_with } : undefined;
+        /** @type {Request} */
+        const request = { ...noted, body: Object.assign({ lines, confirm: true, house, entered }, names, change, amounts) };
         const next = pending() ?? request;
         if (JSON.stringify(next.body) === JSON.stringify(request.body)) return send(next);
         throw new Wrong("An earlier attempt has no answer yet. Go back and finish that first.");

@@ -30,6 +30,7 @@ export function refund(row, planned, open, items) {
   const hint = `To confirm, type ${quoted(nameOf(row))}${row.title ? ` or ${quoted(row.sku)}` : ""}.`;
   const [name, fates] = [textField(`Name of the ${nounOf(row)}`, { hint }), fateFields(open, items)];
   const whole = option("Cancel the remaining orders whole", "Their buyers also lose their other items. An erased buyer’s order needs this.", {});
+  const gone = option("The money has already left", "You have refunded all these buyers yourself. Nobody is refunded again.", {});
   const listed = planned.items ?? [];
   const sold = listed.reduce((sum, item) => sum + (item.fate === "refund" || open.includes(item) ? item.paid : 0), 0);
   const held = listed.reduce((sum, item) => sum + item.held, 0);
@@ -38,14 +39,16 @@ export function refund(row, planned, open, items) {
     question: `Call off ${quoted(nameOf(row))}?`,
     effect:
       `${ending(row)}Its units will be taken back: ${number(sold)} sold and ${number(held)} held${unless}. ` +
-      "This cannot be undone. Your shop must refund the buyers.",
-    fields: [...fates.elements, ...(planned.state === "stuck" ? [whole.element] : []), name.element],
+      "This cannot be undone. Each paid order gets a refund record, which your shop pays.",
+    fields: [...fates.elements, ...(planned.state === "stuck" ? [whole.element] : []), gone.element, name.element],
     confirm: "Cancel all its orders",
     isGrave: true,
     run: async () => {
       const chosen = fates.chosen();
       if (![row.sku, nameOf(row)].map(spelling).includes(spelling(name.text()))) throw name.wrong("This is not its name. Nothing was done.");
-      return send(row, { orders: "refund", ...chosen, whole_orders: whole.control.checked });
+      // Without the field, a further try keeps what the first has said.
+      const settled = gone.control.checked || (planned.state === "stuck" ? undefined : false);
+      return send(row, { orders: "refund", ...chosen, whole_orders: whole.control.checked, settled });
     },
   };
 }

@@ -43,7 +43,7 @@ export function laterPayments(sku, items) {
     isReading = false;
     if (!read) return;
     if (read.records.some(({ earlier }) => earlier)) onPaid();
-    const payments = [...read.records.filter(({ whole_payment }) => whole_payment), ...known.payments];
+    const payments = [...read.records.filter(({ whole_payment, settled }) => whole_payment && !settled), ...known.payments];
     known = { ...known, next: read.next, payments };
     const top = h("div", "top", h("p", "soft", DUE), button(address(["refunds"], { sku, since: halt.since }), "All refund records"));
     const title = `${counted(payments.length, "payment")} after the call-off`;

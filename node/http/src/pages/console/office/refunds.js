@@ -4,6 +4,7 @@ import { call, insist, skuPath, withQuery } from "../api.js";
 import { ROWS_ON_A_PAGE } from "../limits.js";
 import { saveExport } from "../orders/export.js";
 import { orderLink } from "../orders/links.js";
+import { UNIT } from "../orders/money.js";
 import { linesText } from "../orders/order.js";
 import { h, say } from "../ui/dom.js";
 import { explained } from "../ui/forms.js";
@@ -22,7 +23,7 @@ import { nounOf } from "./decisions.js";
 
 const NOT_KEPT = "are no longer kept, so they are not listed or cancelled here. If this sale had any, find and refund them in your shop.";
 const MADE_ALREADY =
-  "If your shop refunds from webhooks or the feed, it makes those with a payment by itself. Check before you make one by hand.";
+  `Each has a refund record, which your shop pays by itself or hands to a person. Check before you make one by hand. ${UNIT}`;
 const OTHERS = "These are not known to belong to a call-off. Check whether your shop has refunded them already.";
 
 /** @param {string} sku @param {(text: string) => void} progress throws to end the work */
@@ -72,9 +73,10 @@ export function refundParts(row, { callOff, unitsLeft, ours, others, hasGaps, ke
 
 /** @param {string} label @param {Group} group @param {Catalog} items */
 function refundTable(label, { count, first }, items) {
-  const rows = first.map(({ order, reference, buyer, lines, retired, payments, note, cancelled_at }) => {
+  const rows = first.map(({ order, reference, buyer, lines, retired, payments, amount, note, cancelled_at }) => {
     const name = h("th", { scope: "row" }, orderLink(order), h("p", "soft", h("bdi", {}, reference)));
-    const paid = [...payments.map((payment) => h("p", {}, h("code", {}, payment))), note && h("p", "soft", note)];
+    const due = amount ? h("p", {}, `${number(amount)} to refund`) : undefined;
+    const paid = [due, ...payments.map((payment) => h("p", {}, h("code", {}, payment))), note && h("p", "soft", note)];
     const when = cancelled_at ? moment(cancelled_at, true) : "unknown";
     const cells = [buyer || "an erased buyer", linesText(lines, retired, items), paid, when];
     return h("tr", {}, name, ...cells.map((cell) => h("td", "wide", cell)));

@@ -5,14 +5,15 @@ import { now } from "../cluster/watch.js";
 import { backOnSale, lineNote } from "../sales/catalog.js";
 import { offer } from "../ui/acts.js";
 import { h } from "../ui/dom.js";
-import { Wrong, numberField, option, radios } from "../ui/forms.js";
+import { Wrong, numberField, option, radios, selectField } from "../ui/forms.js";
 import { notice } from "../ui/parts.js";
 import { counted, journeyText, seatsText } from "../ui/words.js";
 import { notedRequest } from "./unanswered.js";
 
 /** @import { Catalog } from "../sales/catalog.js" */
 /** @import { Act, Line, Lines, Order } from "../types.js" */
-/** @typedef {import("./unanswered.js").Noted & {step: "cancel" | "release", lines?: Lines, restock?: false}} Request */
+/** @typedef {import("./unanswered.js").Noted & {step: "cancel" | "release", lines?: Lines, restock?: false} & Gone} Request */
+/** The money that has left already. @typedef {{settled?: true, payment?: string}} Gone */
 
 const NOT_DONE = "so you changed nothing. Go back and read its history before you refund anybody.";
 
@@ -28,20 +29,20 @@ const stepFor = ({ status }) => (status === "held" ? "release" : status === "con
 
 /** @param {Order} order */
 function cancelling({ id }) {
-  return notedRequest(`cancel ${id}`, async (/** @type {Request} */ { step, lines, restock, key, anyAge }) => {
+  return notedRequest(`cancel ${id}`, async (/** @type {Request} */ { step, lines, restock, settled, payment, key, anyAge }) => {
     await call(`/v1/orders/${id}/${step}`, {
       method: "POST",
-      ...((lines || anyAge || restock === false) && { body: { lines, restock, any_age: anyAge } }),
+      ...((lines || anyAge || restock === false || settled) && { body: { lines, restock, settled, payment, any_age: anyAge } }),
       ...(lines && { headers: { "Idempotency-Key": key } }),
     });
     return (lines ? `Cancelled: ${unitsIn(lines)}.` : "The order is cancelled.") + (restock === false ? " Kept off sale." : "");
   });
 }
 
-/** @param {Order} order @param {Catalog} items */
-export function cancelButton(order, items) {
+/** @param {Order} order @param {Catalog} items @param {string[]} payments those of its chain */
+export function cancelButton(order, items, payments) {
   const step = stepFor(order);
-  return step && may(`${step}Order`) && offer("Cancel the order", "", () => cancel(order, step, items));
+  return step && may(`${step}Order`) && offer("Cancel the order", "", () => cancel(order, step, items, payments));
 }
 
 /** @param {Order} order */
@@ -80,8 +81,28 @@ function partOf(line, title) {
   return { element, read, none: () => new Wrong("Tick the seats to cancel.") };
 }
 
-/** @param {Order} order @param {Request["step"]} step @param {Catalog} items @returns {Act} */
-function cancel(order, step, items) {
+/** Asks whether the money has left, and of which of several payments. @param {string[]} payments */
+function goneFields(payments) {
+  const gone = option("The money has already left", "After a chargeback, or a refund by hand. It is not refunded again.", {});
+  /** @type {[string, string][]} */
+  const choices = [["", "Choose…"], [" ", "All payments"], ...payments.map((id) => /** @type {[string, string]} */ ([id, `Only ${id}`]))];
+  const which = selectField("Of which payment?", choices);
+  which.element.hidden = true;
+  gone.control.onchange = () => {
+    which.element.hidden = !gone.control.checked || payments.length < 2;
+  };
+
+  /** @returns {Gone} */
+  function read() {
+    if (!gone.control.checked) return {};
+    if (!which.element.hidden && !which.control.value) throw which.wrong("Choose one. What the others have paid is still refunded.");
+    return { settled: true, payment: which.text() || undefined };
+  }
+  return { elements: [gone.element, which.element], read };
+}
+
+/** @param {Order} order @param {Request["step"]} step @param {Catalog} items @param {string[]} payments @returns {Act} */
+function cancel(order, step, items, payments) {
   const { pending, send } = cancelling(order);
   /** @type {[string, string, string][]} */
   const extents = [
@@ -100,14 +121,15 @@ function cancel(order, step, items) {
   });
   const at = now();
   const before = order.replaces ? ", also what was paid for the orders that this one has replaced" : "";
-  const refund = `Holdfast moves no money: refund the buyer in your shop${before}.`;
+  const who = payments.length > 0 ? "Your shop pays it: do not refund by hand as well." : "Without a payment’s id, a person must pay it.";
+  const [refund, gone] = [`A refund record says what is due${before}. ${who}`, goneFields(payments)];
   const money = step === "cancel" ? refund : "The buyer can no longer pay for them.";
   const retired = order.retired?.length ?? 0;
   const others = retired > 0 ? " except those of retired items," : "";
   const isAllRetired = retired === order.lines.length;
   const halt = items.haltOf(order.lines);
   const units = isAllRetired ? "Its items are retired, so nothing goes back on sale," : `The units ${backOnSale(halt)},${others}`;
-  const hasParts = order.lines.length > 1 || order.lines[0].quantity > 1;
+  const hasParts = !order.pending_exchange && (order.lines.length > 1 || order.lines[0].quantity > 1);
   const onlyWhole = hasParts && order.erased ? " Its buyer is erased, so it can only be cancelled whole." : "";
   const hint = "For damaged goods. They leave the stock, and seats are blocked, as house seats always are.";
   const canWriteOff = step === "cancel" && retired === 0 && !order.lines.some(({ from }) => from);
@@ -118,7 +140,11 @@ function cancel(order, step, items) {
     effect: `${units}${canWriteOff ? " unless you keep them off. This" : " and this"} cannot be undone. ${money}${onlyWhole}${line}`,
     confirm: "Cancel these units",
     isGrave: true,
-    fields: [...(hasParts && !order.erased ? [extent.element, parts] : []), ...(canWriteOff ? [offSale.element] : [])],
+    fields: [
+      ...(hasParts && !order.erased ? [extent.element, parts] : []),
+      ...(canWriteOff ? [offSale.element] : []),
+      ...(step === "cancel" ? gone.elements : []),
+    ],
     run: async (key) => {
       const [earlier, restock] = [pending(), offSale.control.checked ? /** @type {const} */ (false) : undefined];
       if (earlier && earlier.key !== key) throw new Wrong("An earlier cancellation has no answer yet. Go back and finish that first.");
@@ -126,10 +152,10 @@ function cancel(order, step, items) {
       const present = earlier ? order : await call(`/v1/orders/${order.id}`);
       if (!stepFor(present) && !present.replaced_by) throw new Wrong(`This order has ended meanwhile, ${NOT_DONE}`);
       if (unitsIn(present.lines) !== unitsIn(order.lines)) throw new Wrong(`A part of this order was cancelled meanwhile, ${NOT_DONE}`);
-      if (earlier || extent.value() === "whole") return send(earlier ?? { step, restock, key, at });
+      if (earlier || extent.value() === "whole") return send(earlier ?? { step, restock, ...gone.read(), key, at });
       const lines = amounts.map(({ read }) => read()).filter(({ quantity }) => quantity > 0);
       if (lines.length === 0) throw amounts[0].none();
-      return send({ step, lines, restock, key, at });
+      return send({ step, lines, restock, ...gone.read(), key, at });
     },
   };
 }

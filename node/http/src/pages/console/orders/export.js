@@ -47,6 +47,7 @@ export function exportView() {
   const given = parameters();
   const kinds = [
     { value: "orders", label: "Orders", hint: "A row for each item of an order, and for each return.", needs: "exportOrders" },
+    { value: "payments", label: "Payments and refunds", hint: "To compare with your payment provider’s.", needs: "exportPayments" },
     { value: "stock", label: "Stock", hint: "A row for each item, with what is sold and held.", needs: "exportStock" },
     { value: "report", label: "Report", hint: "How one sale went, in numbers.", needs: "exportReport" },
     { value: "places", label: "Buyers in a queue", hint: "Who joined a queue or raffle, and what they got.", needs: "exportPlaces" },
@@ -69,15 +70,23 @@ export function exportView() {
   );
   const status = statusField(given.status);
   const [since, until] = [timeField("Placed from", null, { isOptional: true }), timeField("Placed before", null, { isOptional: true })];
-  const ofOrders = h("div", "stack", pair(status, zoneField(since, until)), pair(since, until));
+  const [from, before] = ["Paid or due from", "Paid or due before"].map((label) => timeField(label, null, { isOptional: true }));
+  const [zoneOfAll, ofPayments] = [zoneField(since, until, from, before), pair(from, before)];
+  const ofOrders = h("div", "stack", status.element, pair(since, until));
   const progress = h("p", { id: "exported", role: "status" });
   what.watch((value) => {
-    ofOrders.hidden = value !== "orders";
+    [ofOrders.hidden, ofPayments.hidden, sku.element.hidden] = [value !== "orders", value !== "payments", value === "payments"];
+    zoneOfAll.element.hidden = ofOrders.hidden && ofPayments.hidden;
     say(sku.note, value === "places" ? "The one that has the queue." : value === "report" ? "" : "Empty: all of them.");
   });
 
   async function write() {
     const { value } = chosen(what.value());
+    if (value === "payments") {
+      const period = { since: from.read(), until: before.read() };
+      if (period.since && period.until && period.until <= period.since) throw before.wrong("This must be the later time.");
+      return saveExport(value, { ...period, separator: separator.text() }, progress);
+    }
     const only = value === "orders" ? { since: since.read(), until: until.read(), status: status.text(), time_zone: zone() } : undefined;
     if (only?.since && only.until && only.until <= only.since) throw until.wrong("This must be later than “Placed from”.");
     if (value === "places" && !sku.text()) throw sku.wrong("Name the sale that has the queue.");
@@ -85,7 +94,8 @@ export function exportView() {
     await saveExport(value, { sku: sku.text(), separator: separator.text(), ...only }, progress);
   }
 
-  const exporting = form("Download the CSV file", [card("A file for your spreadsheet", what.element, pair(sku, separator), ofOrders)], () =>
+  const fields = card("A file for your spreadsheet", what.element, pair(sku, separator), zoneOfAll.element, ofOrders, ofPayments);
+  const exporting = form("Download the CSV file", [fields], () =>
     write().catch((error) => {
       say(progress, "");
       throw isFailure(error, "unknown-sku", "no-line") ? sku.wrong(error.message) : error;

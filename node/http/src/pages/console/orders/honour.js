@@ -4,13 +4,14 @@ import { call, isAtDoor, isFailure, may, unless, withQuery } from "../api.js";
 import { MAX_PAYMENT_CHARS, NAMED_EXPIRED } from "../limits.js";
 import { refusalText } from "../office/refusals.js";
 import { offer } from "../ui/acts.js";
-import { h } from "../ui/dom.js";
+import { fill, h } from "../ui/dom.js";
 import { Wrong, option, textField } from "../ui/forms.js";
 import { notice } from "../ui/parts.js";
 import { quoted } from "../ui/words.js";
 import { moment } from "../ui/zones.js";
 import { orderLink } from "./links.js";
 import { linesText } from "./order.js";
+import { refundLines } from "./refunds.js";
 
 /** @import { Failure } from "../api.js" */
 /** @import { Catalog } from "../sales/catalog.js" */
@@ -24,11 +25,16 @@ const OBSTACLES = new Map([
 ]);
 const RESEAT = "Give other seats if these are taken";
 const CHECKED = "I have checked that this payment is not refunded";
+const REFUND_DUE = "This order has a refund due, which must be for another payment.";
 const UNRECORDED = "Holdfast cannot know whether your shop has refunded this payment: the order is too old, or its history is lost.";
 
 /** @param {Order} order @param {Catalog} items */
 export const honourButton = (order, items) =>
-  order.status === "expired" && !order.erased && may("honourOrder") && offer("Honour the order", "", () => honour(order, items));
+  order.status === "expired" &&
+  !order.erased &&
+  !order.pending_exchange &&
+  may("honourOrder") &&
+  offer("Honour the order", "", () => honour(order, items));
 
 /** @param {Order} order @param {Catalog} items @returns {Act} */
 function honour(order, items) {
@@ -39,6 +45,7 @@ function honour(order, items) {
   const boxes = new Map([...OBSTACLES].map(([type, [rule, , label]]) => [type, { rule, ...option(label, "", {}) }]));
   const checked = option(CHECKED, "Look it up at your payment provider.", {});
   for (const box of [checked, ...boxes.values()]) box.element.hidden = true;
+  const due = h("div", "unless-empty");
   const goods = linesText(order.lines, order.retired, items).replaceAll("\n", ", ");
 
   /** @param {Failure} failure */
@@ -50,8 +57,10 @@ function honour(order, items) {
       return new Wrong(`${why} Nothing was done. To override this rule, tick “${label}”.`);
     }
     if (failure.problem.pointer === "/not_refunded") {
+      const { refund } = failure.problem;
       checked.element.hidden = false;
-      return new Wrong(`${UNRECORDED} Check that at your payment provider, and then tick the box.`);
+      fill(due, refund && notice("warn", h("div", "stack", refundLines(refund, items))));
+      return new Wrong(`${refund ? REFUND_DUE : UNRECORDED} Check that at your payment provider, and then tick the box.`);
     }
     if (failure.type === "seat-taken") return new Wrong(`A seat of this order is taken by now. To go on, tick “${RESEAT}”.`);
     if (failure.problem.pointer === "/payment") return payment.wrong(failure.message);
@@ -65,7 +74,7 @@ function honour(order, items) {
       `For a buyer who has paid, although the order has expired. She gets ${goods}, if that is still available. ` +
       "Your shop then sees a sold order, and does not refund this payment.",
     confirm: "Honour the order",
-    fields: [payment, reseat, ...boxes.values(), checked].map(({ element }) => element),
+    fields: [...[payment, reseat, ...boxes.values()].map(({ element }) => element), due, checked.element],
     run: async () => {
       if (!/^[!-~]+$/.test(payment.text())) throw payment.wrong("Enter the id of the payment, without spaces or accents.");
       const pass = [...boxes.values()].flatMap(({ rule, control }) => (control.checked ? rule : []));

@@ -12,8 +12,8 @@ import { button, link, notice } from "../ui/parts.js";
 export const orderLink = (id) => link(address(["orders", id]), h("code", {}, id));
 
 /** @param {Links} links */
-export const linkLines = ({ replaces, replaced_by }) => [
-  replaces && h("p", "soft", "Replaces ", orderLink(replaces)),
+export const linkLines = ({ replaces, replaced_by, pending_exchange }) => [
+  replaces && h("p", "soft", pending_exchange ? "Unpaid exchange for " : "Replaces ", orderLink(replaces)),
   replaced_by && h("p", "soft", "Replaced by ", orderLink(replaced_by)),
 ];
 

@@ -13,6 +13,7 @@ import { moment, zoneName } from "../ui/zones.js";
 import { cancelButton, pendingNotice } from "./cancel.js";
 import { honourButton } from "./honour.js";
 import { earlierOrders, linkLines, orderLink, replacedNotice } from "./links.js";
+import { UNIT, methodText, pricesOf } from "./money.js";
 import { refundsCard, refundsOf } from "./refunds.js";
 
 /** @import { Catalog } from "../sales/catalog.js" */
@@ -73,8 +74,8 @@ export async function orderView(id) {
   const first = await readOrder(id);
   const items = catalog();
   let past = { history: /** @type {History | undefined} */ (undefined), of: "", at: 0 };
-  /** @type {HTMLElement[]} */
-  let earlier = [];
+  /** @type {Awaited<ReturnType<typeof earlierOrders>>} */
+  let chain = { earlier: [] };
   /** @type {RefundRecords | undefined} */
   let due;
 
@@ -85,7 +86,7 @@ export async function orderView(id) {
     if (state !== past.of || performance.now() - past.at > HISTORY_EVERY_MS) {
       const reading = may("readOrderHistory") ? /** @type {Promise<History>} */ (call(`/v1/orders/${order.id}/history`)) : undefined;
       const history = await reading?.catch(unless());
-      [earlier, due] = await Promise.all([earlierPayments(order), refundsOf(order)]);
+      [chain, due] = await Promise.all([earlierOrders(order, readOrder), refundsOf(order)]);
       await items.learn([order, ...(history?.events ?? [])].flatMap(({ lines }) => lines));
       past = { history, of: history || !reading ? state : "", at: performance.now() };
     }
@@ -102,13 +103,18 @@ export async function orderView(id) {
         amount("units", quantity),
       );
     });
+    const [earlier, payments] = [earlierPayments(chain), [order, ...chain.earlier].flatMap(({ payment }) => payment ?? [])];
+    const prices = pricesOf(order)?.map((price) => h("p", {}, `${number(price.amount)} for ${linesText([price], order.retired, items)}`));
     const details = facts(
       ["Order id", h("code", {}, order.id)],
       ["Buyer", order.erased ? "Erased, with reference, payment and notes" : link(address(["orders"], { q: order.buyer }), order.buyer)],
       ["Reference", order.reference && h("bdi", {}, order.reference)],
       ["Payment", order.payment],
-      ["Paid before", earlier.length > 0 && earlier.map((line) => line.cloneNode(true))],
-      ["Replaces", order.replaces && orderLink(order.replaces)],
+      ["Paid", order.paid && number(order.paid.amount)],
+      ["Paid with", order.paid_with && methodText(order.paid_with)],
+      ["Prices", prices && [...prices, h("p", "soft", UNIT)]],
+      ["Paid before", earlier.length > 0 && earlier],
+      [order.pending_exchange ? "Unpaid exchange for" : "Replaces", order.replaces && orderLink(order.replaces)],
       ["Replaced by", order.replaced_by && orderLink(order.replaced_by)],
       ["Channel", order.taken_back ? "Import taken back, without a refund" : order.channel && (CHANNELS[order.channel] ?? order.channel)],
       ["First placed", order.placed_at && moment(order.placed_at, true)],
@@ -125,7 +131,7 @@ export async function orderView(id) {
         back: [address(["orders"]), "Orders"],
         beside: statusChip(order),
         below: `Times are in ${zoneName()}.`,
-        actions: !unanswered && [honourButton(order, items), ...(isAtDoor() ? [] : [change, cancelButton(order, items)])],
+        actions: !unanswered && [honourButton(order, items), ...(isAtDoor() ? [] : [change, cancelButton(order, items, payments)])],
       }),
       h("div", { "data-key": "pending", class: "unless-empty" }, unanswered, replacedNotice(order)),
       h(
@@ -148,24 +154,28 @@ function holdFact({ status, expires_at }, halt) {
   return ["Held", `Its sale is paused. It does not expire, and can be paid. After the pause it has about ${left} left.`];
 }
 
-/** The payments of the orders that this one has replaced, newest first. @param {Order} order */
-async function earlierPayments(order) {
-  const { earlier, unread } = await earlierOrders(order, readOrder);
-  const lines = earlier.flatMap(({ id, erased, payment }) =>
-    erased || payment ? h("p", {}, h("bdi", {}, erased ? "An erased payment" : payment), " in ", orderLink(id)) : [],
-  );
+/** The payments of the orders that one has replaced, newest first. @param {{earlier: Order[], unread?: string}} chain */
+function earlierPayments({ earlier, unread }) {
+  const lines = earlier.flatMap(({ id, erased, payment, paid }) => {
+    const text = [paid && number(paid.amount), erased ? "An erased payment" : payment].filter(Boolean).join(" · ");
+    return text ? h("p", {}, h("bdi", {}, text), " in ", orderLink(id)) : [];
+  });
   return unread ? [...lines, h("p", {}, "For earlier payments, see ", orderLink(unread))] : lines;
 }
 
 /** @param {History | undefined} history @param {Order} order @param {Catalog} items */
 function timeline(history, { retired }, items) {
   if (!history) return [h("p", "soft", "The history cannot be read now.")];
-  const steps = history.events.map(({ type, at, lines, payment, by, by_line, house_seats, written_off, replaces, replaced_by }) => {
+  const steps = history.events.map((event) => {
+    const { type, at, lines, payment, paid, by, by_line, house_seats, written_off, replaces, replaced_by } = event;
     const [text, tone] = replaced_by ? ["Replaced", "quiet"] : (EVENTS[type] ?? [type, "quiet"]);
     const more = [
       moment(at, true),
       by_line && "an offer of the queue",
       payment && `payment ${payment}`,
+      paid && `paid ${number(paid.amount)}`,
+      event.refund_amount && `${number(event.refund_amount)} to refund`,
+      event.settled && "the money had already left",
       by && `by ${by.replace(/\.\d+$/, "")}`,
     ];
     return h(

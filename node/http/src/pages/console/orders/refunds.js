@@ -9,11 +9,12 @@ import { h, patch, say } from "../ui/dom.js";
 import { explained, form, pair, textField } from "../ui/forms.js";
 import { card, heading, notice, table } from "../ui/parts.js";
 import { timeField } from "../ui/times.js";
-import { counted } from "../ui/words.js";
+import { counted, number } from "../ui/words.js";
 import { moment, zoneName } from "../ui/zones.js";
 import { saveExport } from "./export.js";
 import { skuField } from "./find.js";
 import { orderLink } from "./links.js";
+import { UNIT, methodText } from "./money.js";
 import { linesText } from "./order.js";
 
 /** @import { Catalog } from "../sales/catalog.js" */
@@ -28,10 +29,11 @@ const REASONS = {
   cancel: "Cancelled",
   partial_return: "Cancelled in part",
   call_off: "Called off",
+  exchange: "Exchanged for less",
 };
 const WHO_REFUNDS =
-  "Holdfast moves no money, and does not know which refunds are made. Your shop may make them by itself: ask your payment provider " +
-  "before you make one by hand.";
+  "Your shop pays these by itself, except those marked “Check this”, which need a person. Holdfast does not know which are made, so " +
+  `ask your payment provider before you make one by hand. ${UNIT}`;
 
 /** @param {Query} query @returns {Promise<RefundRecords>} */
 const readPage = (query) => call(withQuery("/v1/refunds", query));
@@ -41,13 +43,34 @@ export const refundsOf = async ({ id }) =>
   may("listRefundRecords") ? readPage({ order: id }).catch(unless()) : undefined;
 
 /** @param {RefundRecord} refund @param {Catalog} items */
-const dueText = ({ whole_payment, lines, retired }, items) => (whole_payment ? "The whole payment" : linesText(lines, retired, items));
+function dueText({ whole_payment, lines, retired, amount }, items) {
+  const what = whole_payment ? "The whole payment" : linesText(lines, retired, items) || "The difference in price";
+  return amount ? `${what} · ${number(amount)}` : what;
+}
+
+/** @param {{payment?: string, amount?: number}} part */
+const partText = ({ payment, amount }) => [
+  amount === undefined ? "Payment " : `${number(amount)} from `,
+  payment ? h("code", {}, payment) : "a payment without an id",
+];
 
 /** @param {RefundRecord} refund */
-const paymentLines = ({ payments, check, earlier }) => [
-  ...payments.map((payment) => h("p", {}, "Payment ", h("code", {}, payment))),
-  check ? h("p", "bad", `Check this: ${check}`) : payments.length === 0 && h("p", "soft", "No payment is known, so no money is due yet."),
-  earlier && h("p", "soft", `It pays for ${earlier.join(", ")}.`),
+function paymentLines({ payments, parts, amount, settled, settled_parts: gone = [], paid_with, check, earlier }) {
+  const due = amount === undefined ? payments.map((payment) => ({ payment })) : (parts ?? []);
+  const idle = settled ? "The money had already left, so nothing is due." : amount === 0 ? "Nothing is due." : "It waits for its payment.";
+  return [
+    ...due.map((part) => h("p", {}, partText(part))),
+    paid_with && h("p", {}, methodText(paid_with)),
+    check ? h("p", "bad", `Check this: ${check}`) : due.length === 0 && h("p", "soft", idle),
+    ...gone.map((part) => h("p", "soft", "Already left: ", partText(part))),
+    earlier && h("p", "soft", `It follows ${earlier.join(", ")}.`),
+  ];
+}
+
+/** @param {RefundRecord} refund @param {Catalog} items */
+export const refundLines = (refund, items) => [
+  h("p", {}, h("b", {}, REASONS[refund.reason] ?? refund.reason), `: ${dueText(refund, items)}`),
+  ...paymentLines(refund),
 ];
 
 /** For the page of an order. @param {RefundRecord[]} refunds @param {Order} order @param {Catalog} items */
@@ -56,8 +79,7 @@ export function refundsCard(refunds, order, items) {
     h(
       "li",
       { "data-key": refund.id },
-      h("p", {}, h("b", {}, REASONS[refund.reason] ?? refund.reason), `: ${dueText(refund, items)}`),
-      paymentLines(refund),
+      refundLines(refund, items),
       refund.order !== order.id && h("p", "soft", "Of the order ", orderLink(refund.order)),
       h("p", "soft", `${moment(refund.at, true)} · `, h("code", {}, refund.id)),
     ),
@@ -68,7 +90,8 @@ export function refundsCard(refunds, order, items) {
 /** @param {RefundRecord} refund @param {Catalog} items */
 function refundRow(refund, items) {
   const name = h("th", { scope: "row" }, orderLink(refund.order), h("p", "soft", h("code", {}, refund.id)));
-  const cells = [REASONS[refund.reason] ?? refund.reason, dueText(refund, items), paymentLines(refund), moment(refund.at, true)];
+  const owner = [h("p", {}, h("bdi", {}, refund.buyer)), h("p", "soft", h("bdi", {}, refund.reference))];
+  const cells = [owner, REASONS[refund.reason] ?? refund.reason, dueText(refund, items), paymentLines(refund), moment(refund.at, true)];
   return h("tr", { "data-key": refund.id }, name, ...cells.map((cell) => h("td", "wide", cell)));
 }
 
@@ -76,7 +99,7 @@ function refundRow(refund, items) {
 export const recordTable = (label, refunds, items) =>
   table(
     label,
-    ["Order and refund id", "Reason", "To refund", "Paid with", "Due since"],
+    ["Order and refund id", "Buyer and reference", "Reason", "To refund", "Paid with", "Due since"],
     refunds.map((refund) => refundRow(refund, items)),
   );
 
