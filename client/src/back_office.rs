@@ -1,7 +1,8 @@
 //! The read-only calls that the console and the shop page use.
 
 use holdfast_api::{
-    CallerInfo, ExportPage, Holdings, ImportLookup, KnownImports, OrderHistory, PaymentExportQuery, RefundPage, RefundQuery, ReportProgress, SkuTable, SkuTableQuery, paths,
+    CallerInfo, ExportPage, Holdings, ImportLookup, KnownImports, OrderHistory, PaymentExportQuery, RefundPage, RefundQuery,
+    ReportProgress, SkuTable, SkuTableQuery, paths,
 };
 
 use crate::call::Call;

@@ -30,7 +30,17 @@ pub(super) async fn point(session: &mut Session<'_>, plan: &Plan, sku: &Arc<str>
         let (left, held, amounts) = (Arc::new(AtomicU64::new(left)), &held, &amounts);
         move |_| -> Box<dyn Work> {
             let (sku, held, left) = (Arc::clone(sku), Arc::clone(held), Arc::clone(&left));
-            Box::new(Purchases { uuids: Uuids::random(), next: 0, sku, amounts: amounts.clone(), size, held, open_holds, left, body: Vec::new() })
+            Box::new(Purchases {
+                uuids: Uuids::random(),
+                next: 0,
+                sku,
+                amounts: amounts.clone(),
+                size,
+                held,
+                open_holds,
+                left,
+                body: Vec::new(),
+            })
         }
     };
     let connections = plan.buyers.div_ceil(size);

@@ -1,6 +1,8 @@
 //! The export of orders: a row for each line of an order, and for each line of its partial returns.
 
-use holdfast_api::{Channel, LineInfo, Metadata, OrderFacts, OrderInfo, OrderPage, OrderStatus, PartialReturn, PaymentMethod, Time, UnknownOrder};
+use holdfast_api::{
+    Channel, LineInfo, Metadata, OrderFacts, OrderInfo, OrderPage, OrderStatus, PartialReturn, PaymentMethod, Time, UnknownOrder,
+};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::Serialize;
@@ -119,7 +121,8 @@ impl Export {
             }
         };
         let (channel, placed, metadata) = (order.channel, order.placed_at, order.metadata.as_ref());
-        let later = Later { expires: order.expires_at, paid: paid_at, ended: ended_at, presale, channel, placed, metadata, ..Later::default() };
+        let later =
+            Later { expires: order.expires_at, paid: paid_at, ended: ended_at, presale, channel, placed, metadata, ..Later::default() };
         // A pending exchange has replaced nothing.
         let replaces = if order.pending_exchange { &None } else { &order.replaces };
         add(order.status, &order.lines, [&order.reference, &order.payment, replaces, &order.replaced_by], later, &|_| false);

@@ -47,7 +47,8 @@ pub fn refund_rows(refund: &RefundRecord) -> Vec<Vec<Cell<'static>>> {
         money.into_iter().chain(texts.map(Cell::optional)).collect::<Vec<_>>()
     };
     let due = if refund.whole_payment { "refused" } else { "refund" };
-    let mut rows: Vec<_> = refund.parts.iter().map(|part| row(due, Some(part.amount), part.payment.clone(), Some(part.key.clone()))).collect();
+    let mut rows: Vec<_> =
+        refund.parts.iter().map(|part| row(due, Some(part.amount), part.payment.clone(), Some(part.key.clone()))).collect();
     if refund.amount.is_none() && !refund.settled {
         rows.push(row(due, None, Some(refund.payments.join(" ")), Some(refund.id.clone())));
     }

@@ -50,7 +50,11 @@ impl HonourArgs {
             {
                 problem.detail = format!("{} To honour the order all the same, add --pass {rule}.", problem.detail).into();
             }
-            if failed.refund.is_some() { failed.into() } else { Failure::of_change(failed.error, "Repeat the command: it takes effect only once") }
+            if failed.refund.is_some() {
+                failed.into()
+            } else {
+                Failure::of_change(failed.error, "Repeat the command: it takes effect only once")
+            }
         })
     }
 

@@ -66,7 +66,10 @@ fn table(rows: &[[String; 9]]) -> Result<(), Failure> {
         return output::line("No refund is recorded.");
     }
     let (shown, others) = rows.split_at(rows.len().min(SHOWN_REFUNDS));
-    output::lines(&output::trimmed_table_lines(["REFUND", "AT", "ORDER", "BUYER", "REFERENCE", "REASON", "PAYMENTS", "DUE", "NOTE"], shown))?;
+    output::lines(&output::trimmed_table_lines(
+        ["REFUND", "AT", "ORDER", "BUYER", "REFERENCE", "REASON", "PAYMENTS", "DUE", "NOTE"],
+        shown,
+    ))?;
     if others.is_empty() { Ok(()) } else { output::line(&format!("These are the newest {SHOWN_REFUNDS}. --out FILE writes all.")) }
 }
 

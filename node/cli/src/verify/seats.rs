@@ -44,7 +44,8 @@ impl<'a> Owners<'a> {
     /// Records the seats of an order. Skips lines of retired SKUs, because a new SKU may have reused the name. Skips a pending
     /// exchange too, which does not hold the seats that it shares with the paid order.
     pub(super) fn add(&mut self, order: &OrderInfo) {
-        let (seatings, is_live) = (self.seatings, matches!(order.status, OrderStatus::Held | OrderStatus::Confirmed) && !order.pending_exchange);
+        let (seatings, is_live) =
+            (self.seatings, matches!(order.status, OrderStatus::Held | OrderStatus::Confirmed) && !order.pending_exchange);
         for line in order.lines.iter().filter(|line| is_live && !order.retired.contains(&line.sku)) {
             let Some((map, legs)) = seatings.0.get(&line.sku).and_then(|seating| Some((&*seating.sku, legs(seating, line)?))) else {
                 continue;

@@ -3,8 +3,8 @@
 use axum::response::Response;
 use holdfast_api::limits::MAX_PAGE;
 use holdfast_api::{
-    ExportPage, OrderExportQuery, OrderPage, OrderSearch, PaymentExportQuery, PlaceExportQuery, PlacesQuery, RefundExportQuery, RefundRecordExportQuery,
-    RefundSearch, ReportExportQuery, Separator, SkuQuery, StockExportQuery,
+    ExportPage, OrderExportQuery, OrderPage, OrderSearch, PaymentExportQuery, PlaceExportQuery, PlacesQuery, RefundExportQuery,
+    RefundRecordExportQuery, RefundSearch, ReportExportQuery, Separator, SkuQuery, StockExportQuery,
 };
 use holdfast_node_export::orders::{Export, Zone};
 use holdfast_node_export::{Cell, csv, payments, places, refunds, report, stock};
