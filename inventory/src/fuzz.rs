@@ -31,7 +31,7 @@ fn log_entry(bytes: &[u8]) {
     let Ok((stamp, command)) = codec::read_entry(bytes) else { return };
     let again = codec::stamp_entry(stamp, &codec::encode(&command));
     assert!(codec::read_entry(&again).is_ok_and(|read| read == (stamp, command.clone())), "{command:?} does not read back");
-    for mut state in [sold(), sold_in_shops(), with_members(), governed(), lined(), aged(), seated()] {
+    for mut state in states() {
         let next = LogIndex(state.last_index().0 + 1);
         state.apply(next, &Entry::Command(stamp, command.clone()));
         assert!(state.skus().all(Sku::is_conserved));
@@ -72,9 +72,11 @@ fn order_id(text: &[u8]) {
 }
 
 pub(crate) fn snapshots() -> Vec<Vec<u8>> {
-    [sold(), sold_in_shops(), with_members(), governed(), lined(), aged(), seated()]
-        .map(|state| state.snapshot().flatten().collect())
-        .into()
+    states().map(|state| state.snapshot().flatten().collect()).collect()
+}
+
+fn states() -> impl Iterator<Item = Inventory> {
+    [sold, sold_in_shops, with_members, governed, lined, aged, seated].into_iter().map(|make| make())
 }
 
 fn commands() -> [Command<'static>; 5] {

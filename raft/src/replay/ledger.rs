@@ -84,7 +84,7 @@ impl Ledger {
                     EventKind::Annotated { order, options } => {
                         annotated = Some(order);
                         match options.reserved().zip(held.as_ref()) {
-                            Some((units, (lines, now))) => ledger.subtract(inventory, lines, *now).and_then(|()| ledger.reserve(units)),
+                            Some((units, (whole, now))) => ledger.subtract(inventory, whole, *now).and_then(|()| ledger.reserve(units)),
                             None => Some(()),
                         }
                     }

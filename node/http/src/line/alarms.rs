@@ -38,15 +38,9 @@ fn is_overdue(inventory: &Inventory, line: LineId, now: Stamp) -> bool {
 
 fn sentence(inventory: &Inventory, line: LineId, draw_at: Stamp) -> String {
     let (name, at) = (name_of(inventory, line.sku), Time(draw_at.0));
-    match closes_first(inventory, line, draw_at) {
-        Some(closes_at) => {
-            format!("the draw of {name} at {at} can serve nobody, because the sale closes at {}: move closes_at", Time(closes_at.0))
-        }
-        None => {
-            let option = inventory.presale_of_line(line).map_or_default(|presale| format!(" --presale {presale}"));
-            format!(
-                "the draw of {name} is overdue: it closed at {at}, and nobody is served until `holdfast line draw{option}` enters its number"
-            )
-        }
+    if let Some(closes_at) = closes_first(inventory, line, draw_at) {
+        return format!("the draw of {name} at {at} can serve nobody, because the sale closes at {}: move closes_at", Time(closes_at.0));
     }
+    let option = inventory.presale_of_line(line).map_or_default(|presale| format!(" --presale {presale}"));
+    format!("the draw of {name} is overdue: it closed at {at}, and nobody is served until `holdfast line draw{option}` enters its number")
 }

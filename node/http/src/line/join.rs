@@ -36,7 +36,7 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let (asked, limited) = (checked(&bytes)?, caller.limited_by(&headers));
     // Free the headers and the body now, so that they take no memory while the join waits to be committed.
     drop((headers, bytes));
-    let line = Box::pin(line_of(caller, name.text()?, &asked)).await?;
+    let (line, presale) = Box::pin(line_of(caller, name.text()?, &asked)).await?;
     let NewPlace { ref buyer, quantity, confirm, .. } = asked;
     caller.may_place(buyer, confirm, false)?;
     let tag = caller.vouched_tag(asked.tag.as_deref())?;
@@ -44,7 +44,7 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     let join = Request::Join(Join { sku: line.sku, buyer: buyer.clone().into(), quantity, confirm, apply_before: deadline.apply_before });
     let mut options: OrderOptions = (!choices.is_empty()).then(|| OrderOption::Choices(choices.clone())).into_iter().collect();
     options.extend(tag.map(OrderOption::Tag));
-    options.extend(caller.port.inventory().presale_of_line(line).map(|presale| OrderOption::InPresale(presale.into())));
+    options.extend(presale.map(|presale| OrderOption::InPresale(presale.into())));
     options.extend(asked.stay.then_some(OrderOption::Stay));
     let join = join.with(options);
     if asked.stay && !Box::pin(caller.has_level(join.level())).await? {
@@ -86,8 +86,8 @@ async fn try_join<P: Port>(caller: &Caller<P>, name: &PathParam, request: HttpRe
     Ok((response, changed))
 }
 
-/// The line that a join means.
-async fn line_of<P: Port>(caller: &Caller<P>, name: &str, asked: &NewPlace) -> Result<LineId, Reply> {
+/// The line that a join means, and its presale. The join names the presale, because the line may be ended and set again meanwhile.
+async fn line_of<P: Port>(caller: &Caller<P>, name: &str, asked: &NewPlace) -> Result<(LineId, Option<String>), Reply> {
     let sku = known_sku(caller, name, "path").await?;
     let has_presales = caller.port.inventory().sku(sku).is_some_and(|sku| !sku.settings.options.presales().is_empty());
     if let Some(presale) = &asked.presale {
@@ -98,13 +98,13 @@ async fn line_of<P: Port>(caller: &Caller<P>, name: &str, asked: &NewPlace) -> R
             caller.require_fresh().await?;
             let now = caller.port.time().now;
             if let Some(line) = caller.port.inventory().presale_line_for(sku, presale, &asked.buyer, now) {
-                return Ok(line);
+                return Ok((line, Some(presale.to_owned())));
             }
         } else if has_line_of_presale(caller, sku) {
             caller.check_presale_of([sku].into_iter())?;
         }
     }
-    with_line(caller, name, asked.presale.as_deref()).await
+    Ok((with_line(caller, name, asked.presale.as_deref()).await?, asked.presale.clone()))
 }
 
 fn has_line_of_presale<P: Port>(app: &App<P>, sku: SkuId) -> bool {
