@@ -98,7 +98,7 @@ async fn line_of<P: Port>(caller: &Caller<P>, name: &str, asked: &NewPlace) -> R
             caller.require_fresh().await?;
             let now = caller.port.time().now;
             if let Some(line) = caller.port.inventory().presale_line_for(sku, presale, &asked.buyer, now) {
-                return Ok((line, Some(presale.to_owned())));
+                return Ok((line, Some(presale.to_string())));
             }
         } else if has_line_of_presale(caller, sku) {
             caller.check_presale_of([sku].into_iter())?;
