@@ -83,7 +83,7 @@ kinds! {
     F42 => "a standby that follows, lags and gives a backup",
     F43 => "halls and trains meanwhile",
     F44 => "the links of one node half work, and are not healed until the others sell",
-    F45 => "orders replaced, extended and honoured, stock set and plans removed meanwhile",
+    F45 => "orders replaced, refunded, extended and honoured, stock set and plans removed meanwhile",
     F46 => "copies and images of disks, beside their originals and in their place; a node of another cluster",
     F47 => "the leader killed while all others are short of processor time",
     F48 => "five voters: one down, and the leader's links to two others half work",

@@ -27,7 +27,7 @@ use super::site::Site;
 use super::tally::Tally;
 use crate::turn::Turn;
 
-const FEATURES: [(FaultKind, Feature); 20] = [
+const FEATURES: [(FaultKind, Feature); 21] = [
     (F49, Feature::Archive),
     (F28, Feature::Keys),
     (F30, Feature::Line),
@@ -43,6 +43,7 @@ const FEATURES: [(FaultKind, Feature); 20] = [
     (F43, Feature::SeatLine),
     (F45, Feature::Changes),
     (F45, Feature::Money),
+    (F45, Feature::Books),
     (F45, Feature::Offers),
     (F45, Feature::SeatOffers),
     (F45, Feature::Checkouts),

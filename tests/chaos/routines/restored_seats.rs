@@ -50,8 +50,14 @@ pub(super) async fn reopen(restored: &Cluster) -> Result<Option<SeatBook>> {
 
 /// The feeds of the old and the new cluster have the same seats up to `index`, and the new one has no seat twice.
 pub(super) fn check(book: &SeatBook, old: &[ChangeEvent], new: &[ChangeEvent], index: u64) -> Result<()> {
-    let is_in_backup = |event: &&ChangeEvent| event.index <= index;
-    ensure!(old.iter().filter(is_in_backup).eq(new.iter().filter(is_in_backup)), "the history of seats differs");
+    // A record names its buyer only from level 16 on, which the new cluster may not have reached yet.
+    let in_backup = |event: &ChangeEvent| {
+        let mut shown = (event.index <= index).then(|| json!(event))?;
+        shown["order"]["refund"]["buyer"].take();
+        shown["order"]["refund"]["reference"].take();
+        Some(shown)
+    };
+    ensure!(old.iter().filter_map(in_backup).eq(new.iter().filter_map(in_backup)), "the history of seats differs");
     // The book lets no order change its seats, so a reseated order begins at its last seats here. Its workload judges the move.
     let may_move =
         new.iter().filter_map(|event| event.change.order()).filter(|order| order.lines.iter().any(|line| line.sku == RESEATING_HALL));

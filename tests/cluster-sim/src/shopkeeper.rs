@@ -125,7 +125,7 @@ impl Shopkeeper {
         let mut all = open(&[(forgets && self.seed % 4 < 2, Feature::Archive)]).await?;
         all.extend(open(&[(forgets, Feature::OldOrders), (has_past, Feature::Erasures)]).await?);
         let has_changes = self.plan.changes_orders(self.seed);
-        all.extend(open(&[(has_changes, Feature::Changes), (has_changes, Feature::Money)]).await?);
+        all.extend(open(&[(has_changes, Feature::Changes), (has_changes, Feature::Money), (has_changes, Feature::Books)]).await?);
         let has_mishaps = self.plan.has_mishaps(self.seed);
         all.extend(open(&[(has_mishaps, Feature::Entered), (has_mishaps, Feature::Mishaps)]).await?);
         if has_past {

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use holdfast_inventory::{
-    Applied, ChainPayments, Command, EventKind, Inventory, LogIndex, OrderOption, OrderRef, Outcome, Paid, RefundId, Refusal, Request,
-    Stamp, Status, Transitioned,
+    Applied, ChainPayments, Command, Inventory, LogIndex, OrderOption, OrderRef, Outcome, Paid, RefundId, Refusal, Request, Stamp, Status,
+    Transitioned,
 };
 
 use super::history::Wish;
@@ -57,8 +57,7 @@ impl Refunds {
         (head, kept): (&Inventory, &BTreeMap<OrderRef, String>),
         tally: &mut Tally,
     ) -> Checked {
-        let mut records =
-            applied.events.iter().filter_map(|event| if let EventKind::RefundDue(due) = &event.kind { Some(due) } else { None });
+        let mut records = applied.events.iter().filter_map(|event| event.kind.refund());
         for (request, outcome) in judged(command, applied) {
             let (options, is_cancel) = (request.options(), matches!(request.bare(), Request::Cancel(_) | Request::CancelPart(_)));
             match *outcome {

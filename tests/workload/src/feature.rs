@@ -4,6 +4,7 @@ use anyhow::{Context, Result};
 use futures_util::FutureExt;
 use futures_util::future::try_join_all;
 
+use crate::books::Books;
 use crate::changes::Changes;
 use crate::checkouts::Checkouts;
 use crate::closing::Feed;
@@ -51,6 +52,8 @@ pub enum Feature {
     /// A shop with prices, whose buyers change their orders. Some have won in a line, buy in a presale or are erased. The driver may let the
     /// cluster forget its first orders.
     Money,
+    /// A shop that states amounts, and refunds by the records. The driver may let the cluster forget its first orders.
+    Books,
     /// A drop of the oldest history. The driver opens it first, and makes the cluster forget its orders.
     Archive,
     /// Pauses, a sale that is put off, removals from a draw, and call-offs.
@@ -90,6 +93,7 @@ enum State {
     Erasures(Guests),
     Changes(Box<Changes>),
     Money(Money),
+    Books(Books),
     Archive(Archive),
     Mishaps(Box<Mishaps>),
     Entered(Box<Entering>),
@@ -123,6 +127,7 @@ impl Feature {
             Self::Changes => State::Changes(Box::pin(Changes::open(actor)).await?.into()),
             Self::Archive => State::Archive(Archive::open(actor).await?),
             Self::Money => State::Money(Box::pin(Money::open(actor)).await?),
+            Self::Books => State::Books(Box::pin(Books::open(actor)).await?),
             Self::Mishaps => State::Mishaps(Mishaps::new(actor).into()),
             Self::Entered => State::Entered(Box::pin(Entering::open(actor)).await?.into()),
             Self::Checkouts => State::Checkouts(Box::pin(Checkouts::open(actor)).await?),
@@ -149,6 +154,7 @@ impl Workload {
             State::Erasures(guests) => guests.play(actor).boxed_local(),
             State::Changes(changes) => changes.play().boxed_local(),
             State::Money(money) => money.play(actor).boxed_local(),
+            State::Books(books) => books.play(actor).boxed_local(),
             State::Archive(archive) => archive.play(actor).boxed_local(),
             State::Mishaps(mishaps) => mishaps.play().boxed_local(),
             State::Entered(entering) => entering.play().boxed_local(),
@@ -189,6 +195,7 @@ impl Workload {
                 State::Retiring(season) => season.check(feed),
                 State::Changes(changes) => changes.check(feed),
                 State::Money(money) => Box::pin(money.check(actor, *node, feed)).await,
+                State::Books(books) => Box::pin(books.check(actor, *node, feed)).await,
                 State::Archive(archive) => archive.check(actor, *node, feed).await,
                 State::Mishaps(mishaps) => Box::pin(mishaps.check(*node, feed)).await,
                 State::Entered(entering) => Box::pin(entering.check(*node, feed)).await,

@@ -11,13 +11,14 @@
 //! | `joined` | attempts of several actors in one request |
 //! | `ware`, `shop`, `buyer`, `life` | SKUs; those of every run; orders and their steps; what ordinary buyers do |
 //! | `feature` | the list of workloads, and their phases |
-//! | `changes`, `checkouts`, `entered`, `keys`, `lines`, `mishaps`, `money`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
+//! | `books`, `changes`, `checkouts`, `entered`, `keys`, `lines`, `mishaps`, `money`, `past`, `payments`, `seats`, `settings`, `tour` | the workloads |
 //! | `half_broken` | what must hold while the links of one node half work |
 //! | `outage` | what must hold after all nodes were away |
 //! | `upgrade` | what must hold once no member holds the upgrade |
 //! | `closing` | the end of a run: feeds, audits and the oracle |
 
 mod actor;
+mod books;
 mod buyer;
 mod changes;
 mod checkouts;

@@ -7,6 +7,14 @@ use crate::{Actor, Request, keys};
 /// The author of a raise in the audit log.
 pub(crate) const AUTHOR: &str = "upgrade";
 
+/// From this level on, payments have amounts, and a plain opening ends neither a pause nor a call-off.
+const UPGRADED: u64 = 16;
+
+/// Whether some node has applied the upgrade.
+pub(crate) async fn is_upgraded(actor: &Actor) -> Result<bool> {
+    Ok(actor.must(&Request::get("/v1/cluster").admin()).await?["level"].as_u64() >= Some(UPGRADED))
+}
+
 /// The level of the cluster, as far as `node` has applied the log.
 pub async fn level_at(actor: &Actor, node: u64) -> Result<u16> {
     let status = actor.must(&Request::get("/v1/cluster").admin().at(node)).await?;

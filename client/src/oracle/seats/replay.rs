@@ -28,6 +28,8 @@ pub(super) struct Life<'a> {
     used: Use,
     /// Its lines as they were accepted and after each partial return, each with the log index of that change.
     pub(super) lines: Vec<(u64, &'a [LineInfo])>,
+    /// While it is a pending exchange: the seats that it holds, and those that stay with the paid order.
+    pending: Option<[Vec<LineInfo>; 2]>,
 }
 
 /// The seats of an order line.
@@ -75,21 +77,41 @@ impl<'a> Replay<'a> {
     fn step(&mut self, index: u64, order: &'a OrderInfo) {
         if !self.orders.contains_key(&*order.id) {
             self.check_acceptance(order);
+            let (number, pending) = (self.orders.len(), self.split(order));
+            self.orders.insert(&order.id, Life { number, used: Use::Free, lines: vec![(index, &*order.lines)], pending });
         }
-        let number = self.orders.len();
-        let life = self.orders.entry(&order.id).or_insert_with(|| Life { number, used: Use::Free, lines: vec![(index, &*order.lines)] });
+        let Some(life) = self.orders.get_mut(&*order.id) else { return };
         let to = match order.status {
             OrderStatus::Held => Use::Held(life.number),
             OrderStatus::Confirmed => Use::Sold(life.number),
             _ => Use::Free,
         };
         let (from, had) = (std::mem::replace(&mut life.used, to), life.now());
+        let pending = if order.status == OrderStatus::Held { life.pending.clone() } else { life.pending.take() };
         if had != order.lines {
             self.judgement.violation(Invariant::I12, || format!("at index {index} an order with {had:?} has other seats: {order:?}"));
         }
         if from != to {
-            self.change(index, &order.id, had, (from, to));
+            self.change(index, &order.id, pending.as_ref().map_or(had, |[held, _]| held.as_slice()), (from, to));
         }
+        // The paid order has just ended.
+        if let Some([_, shared]) = pending.filter(|_| order.status == OrderStatus::Confirmed) {
+            self.change(index, &order.id, &shared, (Use::Free, to));
+        }
+    }
+
+    /// Splits the lines of a pending exchange into the seats that its paid order lacks, and those that it has for the same journey.
+    fn split(&self, order: &OrderInfo) -> Option<[Vec<LineInfo>; 2]> {
+        let old = self.orders.get(order.replaces.as_deref().filter(|_| order.pending_exchange)?)?.now();
+        let part = |line: &LineInfo, is_shared: bool| {
+            let map_of = &self.book.map_of;
+            let is_alike = |had: &LineInfo| (map_of.get(&had.sku), &had.from, &had.to) == (map_of.get(&line.sku), &line.from, &line.to);
+            let mut part = line.clone();
+            part.seats.retain(|seat| old.iter().any(|had| is_alike(had) && had.seats.contains(seat)) == is_shared);
+            part.quantity = u32::try_from(part.seats.len()).unwrap_or(u32::MAX);
+            part
+        };
+        Some([false, true].map(|is_shared| order.lines.iter().map(|line| part(line, is_shared)).collect()))
     }
 
     fn reduce(&mut self, index: u64, order: &'a OrderInfo, returned: &[LineInfo]) {

@@ -137,6 +137,28 @@ fn a_seat_has_one_owner_on_each_leg_and_an_order_keeps_its_own() {
 }
 
 #[test]
+fn a_pending_exchange_shares_the_seats_of_its_paid_order() {
+    let (had, wanted) = (line(&["A-1", "A-2"], "X", "Y"), line(&["A-2", "A-3"], "X", "Y"));
+    let told = |later: &[(&str, &str)]| {
+        let mut book = SeatBook::default();
+        book.map("train", &[PlanRow::new("A", (1..=3).map(|seat: u32| seat.to_string()).collect())], &["X", "Y"]);
+        let mut feed: Vec<ChangeEvent> = Vec::new();
+        for (index, &(id, status)) in (1..).zip([("old", "confirmed"), ("new", "held")].iter().chain(later)) {
+            let mut event = step(index, id, status, if id == "old" { &had } else { &wanted });
+            if id == "new" {
+                (event["order"]["replaces"], event["order"]["pending_exchange"]) = ("old".into(), (status != "confirmed").into());
+            }
+            feed.push(serde_json::from_str(&event.to_string()).unwrap());
+        }
+        book.judge(&feed).violations.into_iter().next().map_or_default(|violation| violation.told)
+    };
+    assert_eq!(told(&[("old", "cancelled"), ("new", "confirmed"), ("new", "cancelled")]), "");
+    assert_eq!(told(&[("new", "expired"), ("old", "cancelled"), ("bob", "held")]), "");
+    assert!(told(&[("new", "confirmed")]).contains("of new were not all free"));
+    assert!(told(&[("old", "cancelled"), ("bob", "held")]).contains("of bob were not all free"));
+}
+
+#[test]
 fn an_order_gets_what_was_asked_for_and_a_party_sits_together() {
     use Invariant::I7;
     assert_found(&[

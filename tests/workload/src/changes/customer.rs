@@ -1,5 +1,5 @@
 //! A customer has one order, and goes on with whichever order replaces it. In each turn its replacements, its payments and its return race
-//! at different nodes.
+//! at different nodes. Some replacements of a paid order are pending exchanges, which she pays, releases or lets expire.
 
 use anyhow::{Result, ensure};
 use futures_util::FutureExt;
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::Changes;
 use super::wishes::Wish;
-use crate::buyer::{change, way_back};
+use crate::buyer::{change, units, way_back};
 use crate::payments::{is_refunded, notice};
 use crate::{Answer, Request};
 
@@ -65,13 +65,34 @@ impl Changes {
         let (actor, wish, key) = (&self.actor, self.next_wish(old).await?, self.new_key());
         let (is_paid, buyer) = (old.status == OrderStatus::Confirmed, if wish.is_transfer { &key } else { &old.buyer });
         let (any_age, restock) = (is_paid && (is_forgotten || actor.one_in(2)) && !actor.one_in(8), !is_paid || !actor.one_in(4));
-        let body = json!({ "buyer": buyer, "confirm": is_paid, "replaces": old.id, "any_age": any_age, "restock": restock });
-        if self.place(&key, &wish, body, node).await?.is_some() {
-            actor.prove(if is_paid { "a paid order replaced" } else { "a hold replaced" });
-            let also = [(true, wish.way), (is_forgotten, "a forgotten order replaced"), (!restock, "replaced without restock")];
-            also.into_iter().filter(|(is_so, _)| *is_so).for_each(|(_, what)| actor.count(what));
+        let waits = is_paid && !wish.is_house && !wish.is_transfer && actor.one_in(3);
+        let mut body = json!({ "buyer": buyer, "confirm": is_paid && !waits, "if_held": !is_paid, "replaces": old.id, "any_age": any_age });
+        if !waits {
+            body["restock"] = restock.into();
         }
+        if !actor.one_in(4) {
+            body["if_units"] = units(old).into();
+        }
+        let Some(new) = self.place(&key, &wish, body, node).await? else { return Ok(()) };
+        if waits {
+            return self.decide(&new, node).await;
+        }
+        actor.prove(if is_paid { "a paid order replaced" } else { "a hold replaced" });
+        let also = [(true, wish.way), (is_forgotten, "a forgotten order replaced"), (!restock, "replaced without restock")];
+        also.into_iter().filter(|(is_so, _)| *is_so).for_each(|(_, what)| actor.count(what));
         Ok(())
+    }
+
+    /// Pays the surcharge of a pending exchange, releases it, or leaves it to expire.
+    async fn decide(&self, pending: &OrderInfo, node: u64) -> Result<()> {
+        let actor = &self.actor;
+        actor.count(if pending.lines[0].seats.is_empty() { "a pending exchange" } else { "a pending exchange of seats" });
+        actor.pause(0..2).await;
+        match actor.number(0..4) {
+            0 => Ok(()),
+            1 => self.send(&change(&pending.id, Step::Release, &json!({}))).await.map(drop),
+            _ => self.pay(pending, "card", node).await,
+        }
     }
 
     /// Orders with the other fields in `body`, and sometimes asks again. The key is also the order's reference.
@@ -96,8 +117,13 @@ impl Changes {
         Ok(answer.order())
     }
 
+    /// From level 16 on, a reduced hold refuses a notice without `if_units`.
     async fn pay(&self, order: &OrderInfo, kind: &str, node: u64) -> Result<()> {
-        if let Some(answer) = self.send(&notice(&order.id, &format!("{kind}-of-{}", order.id)).first_at(node)).await? {
+        let mut request = notice(&order.id, &format!("{kind}-of-{}", order.id)).first_at(node);
+        if self.actor.one_in(2) {
+            request = request.and("if_units", units(order));
+        }
+        if let Some(answer) = self.send(&request).await? {
             let refused = if is_refunded(&answer) { "a payment refunded" } else { "a late notice without a refund" };
             self.actor.count(if answer.is_ok() { "a payment" } else { refused });
         }

@@ -111,7 +111,8 @@ async fn check_out(actor: &Actor, buyer: &str) -> Result<Option<Checkout>> {
     let (by_shop, by_staff, way) = (actor.one_in(2), actor.one_in(2), actor.number(0..4));
     checkout.may_move = by_shop && !names_seats || by_staff && way < 2;
     let notice = notice(&id, &payment).and("if_units", units).and("reseat", by_shop);
-    let honour = Request::post(paths::fill(paths::HONOUR, &id), &json!({ "payment": payment, "reseat": by_staff })).admin();
+    let by_hand = json!({ "payment": payment, "reseat": by_staff, "not_refunded": by_shop });
+    let honour = Request::post(paths::fill(paths::HONOUR, &id), &by_hand).admin();
     if way == 0 && checkout.honoured(actor, &payment, &actor.insist_hastily(&honour).await?)? {
         actor.count("an expired order honoured, and its notice accepted");
     } else if way == 1 {

@@ -28,7 +28,7 @@ impl Joiner {
                 let units = if actor.one_in(4) { actor.number(1..=most + 1) } else { most };
                 let (key, lines) = (format!("change-{}", actor.number(0..u64::MAX)), mix(actor, units, goods, seats));
                 asks(&key, &offer.buyer, &lines);
-                let body = json!({ "buyer": offer.buyer, "replaces": old, "lines": lines });
+                let body = json!({ "buyer": offer.buyer, "replaces": old, "if_held": true, "lines": lines });
                 Request::post("/v1/orders", &body).keyed(&key).by(self.token.as_deref())
             };
             let requests: Vec<Request> = (0..actor.number(1..=2_u8)).map(tab).collect();

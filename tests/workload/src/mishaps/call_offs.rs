@@ -26,7 +26,7 @@ pub(super) async fn progress(actor: &Actor, sale: &str) -> Result<CallOffInfo> {
 }
 
 /// Waits without another call, so the cluster must get through the faults by itself.
-pub(super) async fn await_done(actor: &Actor, sale: &str) -> Result<()> {
+pub(crate) async fn await_done(actor: &Actor, sale: &str) -> Result<()> {
     let is_done = async || {
         let shown = progress(actor, sale).await?;
         ensure!(shown.state == CallOffState::Done, "I53: a call-off does not finish: {shown:?}");

@@ -11,10 +11,11 @@ use holdfast_client::api::{
 };
 use serde_json::json;
 
-use super::{call_offs, is_upgraded, refunds};
+use super::{call_offs, refunds};
 use crate::closing::Feed;
 use crate::limits::LONG_HOLD_MS;
 use crate::payments::notice;
+use crate::upgrade::is_upgraded;
 use crate::ware::audit;
 use crate::{Actor, Answer, Request, Ware};
 

@@ -32,6 +32,7 @@ use futures_util::future::try_join_all;
 use holdfast_client::api::{OpenSku, SkuInfo, paths};
 use serde_json::json;
 
+pub(crate) use self::call_offs::await_done;
 pub(crate) use self::festival::FESTIVAL;
 use self::festival::Festival;
 use self::halts::Halts;
@@ -39,6 +40,7 @@ use self::judge::Heard;
 use self::raffle::Raffle;
 use self::show::Show;
 use crate::closing::Feed;
+use crate::upgrade::is_upgraded;
 use crate::ware::{audit, close};
 use crate::{Actor, Request, keys};
 
@@ -47,8 +49,6 @@ pub(crate) const MISHAP: &str = "-mishap-";
 
 /// The length of a hold or an offer, in hundredths of a sale. Many pauses are longer.
 const HOLD: u64 = 15;
-/// Below this level a plain opening ends a pause or a call-off.
-const OPEN_ENDS_ONLY_A_CLOSE: u64 = 16;
 const OPERATORS: u32 = 3;
 /// Of each operator in one sale.
 const PAUSES: u32 = 2;
@@ -191,9 +191,4 @@ impl Mishaps {
         self.halt(paths::CALL_OFF, sku).await?;
         self.halt(paths::CALL_OFF, sku).await.map(|_| self.actor.count("a call-off"))
     }
-}
-
-/// Whether a plain opening no longer ends a pause or a call-off.
-async fn is_upgraded(actor: &Actor) -> Result<bool> {
-    Ok(actor.must(&Request::get("/v1/cluster").admin()).await?["level"].as_u64() >= Some(OPEN_ENDS_ONLY_A_CLOSE))
 }

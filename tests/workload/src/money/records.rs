@@ -15,13 +15,14 @@ pub(super) async fn check(actor: &Actor, node: u64, customer: &Customer) -> Resu
     let is_right = records.iter().map(|record| &record.id).collect::<BTreeSet<_>>().len() == records.len();
     ensure!(is_right, "I42: two records have one id: {records:?}");
     let naming = |payment: &Payment, is_wanted: fn(&RefundRecord) -> bool| {
-        records.iter().filter(|record| is_wanted(record) && record.check.is_none() && record.payments.contains(&payment.id)).count()
+        records.iter().filter(|record| is_wanted(record) && record.payments.contains(&payment.id)).count()
     };
     // Holdfast cannot know all payments of a forgotten or erased order. A person then settles the record.
     let knows_all = !actor.scale.forgets;
     for payment in customer.payments() {
         let [whole, cancel] = [
-            naming(&payment, |record| record.whole_payment),
+            naming(&payment, |record| record.whole_payment && record.check.is_none()),
+            // From level 16 on, a person gets the cancel of several payments.
             naming(&payment, |record| record.reason == RefundReason::Cancel && !record.whole_payment),
         ];
         let due = payment.standing == Standing::Refunded || customer.is_cancelled();

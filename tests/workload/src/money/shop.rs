@@ -1,5 +1,5 @@
-//! What `docs/shops.md` and `docs/changes.md` tell a shop to do with one buyer's chain of orders. It decides by the cluster's answers alone,
-//! except where those pages say that Holdfast cannot know.
+//! What a shop that states no amounts does with one buyer's chain of orders. It decides by the cluster's answers alone, except where the
+//! manual says that Holdfast cannot know.
 
 use std::cell::{Cell, RefCell};
 
@@ -125,8 +125,8 @@ impl Customer {
     }
 
     async fn replace(&self, actor: &Actor, form: &OrderInfo, is_paid: bool) -> Result<Option<OrderInfo>> {
-        let new =
-            self.place(actor, json!({ "replaces": form.id, "if_units": units(form), "confirm": is_paid, "any_age": is_paid })).await?;
+        let body = json!({ "replaces": form.id, "if_units": units(form), "confirm": is_paid, "if_held": !is_paid, "any_age": is_paid });
+        let new = self.place(actor, body).await?;
         self.chain.borrow_mut().extend(new.iter().map(|new| new.id.clone()));
         Ok(new)
     }

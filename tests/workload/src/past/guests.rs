@@ -122,6 +122,7 @@ impl Guests {
         let mut searches = vec![(Request::new("POST", paths::BACKUP).admin().at(node).within(SLOW_ATTEMPT_WITHIN), true)];
         searches.extend([POSTER, RAFFLE].map(|sku| (places(sku), true)));
         searches.extend([FESTIVAL, KEEPSAKE, POSTER].map(|sku| (get(format!("/v1/orders?sku={sku}&limit=1000")), true)));
+        searches.extend([FESTIVAL, POSTER].map(|sku| (get(format!("{}?sku={sku}", paths::REFUND_RECORDS)), false)));
         for Guest { name, orders, place, .. } in &self.handled {
             searches.extend(orders.iter().map(|order| (get(format!("/v1/orders/{}/history", order.accepted.id)), false)));
             let listed: OrderPage = actor.get(&Request::get(format!("/v1/orders?buyer={name}")).at(node)).await?;

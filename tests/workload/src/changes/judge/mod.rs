@@ -2,7 +2,7 @@
 //!
 //! | module | checks |
 //! |---|---|
-//! | `links` | in the feed, an old order ends in the entry that accepts its one successor, and each names the other (I37) |
+//! | `links` | in the feed, an old order ends in the entry that accepts or confirms its one successor, and each names the other (I37) |
 //! | `orders` | the feed has what was acknowledged and nothing that was refused; answers and refusals are true |
 //! | `money` | a payment stays with the order that it names, and is refunded exactly if it bought nothing (I38) |
 //! | `stock` | every change of a stock was asked for, happens once, and adds up (I39) |
@@ -15,6 +15,7 @@ mod stock;
 mod tests;
 
 use std::collections::BTreeMap;
+use std::ops::RangeBounds;
 
 use anyhow::{Context, Result};
 use holdfast_client::api::{ChangeEvent, FeedChange, LineInfo, OrderInfo, OrderStatus};
@@ -98,6 +99,11 @@ impl Call {
         matches!(self.step(), Some((_, "release" | "cancel")))
     }
 
+    /// Whether it asks for a pending exchange.
+    fn waits(&self) -> bool {
+        self.body["if_held"] == false && self.body["confirm"] == false
+    }
+
     fn writes_off(&self) -> bool {
         self.body["restock"] == false
     }
@@ -124,16 +130,30 @@ impl<'a> Life<'a> {
     fn had(&self, status: OrderStatus) -> bool {
         self.events.iter().any(|(_, order)| order.status == status)
     }
+
+    /// The index of its second event, which ends the hold of a pending exchange.
+    fn decided_at(&self) -> u64 {
+        self.events.get(1).map_or(u64::MAX, |(index, _)| *index)
+    }
+
+    /// Whether it has returned units or ended in one of these entries.
+    fn has_changed_in(&self, entries: &impl RangeBounds<u64>) -> bool {
+        self.returns.iter().map(|(index, _)| *index).chain(self.ended_at()).any(|index| entries.contains(&index))
+    }
 }
 
 impl<'a> Story<'a> {
     fn of(calls: &'a [Call], feed: &'a [ChangeEvent]) -> Self {
         let mut story = Self { lives: BTreeMap::new(), effective: BTreeMap::new() };
         for (event, order) in feed.iter().filter_map(|event| Some((event, event.change.order()?))) {
+            let is_amended = matches!(event.change, FeedChange::OrderAmended { .. });
+            // From level 16 on, a cancelled chain notes its first payment, whose refund a person has. That payment has bought nothing.
+            if is_amended && story.chain_ended_at(&order.id).is_some() {
+                continue;
+            }
             let life = story.lives.entry(&order.id).or_default();
             // A replaced order gets its payment after its end.
-            if let (FeedChange::OrderAmended { .. }, Some(end), true) = (&event.change, life.events.last_mut(), order.replaced_by.is_some())
-            {
+            if let Some(end) = life.events.last_mut().filter(|_| is_amended && order.replaced_by.is_some()) {
                 end.1 = order;
                 continue;
             }
@@ -155,6 +175,20 @@ impl<'a> Story<'a> {
 
     fn life(&self, id: &str) -> Result<&Life<'a>> {
         self.lives.get(id).with_context(|| format!("I5: the feed lacks the order {id}"))
+    }
+
+    /// The index of the release or cancel of the last order in the chain of `id`.
+    fn chain_ended_at(&self, id: &str) -> Option<u64> {
+        std::iter::successors(self.lives.get(id), |life| self.lives.get(life.last().replaced_by.as_deref()?)).last()?.ended_at()
+    }
+
+    /// The paid order that a pending exchange was to replace.
+    fn awaited_by(&self, life: &Life<'_>) -> Option<&Life<'a>> {
+        self.lives.get(life.first().replaces.as_deref()?).filter(|_| life.first().pending_exchange)
+    }
+
+    fn pending(&self) -> impl Iterator<Item = &Life<'a>> {
+        self.lives.values().filter(|life| life.first().pending_exchange)
     }
 
     fn calls(&self, name: Option<&str>) -> impl Iterator<Item = &'a Call> {

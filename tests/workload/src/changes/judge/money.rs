@@ -23,8 +23,7 @@ pub(super) fn check_notice(story: &Story<'_>, life: &Life<'_>, call: &Call) -> R
     if is_accepted {
         ensure!(has_bought, "I38: a payment is accepted, and has bought nothing");
     } else {
-        let chain = std::iter::successors(Some(life), |life| story.lives.get(life.last().replaced_by.as_deref()?));
-        let ended_at = chain.last().and_then(Life::ended_at).filter(|_| order.payment.is_none());
+        let ended_at = story.chain_ended_at(&order.id).filter(|_| order.payment.is_none());
         let is_required = match ended_at {
             Some(end) if Some(end) <= call.answer["index"].as_u64() => true,
             // The node reads the chain after the refusal.

@@ -21,6 +21,9 @@ pub(super) fn check_life(story: &Story<'_>, life: &Life<'_>) -> Result<()> {
     let is_late_refusal = |call: &Call| call.problem().is_some() && call.answer["index"].as_u64() > Some(life.accepted_at());
     ensure!(!story.calls(order.reference.as_deref()).any(is_late_refusal), "I8: the key of an order is refused");
     let returns = story.calls(Some(&order.id)).filter(|call| call.is_return()).count();
+    // Its confirm releases a pending exchange whose paid order has changed.
+    let is_outdated = story.awaited_by(life).is_some_and(|old| old.has_changed_in(&(life.accepted_at()..=life.decided_at())));
+    let returns = returns + usize::from(is_outdated && !life.had(OrderStatus::Confirmed));
     ensure!(life.returns.len() <= returns, "I37: an order loses units by a refusal, or without a call");
     Ok(())
 }
@@ -35,13 +38,15 @@ pub(super) fn check_call(story: &Story<'_>, call: &Call) -> Result<()> {
     };
     let (life, asked) = (story.life(id)?, lines(call));
     let (had, is_whole, is_replaced) = (&life.first().lines, life.returns.is_empty(), life.last().replaced_by.is_some());
-    let is_of_paid = call.body["confirm"] == true || matches!(call.step(), Some((_, "cancel")));
+    let is_of_paid = call.body["confirm"] == true || call.waits() || matches!(call.step(), Some((_, "cancel")));
     let is_justified = match problem {
         _ if is_lacking => call.replaces().is_some() && (asked != *had || !is_whole || call.body["house"] == true),
         "order-replaced" => is_replaced,
         "hold-expired" => life.had(OrderStatus::Expired),
         "unknown-order" => call.body["any_age"] == false && is_of_paid,
-        "more-than-left" => !is_whole,
+        "more-than-left" | "order-stale" => !is_whole,
+        // A pending exchange counts until it ends, also after its paid order.
+        "buyer-limit" => story.pending().any(|pending| call.body["buyer"] == pending.first().buyer),
         "no-write-off" => {
             let is_kept = |old: &LineInfo| asked.iter().any(|new| new.sku == old.sku && new.quantity >= old.quantity);
             call.writes_off() && (!is_whole || had.iter().all(|old| !old.seats.is_empty() || is_kept(old)))
@@ -49,7 +54,9 @@ pub(super) fn check_call(story: &Story<'_>, call: &Call) -> Result<()> {
         "order-state" => {
             let status: OrderStatus = from_value(call.answer["order_status"].clone())?;
             let hides_successor = has_ended(status) && is_replaced && (is_of_paid || call.replaces().is_some());
-            life.had(status) && status != if is_of_paid { OrderStatus::Confirmed } else { OrderStatus::Held } && !hides_successor
+            let needed = if is_of_paid { OrderStatus::Confirmed } else { OrderStatus::Held };
+            // No exchange can wait below level 16, or beside another.
+            life.had(status) && (status != needed || call.waits()) && !hides_successor
         }
         _ => false,
     };

@@ -30,8 +30,13 @@ type Moved<'a> = (u64, Option<&'a str>, &'a str, Option<&'a str>);
 pub(super) fn replay<'a>(story: &Story<'a>, feed: &'a [ChangeEvent], stocks: &BTreeMap<&'a str, u64>) -> Result<Counts<'a>> {
     let units = stocks.iter().map(|(sku, &stock)| (*sku, vec![(0, Units { stock, ..Units::default() })])).collect();
     let (mut counts, mut orders, mut moved) = (Counts { units, ..Counts::default() }, BTreeMap::new(), Vec::new());
+    // For each pending exchange, its paid order as it was when the hold began.
+    let mut awaited = BTreeMap::<&String, &OrderInfo>::new();
     for event in feed {
         let before = event.change.order().and_then(|order| orders.insert(&order.id, order));
+        if let Some(order) = event.change.order().filter(|order| order.pending_exchange && before.is_none()) {
+            awaited.extend(order.replaces.as_ref().and_then(|old| orders.get(old)).map(|old| (&order.id, *old)));
+        }
         for (sku, history) in &mut counts.units {
             let mut now = history[history.len() - 1].1;
             match (&event.change, event.change.order()) {
@@ -49,8 +54,10 @@ pub(super) fn replay<'a>(story: &Story<'a>, feed: &'a [ChangeEvent], stocks: &BT
                     now.stock = *stock;
                 }
                 (_, Some(order)) => {
-                    let of =
-                        |order: Option<&OrderInfo>, status| order.filter(|order| order.status == status).map_or(0, |it| units_of(it, sku));
+                    let of = |order: Option<&OrderInfo>, status: OrderStatus| {
+                        let old = order.and_then(|order| awaited.get(&order.id)).filter(|_| status == OrderStatus::Held);
+                        order.filter(|order| order.status == status).map_or(0, |order| taken(order, old.copied(), sku))
+                    };
                     now.held = now.held + of(Some(order), OrderStatus::Held) - of(before, OrderStatus::Held);
                     now.confirmed = now.confirmed + of(Some(order), OrderStatus::Confirmed) - of(before, OrderStatus::Confirmed);
                 }
@@ -61,12 +68,24 @@ pub(super) fn replay<'a>(story: &Story<'a>, feed: &'a [ChangeEvent], stocks: &BT
         }
     }
     let due = due(story, stocks)?;
-    let (surplus, missing) = (less(moved.clone(), &due), less(due, &moved));
+    let (mut surplus, missing) = (less(moved.clone(), &due), less(due, &moved));
+    surplus.retain(|unit| !is_house_seat_back(story, unit));
     ensure!(
         surplus.is_empty() && missing.is_empty(),
         "I39: of write-offs and house seats the feed lacks {missing:?}, and adds {surplus:?}"
     );
     Ok(counts)
+}
+
+/// A pending exchange cannot name `restock`, so its confirm blocks the house seats that the buyer gives up.
+fn is_house_seat_back(story: &Story<'_>, (index, old, _, seat): &Moved<'_>) -> bool {
+    let mut chain =
+        std::iter::successors(old.and_then(|id| story.lives.get(id)), |life| story.lives.get(life.first().replaces.as_deref()?));
+    let took_it = |life: &Life<'_>| {
+        let has_seat = life.first().lines.iter().flat_map(|line| &line.seats).any(|own| Some(own.as_str()) == *seat);
+        has_seat && story.calls(life.first().reference.as_deref()).any(|call| call.body["house"] == true)
+    };
+    story.pending().any(|life| life.decided_at() == *index && life.first().replaces.as_deref() == *old) && chain.any(took_it)
 }
 
 /// The write-offs and house seats that the calls asked for.
@@ -126,8 +145,13 @@ pub(super) fn check_call(counts: &Counts<'_>, call: &Call) -> Result<()> {
     Ok(())
 }
 
-fn units_of(order: &OrderInfo, sku: &str) -> u64 {
-    order.lines.iter().filter(|line| line.sku.starts_with(sku)).map(|line| u64::from(line.quantity)).sum()
+/// The units of `sku` that an order takes. A pending exchange takes only the units and seats that its `old` order lacks.
+fn taken(order: &OrderInfo, old: Option<&OrderInfo>, sku: &str) -> u64 {
+    let [new, old] = [Some(order), old].map(|order| {
+        let lines = order.into_iter().flat_map(|order| &order.lines).filter(|line| line.sku.starts_with(sku));
+        (lines.clone().map(|line| u64::from(line.quantity)).sum::<u64>(), lines.flat_map(|line| &line.seats).collect::<BTreeSet<_>>())
+    });
+    new.0.saturating_sub(old.0).max(new.1.difference(&old.1).count() as u64)
 }
 
 /// What is left of `all` when each of `taken` is removed once.

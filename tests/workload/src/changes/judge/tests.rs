@@ -173,6 +173,58 @@ fn a_notice_that_has_neither_a_record_nor_a_refund_is_found() {
 }
 
 #[test]
+fn a_payment_that_a_cancelled_order_notes_has_bought_nothing() {
+    let judged_with = |is_refunded: bool| {
+        let (mut story, mut amended) = (story(), part("/feed/8"));
+        (amended["type"], amended["index"], amended["order"]["payment"]) = ("order-amended".into(), 7.into(), "late".into());
+        story["feed"].as_array_mut().unwrap().push(amended);
+        let refusal = json!({ "type": "urn:holdfast:problem:order-state", "refund_required": is_refunded, "index": 8 });
+        story["calls"]["after the end"] = json!(["/v1/orders/c/confirm", { "payment": "late" }, refusal]);
+        judged(&story)
+    };
+    assert_eq!(judged_with(true), "");
+    assert!(judged_with(false).contains("must be true"));
+}
+
+/// Ann's paid order `old` has two pairs of size 43. At index 2 the exchange `new` for three begins to wait. Then come these events: each
+/// with its index, its order, its type and the order's pairs. At index 2, a read shows `held` pairs as held.
+fn judged_exchange(events: &[(u64, &str, &str, u32)], held: u64) -> String {
+    let lines = |pairs: u32| json!([{ "sku": "43", "quantity": pairs }]);
+    let is_exchanged = events.iter().any(|(_, id, kind, _)| (*id, *kind) == ("new", "confirmed"));
+    let event = |&(index, id, kind, pairs): &(u64, &str, &str, u32)| {
+        let (is_new, status) = (id == "new", if kind == "reduced" { "confirmed" } else { kind });
+        let order = json!({
+            "id": id, "reference": id, "status": status, "buyer": "ann", "lines": lines(pairs), "node": 1, "index": index, "created_at": AT,
+            "replaces": is_new.then_some("old"), "replaced_by": (is_exchanged && kind == "cancelled").then_some("new"),
+            "pending_exchange": is_new && kind != "confirmed", "payment": (is_new && kind == "confirmed").then_some("card"),
+        });
+        json!({ "index": index, "type": format!("order-{kind}"), "order": order, "returned": lines(1) })
+    };
+    let feed: Vec<Value> = [(1, "old", "confirmed", 2), (2, "new", "held", 3)].iter().chain(events).map(event).collect();
+    judged(&json!({ "feed": feed, "calls": {
+        "old": ["/v1/orders", { "reference": "old", "buyer": "ann", "lines": lines(2), "confirm": true }, null],
+        "new": ["/v1/orders", { "reference": "new", "buyer": "ann", "lines": lines(3), "confirm": false, "replaces": "old" }, null],
+        "surcharge": ["/v1/orders/new/confirm", { "payment": "card" }, null],
+        "return": ["/v1/orders/old/cancel", { "lines": lines(1) }, null],
+        "look": ["/v1/skus/43", null, { "stock": 5, "held": held, "confirmed": 2, "index": 2 }],
+    } }))
+}
+
+#[test]
+fn a_pending_exchange_holds_what_she_lacks_and_ends_only_an_unchanged_order() {
+    let (returned, ended, sold) = ((3, "old", "reduced", 1), (4, "old", "cancelled", 2), (4, "new", "confirmed", 3));
+    let (released, expired) = ((4, "new", "released", 3), (3, "new", "expired", 3));
+    for events in [&[ended, sold][..], &[expired], &[returned, released]] {
+        assert_eq!(judged_exchange(events, 1), "", "{events:?}");
+    }
+    assert!(judged_exchange(&[], 3).contains("not true of a stock"));
+    assert!(judged_exchange(&[sold], 1).contains("not confirmed with the end"));
+    assert!(judged_exchange(&[expired, ended, sold], 1).contains("not confirmed with the end"));
+    assert!(judged_exchange(&[returned, ended, sold], 1).contains("undoes a return"));
+    assert!(judged_exchange(&[released], 1).contains("without a call"));
+}
+
+#[test]
 fn a_wrong_stock_is_found() {
     let mut undone = part("/feed/10");
     (undone["delta"], undone["stock"], undone["reference"]) = ((-5).into(), 4.into(), "b".into());
