@@ -44,6 +44,7 @@ VALUES: Fields = {
     "picture": "PLAN",
     "stops": ["A", "B"],
     "restock": False,
+    "paid": {"amount": 9, "lines": [{"sku": "demo", "quantity": 1, "amount": 9}]},
     "cursor": "0",
     **{f"{name}.cursor": "ORDER" for name in ("listOrders", "listRefunds", "exportOrders", "exportRefunds")},
     "beacon_format": "digits:4",
@@ -57,10 +58,13 @@ VALUES: Fields = {
 # The other fields of a call with this one.
 BESIDE: dict[str, Fields] = {
     **{f"createOrder.{name}": {"replaces": "ORDER", "confirm": True} for name in ("any_age", "if_units", "restock")},
+    **{f"createOrder.{name}": {"replaces": "ORDER"} for name in ("if_held", "value")},
+    **{f"{name}.paid": {"confirm": True} for name in ("createOrder", "createOrders")},
     **{f"setLine.{name}": {"order": "draw", "draw_at": NOW + DAY, "beacon": "x"} for name in ("beacon", "beacon_format", "draw_at")},
     **{f"adjustStock.{name}": {"stock": 50} for name in ("reason", "reference", "if_stock", "close_if_short")},
-    **{f"cancelOrder.{name}": {"lines": [{"sku": "demo", "quantity": 1}]} for name in ("any_age", "restock")},
-    **{f"callOffSku.{name}": {"orders": "refund"} for name in ("past", "refund", "spare", "whole_orders")},
+    **{f"cancelOrder.{name}": {"lines": [{"sku": "demo", "quantity": 1}]} for name in ("any_age", "restock", "settled")},
+    "cancelOrder.payment": {"lines": [{"sku": "demo", "quantity": 1}], "settled": True},
+    **{f"callOffSku.{name}": {"orders": "refund"} for name in ("past", "refund", "spare", "whole_orders", "settled")},
     "listOrders.key": {"buyer": "x"},
     "stops": {"plan": "PLAN"},
     "house": {"confirm": True},
@@ -76,7 +80,8 @@ ARGUMENTS = {
     "createOrder": "it, { idempotencyKey: crypto.randomUUID() }",
     "adjustStock": "it, { idempotencyKey: crypto.randomUUID() }",
     "releaseOrder": "it.lines ?? [], { idempotencyKey: crypto.randomUUID() }",
-    "cancelOrder": "it.lines ?? [], { anyAge: it.any_age, restock: it.restock ?? undefined, idempotencyKey: crypto.randomUUID() }",
+    "cancelOrder": "it.lines ?? [], { anyAge: it.any_age, restock: it.restock ?? undefined, settled: it.settled, "
+    "...(it.payment ? { payment: it.payment } : {}), idempotencyKey: crypto.randomUUID() }",
     "drawLine": "it.beacon",
     "lowerPlace": "it.quantity",
     "changeChoices": "it.choices",

@@ -11,6 +11,7 @@ from unittest import TestCase
 
 from holdfast import (
     Holdfast,
+    Part,
     RefusedError,
     UnavailableError,
     blocked_seats,
@@ -51,7 +52,7 @@ def life_of_orders() -> None:
     assert orders.page(buyer="py-1", key='"a\\').orders[0].id == order_id
     assert orders.extend(order_id).status == "held"
     assert orders.release_units(order_id, units(1), idempotency_key="py-2").lines[0].quantity == 3
-    assert orders.confirm(order_id, payment="p-1").payment == "p-1"
+    assert orders.confirm(order_id, payment="p-1", if_units=3).payment == "p-1"
     with raises(RefusedError) as caught:
         orders.confirm(order_id, payment="p-2")
     assert caught.exception.refund_required
@@ -268,6 +269,21 @@ def money() -> None:
     assert paid_back[2:] == paid_back[:2]
 
 
+def amounts() -> None:
+    belt, parts = operator.skus.create(sku="py-belt", stock=9).sku, list[Part]()
+    cart = orders.create(buyer="py-payer", lines=[{"sku": belt, "quantity": 2}])
+    payments = shop.payments(since=cart.created_at, refund_part=parts.append, review=TestCase().fail)
+    assert payments.confirm(cart.id, payment="p-9", paid={"amount": 2100, "lines": [{"sku": belt, "quantity": 2, "amount": 2000}]})
+    value: list[params.PaidLine] = [{"sku": belt, "quantity": 3, "amount": 3000}]
+    more = orders.create(buyer="py-payer", lines=[{"sku": belt, "quantity": 3}], replaces=cart.id, if_units=2, value=value)
+    assert more.pending_exchange and payments.confirm(more.id, payment="p-10", paid={"amount": 1000})
+    payments.chargeback(cart.id, "p-9")
+    for event in shop.events(refunds=True, from_=cart.index, follow=False):
+        payments.handle(event)
+    assert [(part.payment, part.amount) for part in parts] == [("p-10", 1000)]
+    assert [(part.payment, part.amount) for part in parts[0].record.settled_parts] == [("p-9", 2100)]
+
+
 def honouring() -> None:
     brief = orders.create(buyer="py-slow", lines=pair(operator.skus.create(sku="py-brief", stock=9, hold_ttl_ms=1000).sku))
     next(event for event in shop.events(buyer="py-slow", from_=brief.index) if event.type == "order-expired")
@@ -285,6 +301,7 @@ if __name__ == "__main__":
     counted_stock()
     back_office()
     money()
+    amounts()
     honouring()
     event = verify_webhook(**json.loads(os.environ["WEBHOOK"])).event
     assert event.type == "order-held" and event.order.buyer == "bob"

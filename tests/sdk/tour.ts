@@ -32,7 +32,7 @@ assert.deepEqual((await orders.get(id)).metadata, { gift: [true] });
 assert.equal((await orders.page({ buyer: "ts-1", key: '"a\\' })).orders[0]?.id, id);
 assert.equal((await orders.extend(id)).status, "held");
 assert.deepEqual((await orders.releaseUnits(id, units(1), { idempotencyKey: "ts-2" })).lines, units(3));
-assert.equal((await orders.confirm(id, { payment: "p-1" })).payment, "p-1");
+assert.equal((await orders.confirm(id, { payment: "p-1", if_units: 3 })).payment, "p-1");
 await assert.rejects(orders.confirm(id, { payment: "p-2" }), { code: "order-state", refundRequired: true });
 assert.deepEqual((await orders.cancelUnits(id, units(1), { anyAge: true, idempotencyKey: "ts-3" })).lines, units(2));
 assert.equal((await skus.availability(sku, { consistency: "linearizable" })).available, 8);
@@ -215,6 +215,23 @@ for (const cancel of [cancelled, ofHats.find(({ type }) => type === "order-cance
 }
 for (const event of ofHats) await Promise.all([payments.handle(event), lateSwitch.handle(event)]);
 assert.deepEqual(paidBack.slice(2), paidBack.slice(0, 2));
+
+const { sku: belt } = await operator.skus.create({ sku: "ts-belt", stock: 9 });
+const belts = await orders.create({ buyer: "ts-payer", lines: [{ sku: belt, quantity: 2 }] });
+const parts: string[] = [];
+const byParts = shop.payments({
+  since: belts.created_at,
+  refundPart: ({ payment, amount, record }) => parts.push(`${amount} of ${payment}, besides ${record.settled_parts?.[0]?.amount}`),
+  review: ({ text }) => assert.fail(text),
+});
+assert.ok(await byParts.confirm(belts.id, { payment: "p-9", paid: { amount: 2100, lines: [{ sku: belt, quantity: 2, amount: 2000 }] } }));
+const value = [{ sku: belt, quantity: 3, amount: 3000 }];
+const moreBelts = await orders.create({ buyer: "ts-payer", lines: [{ sku: belt, quantity: 3 }], replaces: belts.id, if_units: 2, value });
+assert.ok(moreBelts.pending_exchange && (await byParts.confirm(moreBelts.id, { payment: "p-10", paid: { amount: 1000 } })));
+await byParts.chargeback(belts.id, "p-9");
+for await (const event of shop.events({ refunds: true, from: belts.index, follow: false })) await byParts.handle(event);
+assert.deepEqual(parts, ["1000 of p-10, besides 2100"]);
+
 for await (const { type } of shop.events({ buyer: "ts-slow", from: brief.index })) if (type === "order-expired") break;
 assert.equal((await operator.orders.honour(brief.id, { payment: "p-8" })).status, "confirmed");
 

@@ -174,6 +174,11 @@ def test_a_wrong_call_sends_nothing(nodes: Nodes) -> None:
         lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], hold_ttl_ms=0),
         lambda: holdfast.orders.create_many([{"buyer": "ann", "lines": ORDER["lines"], "confirm": True}]),
         lambda: holdfast.orders.confirm("o-1", payment=None),
+        lambda: holdfast.orders.confirm("o-1", payment="p", paid=None),
+        lambda: holdfast.orders.confirm("o-1", payment="p", paid={"amount": WORD}),
+        lambda: holdfast.orders.cancel("o-1", settled=True, payment=NOTHING),
+        lambda: holdfast.payments(since="start", review=print),
+        lambda: holdfast.payments(since="start", refund_part=print, review=print).confirm("o-1", payment="p"),
         lambda: holdfast.orders.create(**ORDER, idempotency_key=""),
         lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], metadata={"price": float("nan")}),
         lambda: holdfast.orders.create(buyer="ann", lines=ORDER["lines"], replaces=None),  # type: ignore[arg-type]

@@ -19,6 +19,7 @@ from holdfast import (
     UsageError,
     sign_buyer_token,
 )
+from holdfast._joined import is_plain_confirm
 from scripted import ORDER, Exchange, Nodes
 
 SHOP_KEY = "shop.1.secret"
@@ -163,6 +164,13 @@ def test_retries_join_and_pay_for_each_request_to_a_node_in_trouble(nodes: Nodes
     node = nodes.start(after(answers), after(answers), setback, second, second, second, echo)
     asyncio.run(run())
     assert node.sizes[:5] == [1, 1, 20, 1, 1] and 18 in node.sizes
+
+
+def test_a_confirm_with_amounts_is_joined_unless_they_could_spoil_the_request() -> None:
+    line = {"sku": "a", "quantity": 2, "amount": 900}
+    spoiled = [[line | {"amount": 9.5}], [line | {"quantity": 0}], [line | {"seats": []}], [{"sku": "a"}], [line] * 17, None]
+    joined = [is_plain_confirm({"paid": {"amount": 1800, "lines": lines}}) for lines in [[], [line, line], *spoiled]]
+    assert joined == [True, True] + [False] * len(spoiled)
 
 
 @both_clients

@@ -18,6 +18,7 @@ from holdfast import (
     Holdfast,
     HoldfastError,
     OutcomeUnknownError,
+    Part,
     ProtocolError,
     RefusedError,
     UnavailableError,
@@ -184,15 +185,29 @@ async def pay(client: Client, call: Any) -> list[str]:
     """What a shop does for this call, in order."""
     did: list[str] = []
 
-    def refund(record: RefundRecord) -> None:
-        if record.id == call.get("fails"):
+    def pay_back(key: str, what: str) -> None:
+        if key == call.get("fails"):
             raise InterruptedError("failed")
-        did.append(f"refund {record.id}")
+        did.append(f"refund {what}")
 
-    payments = client.payments(since=call["since"], refund=refund, review=lambda case: did.append(f"review {case.id}"))
+    def refund(record: RefundRecord) -> None:
+        pay_back(record.id, record.id)
+
+    def refund_part(part: Part) -> None:
+        pay_back(part.key, f"{part.amount} of {part.payment} as {part.key}")
+
+    functions = call.get("functions", ["record"])
+    payments = client.payments(
+        since=call["since"],
+        refund_part=refund_part if "part" in functions else None,
+        refund=refund if "record" in functions else None,
+        review=lambda case: did.append(f"review {case.id}"),
+    )
     try:
         if call["call"] == "follow":
             await settled(payments.follow(position=call["position"], save=lambda text: did.append(f"save {text}"), follow=False))
+        elif call["call"] == "chargeback":
+            await settled(payments.chargeback(call["id"], call["payment"]))
         else:
             order = await settled(payments.confirm(call["id"], payment=call["payment"], if_units=1))
             did.append(order.status if order else "no goods")
@@ -202,7 +217,7 @@ async def pay(client: Client, call: Any) -> list[str]:
 
 
 async def perform(client: Client, call: Any) -> Any:
-    if call["call"] in ("notice", "follow"):
+    if call["call"] in ("notice", "chargeback", "follow"):
         return await pay(client, call)
     result = await asyncio.to_thread(CALLS[call["call"]], client, call)
     if call["call"] == "list":

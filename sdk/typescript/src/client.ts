@@ -6,7 +6,7 @@ import { bearer } from "./key.js";
 import { Lines, Places } from "./lines.js";
 import { type CallOptions, type HoldfastOptions, only } from "./options.js";
 import { Orders } from "./orders.js";
-import { Payments, type PaymentsOptions } from "./payments.js";
+import { type PartsOptions, Payments, type PaymentsOptions } from "./payments.js";
 import { Cluster, Exports } from "./plain.js";
 import { Plans } from "./plans.js";
 import { Refunds } from "./refunds.js";
@@ -46,8 +46,8 @@ export class Holdfast {
     this.cluster = new Cluster(this.#caller);
   }
 
-  /** A shop's code for money: it confirms payments, and calls `refund` for each refund that falls due. */
-  payments(options: PaymentsOptions): Payments {
+  /** A shop's code for money: it confirms payments, and calls your function for each refund that falls due. */
+  payments(options: PartsOptions | PaymentsOptions): Payments {
     return new Payments(this.#caller, this.orders, options);
   }
 

@@ -32,7 +32,7 @@ export { asSaleEvent, type Feed, type FeedOptions, refundOf } from "./feed.js";
 export type { Lines, Places, WaitOptions } from "./lines.js";
 export type { CallOptions, HoldfastOptions, KeyedOptions, WithKey } from "./options.js";
 export type { BatchOrder, CancelOptions, ExtendOptions, Orders, PlacedOrder } from "./orders.js";
-export type { FollowOptions, Payments, PaymentsOptions, Review } from "./payments.js";
+export type { FollowOptions, Notice, Part, PartsOptions, Payments, PaymentsOptions, Review } from "./payments.js";
 export type { Cluster, Exports } from "./plain.js";
 export { blockedSeats, freeSeats, type Plans } from "./plans.js";
 export { solvePuzzle } from "./puzzle.js";

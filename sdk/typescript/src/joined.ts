@@ -14,9 +14,13 @@ export interface Kind {
 }
 
 /** An order with any other field goes alone, also with a wrong one, for which a node would refuse the whole request. */
-const JOINED_FIELDS = new Set(["buyer", "lines", "confirm", "hold_ttl_ms", "reference", "metadata", "presale"]);
+const JOINED_FIELDS = new Set(["buyer", "lines", "confirm", "hold_ttl_ms", "reference", "metadata", "presale", "paid"]);
+const TEXT = String.raw`"(?:[^"\\]|\\.)*"`;
+/** JSON has each field once, so three fields are all of a line. Sixteen such amounts stay below the largest sum. */
+const PAID_LINE = String.raw`\{(?:(?:"sku":${TEXT}|"quantity":[1-9]\d{0,2}|"amount":\d{1,11}),?){3}\}`;
+const PAID = String.raw`\{(?:(?:"amount":\d{1,13}|"lines":\[(?:${PAID_LINE},?){0,16}\]),?){1,2}\}`;
 /** The same for a confirm: its fields with values of the right types. */
-const PLAIN_CONFIRM = /^\{(?:(?:"payment":"(?:[^"\\]|\\.)*"|"if_units":\d{1,9}|"reseat":(?:true|false))[,}])+$/;
+const PLAIN_CONFIRM = new RegExp(String.raw`^\{(?:(?:"payment":${TEXT}|"paid":${PAID}|"if_units":\d{1,9}|"reseat":(?:true|false))[,}])+$`);
 
 export const CREATES: Kind = {
   item({ body = "", subject, idempotencyKey }) {

@@ -5,6 +5,7 @@ export const MAX_ANSWER_BYTES = 16 << 20;
 /** Longest event of the change feed, in characters. */
 export const MAX_EVENT_LENGTH = 1 << 20;
 export const MAX_BATCH_ORDERS = 8192;
+export const MAX_AMOUNT = 9_999_999_999_999;
 export const MAX_SKU_BYTES = 128;
 /** Most attempts in flight for each class of calls. Further ones wait. With more, the TLS handshakes of a busy process time out. */
 export const MAX_ATTEMPTS = 32;

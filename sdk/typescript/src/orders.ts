@@ -5,7 +5,7 @@ import type { Caller } from "./caller.js";
 import { type HoldfastError, UsageError } from "./errors.js";
 import { CONFIRMS, CREATES } from "./joined.js";
 import { Joiner } from "./joiner.js";
-import { MAX_BATCH_ORDERS } from "./limits.js";
+import { MAX_AMOUNT, MAX_BATCH_ORDERS } from "./limits.js";
 import { type CallOptions, type KeyedOptions, only, visible, type WithKey, whole } from "./options.js";
 import { complete, walk } from "./pages.js";
 import * as plain from "./plain.js";
@@ -31,7 +31,7 @@ export interface PlacedOrder extends Order {
   replayed: boolean;
 }
 
-/** A node refuses one with `replaces`, `if_units`, `any_age`, `restock` or `house`. Pass that to `create`. */
+/** A node refuses one with `replaces`, a field that belongs to it, or `house`. Pass that to `create`. */
 export interface BatchOrder extends CreateOrder {
   /** Only a hold may lack it, and then gets a random one. */
   idempotency_key?: string;
@@ -42,7 +42,13 @@ export interface CancelOptions extends CallOptions {
   anyAge?: boolean;
   /** `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. `true` sells even house seats. */
   restock?: boolean;
+  /** The money has left already, by a chargeback or a refund at the provider. The record then has nothing to pay. */
+  settled?: boolean;
+  /** With `settled`: only the money of this payment has left. */
+  payment?: string;
 }
+
+const CANCEL_OPTIONS = ["anyAge", "restock", "settled", "payment", "signal"] as const;
 
 export interface ExtendOptions extends CallOptions {
   /** For shops: the hold lasts at least until this time, such as the end of the checkout. A time that is too late is refused. */
@@ -71,7 +77,8 @@ export class Orders extends plain.Orders {
   /**
    * Holds units, or buys them with `confirm`: all lines or none, and at most once for a buyer and a key. A line may name `seats`.
    * With `replaces` that order ends in the same step, and keeps its payment. A refusal leaves it as it was.
-   * Send `if_units` with it: if the order no longer has so many units, the refusal is `order-stale`.
+   * Send `if_units` with it: if the order no longer has so many units, the refusal is `order-stale`. Send `if_held` to edit a cart.
+   * To exchange a paid order, state the new lines' `value`. Without `confirm`, the exchange is a hold that waits for its surcharge.
    * A buyer's token can replace only her offer from a line, with no more units than she was offered.
    */
   async create(order: CreateOrder, options: KeyedOptions = {}): Promise<PlacedOrder> {
@@ -117,13 +124,15 @@ export class Orders extends plain.Orders {
   }
 
   /**
-   * Sells a held order, which keeps its first payment. `if_units` is the number of units that were paid for. With `reseat` a late payment
+   * Sells a held order, which keeps its first payment. `paid` or `if_units` says what that was made for. With `reseat` a late payment
    * accepts other seats. `Payments.confirm` also takes care of a refused payment.
    */
   async confirm(id: string, body?: ConfirmOrder, options?: CallOptions): Promise<Order> {
     // A payment that is undefined by mistake would let a second payment pass.
     if (isObject(body) && "payment" in body) visible("payment", body.payment);
     checkUnits(body, 2 ** 32 - 1);
+    // Amounts that are undefined by mistake would let a payment for other goods pass.
+    if (isObject(body) && "paid" in body) whole("paid.amount", (body as ConfirmOrder).paid?.amount ?? Number.NaN, 0, MAX_AMOUNT);
     if (body?.reseat !== undefined && typeof body.reseat !== "boolean") throw new UsageError("reseat must be true or false.");
     const request = prepare("confirmOrder", { id, body }, options);
     // An open attempt with other conditions can still spend this payment, so a refusal must wait for it too.
@@ -151,8 +160,8 @@ export class Orders extends plain.Orders {
 
   /** Cancels a confirmed order. Its units go back on sale. After the refusal `order-replaced` the buyer has other goods: do not refund. */
   async cancel(id: string, options: CancelOptions = {}): Promise<Order> {
-    const { anyAge, restock, signal } = only(options, "anyAge", "restock", "signal");
-    return this.#caller.call("cancelOrder", { id, body: termsOf(anyAge, restock) }, { signal });
+    const { signal } = only(options, ...CANCEL_OPTIONS);
+    return this.#caller.call("cancelOrder", { id, body: termsOf(options) }, { signal });
   }
 
   /** Returns some units or named `seats` of a held order, at most once for a key. The order goes on with the rest. */
@@ -162,8 +171,8 @@ export class Orders extends plain.Orders {
 
   /** Returns some units or named `seats` of a confirmed order, at most once for a key. The order goes on with the rest. */
   async cancelUnits(id: string, lines: ReturnLine[], options: WithKey & CancelOptions): Promise<Order> {
-    const { anyAge, restock, ...rest } = only(options ?? {}, "anyAge", "restock", "idempotencyKey", "signal");
-    return this.#returnUnits("cancelOrder", id, lines, rest, termsOf(anyAge, restock));
+    const { idempotencyKey, signal, ...terms } = only(options ?? {}, ...CANCEL_OPTIONS, "idempotencyKey");
+    return this.#returnUnits("cancelOrder", id, lines, { idempotencyKey, signal }, termsOf(terms));
   }
 
   async #returnUnits(name: Returning, id: string, lines: ReturnLine[], options: KeyedOptions, terms?: CancelOrder): Promise<Order> {
@@ -194,9 +203,12 @@ function withoutJourney(line: ReturnLine): ReturnLine {
   return isObject(line) ? { ...line, ...journey } : line;
 }
 
-function termsOf(anyAge = false, restock?: boolean): CancelOrder | undefined {
-  if (typeof anyAge !== "boolean") throw new UsageError("anyAge must be true or false.");
-  if (restock !== undefined && typeof restock !== "boolean") throw new UsageError("restock must be true or false.");
-  const isNamed = restock !== undefined;
-  return anyAge || isNamed ? { ...(anyAge && { any_age: true }), ...(isNamed && { restock }) } : undefined;
+function termsOf(options: CancelOptions): CancelOrder | undefined {
+  const { anyAge = false, restock, settled = false } = options;
+  for (const [name, value] of Object.entries({ anyAge, restock, settled }))
+    if (value !== undefined && typeof value !== "boolean") throw new UsageError(`${name} must be true or false.`);
+  const terms: CancelOrder = { ...(anyAge && { any_age: true }), ...(restock !== undefined && { restock }), ...(settled && { settled }) };
+  // A payment that is undefined by mistake would settle the chain's other payments too.
+  if ("payment" in options) terms.payment = visible("payment", options.payment);
+  return Object.keys(terms).length > 0 ? terms : undefined;
 }

@@ -11,7 +11,7 @@ import { type CallOptions, only } from "./options.js";
 import type { Orders } from "./orders.js";
 import { recordsBegin, recordsOf } from "./refunds.js";
 import { prepare, unixMs } from "./request.js";
-import type { ConfirmOrder, FeedEvent, Order, RefundRecord, RefundRecords, ServerTime, Time } from "./types.js";
+import type { ConfirmOrder, FeedEvent, Order, Paid, RefundRecord, RefundRecords, ServerTime, Time } from "./types.js";
 
 /**
  * The time of the switch, that of the last record, the cluster, and the id of the last event. A shop that switches also has the log index
@@ -22,7 +22,11 @@ const POSITION = /^(\d+)\/(\d+)\/(\w*)\/(\d+-\d+)(?:\/(\d+))?$/;
 const LAST_IN_ENTRY = 65_535;
 const MAY_BE_OLD = "It may pay for a cancel or return from before your switch. Refund only what the older rules have not refunded.";
 const BEFORE_START = "It fell due before follow first ran. Refund it unless your shop has done so, by the older rules or under this id.";
+const NO_AMOUNT = "Holdfast has no amounts of this payment. Work out what is due, and refund it by hand.";
+/** The refusals of a chargeback's cancel that no repetition changes. */
+const ORDER_IS_GONE = ["unknown-order", "order-dropped"];
 
+/** For a shop that sends no amounts. */
 export interface PaymentsOptions {
   /**
    * `"start"` for a shop that has never refunded by the old rule. Otherwise the time of its switch: a constant, which all its processes
@@ -35,7 +39,25 @@ export interface PaymentsOptions {
   review: (review: Review) => unknown;
 }
 
-/** A case that needs a person: a record with `check` or one that the old rule may have paid, a gap in history, or a restore. */
+/** For a shop that confirms with `paid`. A record without amounts goes to `refund`, or without that function to `review`. */
+export interface PartsOptions extends Omit<PaymentsOptions, "refund">, Partial<Pick<PaymentsOptions, "refund">> {
+  /** Makes one refund at your provider. It can get a part again, so pay each `key` only once. */
+  refundPart: (part: Part) => unknown;
+}
+
+/** What a record refunds from one payment. */
+export interface Part {
+  payment: string;
+  amount: number;
+  /** Your idempotency key at the provider. */
+  key: string;
+  record: RefundRecord;
+}
+
+/** A payment, and what it was made for. */
+export type Notice = ConfirmOrder & { payment: string } & ({ paid: Paid } | { if_units: number });
+
+/** A case that needs a person: a record that the shop cannot pay by itself, a gap in history, or a restore. */
 export interface Review {
   id: string;
   /** What to check. Its words may change. */
@@ -46,7 +68,7 @@ export interface Review {
 export interface FollowOptions extends CallOptions {
   /** What `save` got last. Undefined or null at the first start. If `since` has passed by then, the records so far go to `review`. */
   position: string | undefined | null;
-  /** Stores the position. It is called after `refund` or `review` has succeeded. */
+  /** Stores the position. It is called after your functions have succeeded. */
   save: (position: string) => unknown;
   /** `false` ends when it has caught up. */
   follow?: boolean;
@@ -57,16 +79,19 @@ export class Payments {
   readonly #caller: Caller;
   readonly #orders: Orders;
   readonly #sinceMs: number;
-  readonly #refund: PaymentsOptions["refund"];
+  readonly #refund: PartsOptions["refund"];
+  readonly #refundPart: PartsOptions["refundPart"] | undefined;
   readonly #review: PaymentsOptions["review"];
 
-  constructor(caller: Caller, orders: Orders, options: PaymentsOptions) {
-    const { since, refund, review } = only(options, "since", "refund", "review");
-    if (typeof refund !== "function" || typeof review !== "function") throw new UsageError("refund and review must be functions.");
+  constructor(caller: Caller, orders: Orders, options: (PaymentsOptions & Partial<PartsOptions>) | PartsOptions) {
+    const { since, refund, refundPart, review } = only(options, "since", "refundPart", "refund", "review");
+    if ([refund ?? refundPart, refundPart ?? refund, review].some((given) => typeof given !== "function"))
+      throw new UsageError("Pass the functions review, and refundPart or refund.");
     this.#caller = caller;
     this.#orders = orders;
     this.#sinceMs = since === "start" ? 0 : Math.max(0, unixMs('Unless it is "start", since', since));
     this.#refund = refund;
+    this.#refundPart = refundPart;
     this.#review = review;
   }
 
@@ -74,10 +99,11 @@ export class Payments {
    * Returns the confirmed order, or undefined if the payment gets no goods now and its money is taken care of. After an error, let the
    * notice come again. It throws a `RefusedError` with `refundRequired` only for a refund that falls under the old rule.
    */
-  async confirm(id: string, body: ConfirmOrder & { payment: string; if_units: number }, options?: CallOptions): Promise<Order | undefined> {
+  async confirm(id: string, notice: Notice, options?: CallOptions): Promise<Order | undefined> {
+    if ((notice?.paid ?? notice?.if_units) === undefined) throw new UsageError("Say what the payment was made for: pass paid or if_units.");
     try {
-      // `Orders.confirm` refuses these two if they are undefined.
-      const order = await this.#orders.confirm(id, { ...body, payment: body?.payment, if_units: body?.if_units }, options);
+      // `Orders.confirm` refuses a payment that is undefined.
+      const order = await this.#orders.confirm(id, { ...notice, payment: notice.payment }, options);
       await this.#payUnlisted(order.refund, options?.signal);
       return order;
     } catch (error) {
@@ -85,6 +111,28 @@ export class Payments {
       if (!this.#isOurs(error.refund) && error.problem.refund_required !== false) throw error;
       await this.#payUnlisted(error.refund, options?.signal);
       return undefined;
+    }
+  }
+
+  /**
+   * For a payment whose money has left: by a chargeback, or a whole refund in your provider's dashboard. It cancels what that payment has
+   * bought, also after an exchange, and refunds nothing from it. `id` is the order of its checkout. After an error, call it again.
+   */
+  async chargeback(id: string, payment: string, options: CallOptions = {}): Promise<void> {
+    const { signal } = only(options, "signal");
+    try {
+      await this.#orders.cancel(id, { settled: true, payment, anyAge: true, signal });
+    } catch (error) {
+      if (!(error instanceof RefusedError)) throw error;
+      // Another payment has bought the order.
+      if (error.code === "order-state" && error.problem.pointer === "/payment") return;
+      if (ORDER_IS_GONE.includes(error.code ?? "")) {
+        const text = `The money of ${payment} has left, but Holdfast does not have its order ${id}. Void what it has bought.`;
+        return void (await this.#review({ id: `chargeback-${payment}`, text }));
+      }
+      const next = error.code === "order-replaced" && (await this.#orders.get(id, { signal })).replaced_by;
+      if (!next) throw error;
+      await this.chargeback(next, payment, options);
     }
   }
 
@@ -152,8 +200,13 @@ export class Payments {
   async #pay(record: RefundRecord, signal?: AbortSignal, started = 0): Promise<void> {
     const isEarly = record.index < started && record.payments.length > 0;
     const text = record.check || (isEarly && BEFORE_START) || ((await this.#mayBeOld(record, signal)) && MAY_BE_OLD);
-    if (text) await this.#review({ id: record.id, text, record });
-    else if (record.payments.length > 0) await this.#refund(record);
+    if (text) return void (await this.#review({ id: record.id, text, record }));
+    // Nothing is due: the money has left already, or a later record has taken this one's place.
+    if (record.payments.length === 0) return;
+    const parts = (record.parts ?? []).map((part) => ({ ...part, payment: part.payment ?? "", record }));
+    if (this.#refundPart && parts.length > 0) for (const part of parts) await this.#refundPart(part);
+    else if (this.#refund) await this.#refund(record);
+    else await this.#review({ id: record.id, text: NO_AMOUNT, record });
   }
 
   /** Whether it may pay for a cancel from before the switch, which the old rule owes. */

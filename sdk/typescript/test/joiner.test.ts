@@ -219,6 +219,19 @@ it("calls that are repeated in separate requests pay for each that fails", async
   assert.equal(ends.filter(({ status }) => status === "fulfilled").length, 5);
 });
 
+it("a confirm with amounts is joined, unless they could spoil the request", async (test) => {
+  const { url, seen } = await node(test, ["confirmed"]);
+  const { orders } = new Holdfast({ api: url, ...PATIENT });
+  Orders.gather(orders, 1);
+  const line = { amount: 900, sku: 'a"}', quantity: 2 };
+  const spoiled = [[{ ...line, amount: 9.5 }], [{ ...line, quantity: 0 }], [{ ...line, seats: [] }], [{ sku: "a" }], Array(17).fill(line)];
+  for (const lines of [undefined, [line, line], ...spoiled]) await orders.confirm("o-1", { paid: { lines, amount: 1800 } });
+  assert.deepEqual(
+    seen.map(({ isJoined }) => !!isJoined),
+    [true, true, ...spoiled.map(() => false)],
+  );
+});
+
 it("a confirm with an id that could spoil the request goes alone", async (test) => {
   const { url, seen } = await node(test, ["too old"]);
   const { orders } = new Holdfast({ api: url, ...PATIENT });

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { ServerResponse } from "node:http";
 import { after, describe, it, type TestContext } from "node:test";
 import { OutcomeUnknownError, ProtocolError, RefusedError, UnavailableError, UsageError } from "../src/errors.js";
-import { blockedSeats, freeSeats, Holdfast } from "../src/index.js";
+import { blockedSeats, freeSeats, Holdfast, type Part, type RefundRecord } from "../src/index.js";
 import { Orders } from "../src/orders.js";
 import type { Answer, Call, JoinedScenario, Scenario, Seen } from "./script.js";
 import { act, down, FILE, NOW_MS, node, ORDER, resultOf, serve } from "./script.js";
@@ -109,6 +109,7 @@ async function perform(holdfast: Holdfast, given: Call, signal?: AbortSignal): P
     case "extend_until":
       return holdfast.orders.extend(id, { until: given.until });
     case "notice":
+    case "chargeback":
     case "follow":
       return pay(holdfast, given);
     case "release":
@@ -170,15 +171,19 @@ async function perform(holdfast: Holdfast, given: Call, signal?: AbortSignal): P
 }
 
 /** What a shop does for this call, in order. */
-async function pay(holdfast: Holdfast, { call, id, payment, since, position, fails }: Call): Promise<string[]> {
+async function pay(holdfast: Holdfast, { call, id, payment, since, position, fails, functions = ["record"] }: Call): Promise<string[]> {
   const did: string[] = [];
+  const refund = async (key: string, what: string) => (key === fails ? Promise.reject("failed") : did.push(`refund ${what}`));
+  const byRecord = { refund: (record: RefundRecord) => refund(record.id, record.id) };
+  const byPart = { refundPart: ({ payment, amount, key }: Part) => refund(key, `${amount} of ${payment} as ${key}`) };
   const payments = holdfast.payments({
     since,
-    refund: async (record) => (record.id === fails ? Promise.reject("failed") : did.push(`refund ${record.id}`)),
+    ...(functions.includes("part") ? { ...byPart, ...(functions.includes("record") && byRecord) } : byRecord),
     review: (review) => did.push(`review ${review.id}`),
   });
   try {
     if (call === "follow") await payments.follow({ position, save: (text) => did.push(`save ${text}`), follow: false });
+    else if (call === "chargeback") await payments.chargeback(id, payment);
     else did.push((await payments.confirm(id, { payment, if_units: 1 }))?.status ?? "no goods");
   } catch (error) {
     if (error !== "failed") throw error;

@@ -34,6 +34,7 @@ export interface Call {
   since: string;
   position: string | null;
   fails?: string;
+  functions?: ("part" | "record")[];
   adjustment: AdjustStock;
   forget_names?: boolean;
   at_least_ms?: number;

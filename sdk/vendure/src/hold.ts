@@ -65,7 +65,8 @@ export async function hold(orders: Pick<Orders, "get" | "page" | "create">, cart
 
 async function create(orders: Pick<Orders, "create">, cart: Cart, old: Order | undefined, first: number, signal?: AbortSignal) {
   const { code, buyer, lines } = cart;
-  const request = { buyer, lines, reference: code, ...(old && replacing(old)), ...(cart.isLong && LONG) };
+  // Without `if_held`, a hold that was paid since its read would get a pending exchange, and the cart's payment would end that order.
+  const request = { buyer, lines, reference: code, ...(old && { ...replacing(old), if_held: true }), ...(cart.isLong && LONG) };
   for (let attempt = first; attempt <= first + MAX_ENDED_HOLDS; attempt++) {
     const order = await place(orders, request, `${code}/${attempt}`, signal);
     if (order.status === "held") return result(order, attempt);

@@ -26,6 +26,8 @@ export async function place(orders: Pick<Orders, "create">, request: CreateOrder
 
 /** Each result asks for less than the request, so the repetitions end. */
 function amend(request: CreateOrder, { pointer, limit }: Problem): CreateOrder | undefined {
+  // Nodes of the previous release do not know this field, and never let a hold replace a paid order.
+  if (pointer === "/if_held" && request.if_held) return { ...request, if_held: undefined };
   if (pointer !== "/hold_ttl_ms" || typeof limit !== "number" || !request.hold_ttl_ms || limit >= request.hold_ttl_ms) return;
   const time = request.replaces ? limit - HOLD_MARGIN_MS : limit;
   // 0 would confirm the order.

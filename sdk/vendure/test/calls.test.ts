@@ -167,6 +167,18 @@ test("the longest hold is learned from refusals, and is never 0, which would con
   await assert.rejects(asked({}, 9000, 9000), { code: "malformed" });
 });
 
+test("a changed cart replaces only a hold, also at a node that does not know that condition", async () => {
+  const { calls } = fakeOrders();
+  const first = await hold(calls, cart(1), NONE);
+  const conditions: unknown[] = [];
+  const create: typeof calls.create = (body, options) => {
+    conditions.push(body.if_held);
+    return body.if_held ? Promise.reject(refusal("malformed", { status: 400, pointer: "/if_held" })) : calls.create(body, options);
+  };
+  await hold({ ...calls, create }, cart(2), first);
+  assert.deepEqual(conditions, [true, undefined]);
+});
+
 test("a replacement cannot bring back units that were returned since it read the order", async () => {
   const { calls, add, all } = fakeOrders();
   const order = add({ buyer: "ann", lines: [tees(2)], confirm: true });

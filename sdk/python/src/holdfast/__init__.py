@@ -36,7 +36,7 @@ from ._errors import (
 )
 from ._feed import refund_of
 from ._orders import BatchOrder, PlacedOrder
-from ._payments import Review
+from ._payments import Part, Review
 from ._puzzle import solve_puzzle
 from ._seats import blocked_seats, free_seats
 from ._sync.client import Holdfast
@@ -55,6 +55,7 @@ __all__ = [
     "Holdfast",
     "HoldfastError",
     "OutcomeUnknownError",
+    "Part",
     "Payments",
     "PlacedOrder",
     "ProtocolError",

@@ -8,6 +8,9 @@ MAX_HEADER_BYTES = 64 << 10
 MAX_PIECE_BYTES = 64 << 10
 MAX_BATCH_ORDERS = 8192
 MAX_SKU_BYTES = 128
+MAX_AMOUNT = 9_999_999_999_999
+MAX_LINES = 16
+MAX_QUANTITY = 1000
 # Most requests with an unknown outcome that a client remembers. Beyond that it forgets the oldest.
 MAX_REMEMBERED = 100_000
 # Least time for which a client remembers a success. A node lags by at most a second, or answers `stale`.

@@ -1,4 +1,4 @@
-"""What both clients' `payments` share: the cases for a person, and the stored position."""
+"""What both clients' `payments` share: the parts of a refund, the cases for a person, and the stored position."""
 
 import re
 from dataclasses import dataclass
@@ -13,11 +13,25 @@ POSITION = re.compile(r"([0-9]+)/([0-9]+)/(\w*)/([0-9]+-[0-9]+)(?:/([0-9]+))?")
 LAST_IN_ENTRY = 65_535
 MAY_BE_OLD = "It may pay for a cancel or return from before your switch. Refund only what the older rules have not refunded."
 BEFORE_START = "It fell due before follow first ran. Refund it unless your shop has done so, by the older rules or under this id."
+NO_AMOUNT = "Holdfast has no amounts of this payment. Work out what is due, and refund it by hand."
+# The refusals of a chargeback's cancel that no repetition changes.
+ORDER_IS_GONE = ("unknown-order", "order-dropped")
+
+
+@dataclass(frozen=True, kw_only=True)
+class Part:
+    """What a record refunds from one payment."""
+
+    payment: str
+    amount: int
+    key: str
+    """Your idempotency key at the provider."""
+    record: RefundRecord
 
 
 @dataclass(frozen=True, kw_only=True)
 class Review:
-    """A case that needs a person: a record with `check` or one that the old rule may have paid, a gap in history, or a restore."""
+    """A case that needs a person: a record that the shop cannot pay by itself, a gap in history, or a restore."""
 
     id: str
     text: str
@@ -54,6 +68,11 @@ class Position:
 def review_of_gap(gap: HistoryGap) -> Review:
     text = f"History lacks the log entries {gap.from_} to {gap.through}. Look in your shop for refunds that fell due in them."
     return Review(id=f"gap-{gap.from_}-{gap.through}", text=text)
+
+
+def review_of_chargeback(order_id: str, payment: str) -> Review:
+    text = f"The money of {payment} has left, but Holdfast does not have its order {order_id}. Void what it has bought."
+    return Review(id=f"chargeback-{payment}", text=text)
 
 
 def review_of_restore(position: Position) -> Review:

@@ -14,7 +14,7 @@ from .._errors import UsageError
 from .._flow import Flow, Traffic
 from .._limits import FEED_SILENCE_SECONDS, MAX_PUZZLE_BITS
 from .._nodes import Nodes, Trust
-from .._payments import Review
+from .._payments import Part, Review
 from .caller import AsyncCaller
 from .feed import AsyncFeed, feed_request
 from .key import AsyncKey
@@ -86,17 +86,24 @@ class AsyncHoldfast:
         self.cluster = AsyncCluster(self._caller)
 
     def payments(
-        self, *, since: datetime | str, refund: Callable[[models.RefundRecord], object], review: Callable[[Review], object]
+        self,
+        *,
+        since: datetime | str,
+        refund_part: Callable[[Part], object] | None = None,
+        refund: Callable[[models.RefundRecord], object] | None = None,
+        review: Callable[[Review], object],
     ) -> AsyncPayments:
-        """A shop's code for money: it confirms payments, and calls `refund` for each refund that falls due.
+        """A shop's code for money: it confirms payments, and calls your function for each refund that falls due.
 
         Args:
             since: "start" for a shop that has never refunded by the old rule. Otherwise the time of its switch: a constant, which all its
                 processes have before that time comes.
-            refund: Pays the money back: the whole payment, or else the price of `lines`. It can get a record again, so pay each `id` once.
+            refund_part: For a shop that confirms with `paid`. Makes one refund at your provider. It can get a part again, so pay each
+                `key` once. A record without amounts goes to `refund`, or without that function to `review`.
+            refund: Pays a record back: the whole payment, or else the price of `lines`. It can get a record again, so pay each `id` once.
             review: Passes a case on to your staff. It can get an `id` again.
         """
-        return AsyncPayments(self._caller, since, refund, review)
+        return AsyncPayments(self._caller, since, refund_part, refund, review)
 
     def events(
         self,

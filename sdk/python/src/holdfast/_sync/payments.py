@@ -17,7 +17,20 @@ from .._contract import READ_TIME
 from .._errors import HoldfastError, RefusedError, UsageError
 from .._feed import refund_of
 from .._limits import FEED_SILENCE_SECONDS
-from .._payments import BEFORE_START, LAST_IN_ENTRY, MAY_BE_OLD, Position, Review, is_restore, review_of_gap, review_of_restore
+from .._payments import (
+    BEFORE_START,
+    LAST_IN_ENTRY,
+    MAY_BE_OLD,
+    NO_AMOUNT,
+    ORDER_IS_GONE,
+    Part,
+    Position,
+    Review,
+    is_restore,
+    review_of_chargeback,
+    review_of_gap,
+    review_of_restore,
+)
 from .caller import Caller
 from .feed import Feed, feed_request
 from .orders import Orders
@@ -31,24 +44,34 @@ class Payments:
         self,
         caller: Caller,
         since: datetime | str,
-        refund: Callable[[models.RefundRecord], object],
+        refund_part: Callable[[Part], object] | None,
+        refund: Callable[[models.RefundRecord], object] | None,
         review: Callable[[Review], object],
     ) -> None:
-        if not callable(refund) or not callable(review):
-            raise UsageError("refund and review must be functions.")
+        if not all(map(callable, (refund or refund_part, refund_part or refund, review))):
+            raise UsageError("Pass the functions review, and refund_part or refund.")
         self._caller = caller
         self._orders = Orders(caller)
         self._since_ms = 0 if since == "start" else max(0, unix_ms('Unless it is "start", since', since))
+        self._refund_part = refund_part
         self._refund = refund
         self._review = review
 
-    def confirm(self, order_id: str, *, payment: str, if_units: int, reseat: bool = False) -> models.Order | None:
+    def confirm(
+        self, order_id: str, *, payment: str, paid: "params.Paid | None" = None, if_units: int | None = None, reseat: bool = False
+    ) -> models.Order | None:
         """Returns the confirmed order, or None if the payment gets no goods now and its money is taken care of.
 
         After an error, let the notice come again. It raises a RefusedError with `refund_required` only for a refund that falls under the
         old rule.
         """
-        body: params.ConfirmOrder = {"payment": payment, "if_units": if_units}
+        if paid is None and if_units is None:
+            raise UsageError("Say what the payment was made for: pass paid or if_units.")
+        body: params.ConfirmOrder = {"payment": payment}
+        if paid is not None:
+            body["paid"] = paid
+        if if_units is not None:
+            body["if_units"] = if_units
         if reseat is not False:
             body["reseat"] = reseat
         try:
@@ -61,6 +84,23 @@ class Payments:
         self._pay_unlisted(order.refund)
         return order
 
+    def chargeback(self, order_id: str, payment: str) -> None:
+        """For a payment whose money has left: by a chargeback, or a whole refund in your provider's dashboard.
+
+        It cancels what that payment has bought, also after an exchange, and refunds nothing from it. `order_id` is the order of its
+        checkout. After an error, call it again.
+        """
+        try:
+            self._orders.cancel(order_id, settled=True, payment=payment, any_age=True)
+        except RefusedError as error:
+            if error.code in ORDER_IS_GONE:
+                _sync_io.result(self._review(review_of_chargeback(order_id, payment)))
+            elif error.code == "order-replaced" and (newer := (self._orders.get(order_id)).replaced_by):
+                self.chargeback(newer, payment)
+            # Otherwise another payment has bought the order.
+            elif (error.code, error.problem.pointer) != ("order-state", "/payment"):
+                raise
+
     def follow(self, *, position: str | None, save: Callable[[str], object], follow: bool = True) -> None:
         """Handles each record from `position` on, one after another. After a restore it calls `review`, and goes on.
 
@@ -68,7 +108,7 @@ class Payments:
 
         Args:
             position: What `save` got last. None at the first start. If `since` has passed by then, the records so far go to `review`.
-            save: Stores the position. It is called after `refund` or `review` has succeeded.
+            save: Stores the position. It is called after your functions have succeeded.
             follow: False ends when it has caught up.
         """
         if not callable(save):
@@ -136,8 +176,16 @@ class Payments:
         if record.check or is_early or self._may_be_old(record):
             text = record.check or (BEFORE_START if is_early else MAY_BE_OLD)
             _sync_io.result(self._review(Review(id=record.id, text=text, record=record)))
-        elif record.payments:
+        elif not record.payments:
+            # Nothing is due: the money has left already, or a later record has taken this one's place.
+            return
+        elif self._refund_part and record.parts:
+            for part in record.parts:
+                _sync_io.result(self._refund_part(Part(payment=part.payment or "", amount=part.amount, key=part.key, record=record)))
+        elif self._refund:
             _sync_io.result(self._refund(record))
+        else:
+            _sync_io.result(self._review(Review(id=record.id, text=NO_AMOUNT, record=record)))
 
     def _may_be_old(self, record: models.RefundRecord) -> bool:
         """Whether it may pay for a cancel from before the switch, which the old rule owes."""
