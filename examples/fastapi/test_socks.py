@@ -2,11 +2,12 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 from fastapi.testclient import TestClient
+from holdfast import params
 from holdfast.testing import DevCluster
 from socks.app import app
 from socks.stand_ins import database, provider
@@ -17,9 +18,10 @@ class Shop:
     cluster: DevCluster
     web: TestClient
 
-    def buy(self, buyer: str, pairs: int) -> str:
+    def buy(self, buyer: str, socks: int, slippers: int = 0) -> str:
         """Returns where the shop sends her."""
-        bought = self.web.post("/buy", data={"cart": "cart-1", "pairs": str(pairs)}, headers={"cookie": f"buyer={buyer}"})
+        form = {"cart": "cart-1", "socks": str(socks), "slippers": str(slippers)}
+        bought = self.web.post("/buy", data=form, headers={"cookie": f"buyer={buyer}"})
         return str(bought.headers["location"])
 
     def cancel(self, buyer: str, payment: provider.Payment) -> None:
@@ -49,7 +51,8 @@ class Shop:
 @pytest.fixture
 def shop(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Shop]:
     with DevCluster(keys=True) as cluster:
-        cluster.client.skus.create(sku="socks", stock=3, max_hold_ttl_ms=3_600_000)
+        for sku in ("socks", "slippers"):
+            cluster.client.skus.create(sku=sku, stock=3, max_hold_ttl_ms=3_600_000)
         for name, value in (cluster.env | {"SHOP_DATA": str(tmp_path)}).items():
             monkeypatch.setenv(name, value)
         with TestClient(app, follow_redirects=False) as web:
@@ -63,7 +66,11 @@ def payment_at(checkout: str) -> provider.Payment:
 
 
 def refunds() -> list[tuple[str, int]]:
-    return [(row["payment"], row["cents"]) for row in database.rows("provider-refunds")]
+    return [(row["payment"], row["cents"]) for row in database.rows("provider-refunds") if not row["refusal"]]
+
+
+def cases() -> list[database.Row]:
+    return database.rows("for-staff")
 
 
 def test_a_payment_in_the_checkouts_last_minute_is_shipped_once(shop: Shop) -> None:
@@ -81,12 +88,12 @@ def test_a_late_payment_is_refunded_once_although_its_notice_and_its_record_arri
     shop.cluster.advance(timedelta(minutes=36))
     payment = shop.pay(checkout)
     shop.deliver("refund-due")
-    assert (shop.status_of(payment), refunds()) == ("expired", [(payment.id, 2400)])
+    assert (shop.status_of(payment), refunds()) == ("expired", [(payment.id, 2850)])
 
 
 def test_the_same_form_with_another_number_of_pairs_makes_another_order(shop: Shop) -> None:
     first, second = payment_at(shop.buy("ann", 1)), payment_at(shop.buy("ann", 2))
-    assert (first.order == second.order, second.units) == (False, 2)
+    assert (first.order == second.order, second.cents) == (False, 2850)
 
 
 def test_a_second_payment_is_refunded(shop: Shop) -> None:
@@ -94,7 +101,7 @@ def test_a_second_payment_is_refunded(shop: Shop) -> None:
     shop.pay(checkouts[0])
     second = shop.pay(checkouts[1])
     shop.deliver("refund-due")
-    assert (shop.status_of(second), refunds()) == ("confirmed", [(second.id, 1200)])
+    assert (shop.status_of(second), refunds()) == ("confirmed", [(second.id, 1650)])
 
 
 def test_a_payment_for_other_units_than_the_order_has_is_refunded(shop: Shop) -> None:
@@ -102,18 +109,18 @@ def test_a_payment_for_other_units_than_the_order_has_is_refunded(shop: Shop) ->
     shop.cluster.shop_client.orders.release_units(payment_at(checkout).order, [{"sku": "socks", "quantity": 1}], idempotency_key="staff-1")
     payment = shop.pay(checkout)
     shop.deliver("refund-due")
-    assert (shop.status_of(payment), refunds()) == ("held", [(payment.id, 2400)])
+    assert (shop.status_of(payment), refunds()) == ("held", [(payment.id, 2850)])
 
 
-def test_a_return_and_a_cancel_each_refund_their_own_units(shop: Shop) -> None:
-    payment = shop.pay(shop.buy("ann", 3))
-    shop.cluster.client.orders.cancel_units(payment.order, [{"sku": "socks", "quantity": 1}], idempotency_key="staff-2")
+def test_a_return_and_a_cancel_each_refund_their_own_prices_and_the_last_one_the_shipping(shop: Shop) -> None:
+    payment = shop.pay(shop.buy("ann", 3, 1))
+    shop.cluster.client.orders.cancel_units(payment.order, [{"sku": "slippers", "quantity": 1}], idempotency_key="staff-2")
     shop.deliver("refund-due")
-    assert refunds() == [(payment.id, 1200)]
+    assert refunds() == [(payment.id, 2900)]
     shop.cancel("ann", payment)
     shop.deliver("refund-due")
     shop.notify(payment)
-    assert (shop.status_of(payment), provider.refunded_cents(payment.id)) == ("cancelled", 3600)
+    assert (shop.status_of(payment), provider.refunded_cents(payment.id)) == ("cancelled", 6950)
 
 
 def test_units_that_staff_take_back_or_exchange_are_stopped_and_those_of_a_hold_are_not(shop: Shop) -> None:
@@ -124,7 +131,7 @@ def test_units_that_staff_take_back_or_exchange_are_stopped_and_those_of_a_hold_
     order = shop.pay(shop.buy("ann", 2)).order
     orders.cancel_units(order, [{"sku": "socks", "quantity": 1}], idempotency_key="staff-4")
     shop.deliver("order-reduced")
-    orders.create(buyer="cy", lines=[{"sku": "socks", "quantity": 1}], replaces=order, confirm=True, idempotency_key="staff-5")
+    orders.create(buyer="cy", lines=[{"sku": "socks", "quantity": 1}], replaces=order, if_units=1, confirm=True, idempotency_key="staff-5")
     shop.deliver("order-cancelled")
     assert database.rows("stops") == [{"order": order, "lines": {"socks": 1}}] * 2
 
@@ -146,20 +153,50 @@ def test_a_record_that_holdfast_cannot_decide_goes_to_staff(shop: Shop) -> None:
     shop.cluster.client.erase_buyer(buyer="ann")
     shop.cluster.client.orders.cancel(payment.order, any_age=True)
     shop.deliver("refund-due")
-    assert ([row["order"] for row in database.rows("for-staff")], refunds()) == ([payment.order], [])
+    assert ([case["record"]["order"] for case in cases()], refunds()) == ([payment.order], [])
 
 
-def test_the_refund_of_a_payment_that_the_provider_does_not_know_goes_to_staff(shop: Shop) -> None:
+@pytest.mark.parametrize("entered", [{"paid_with": "cash"}, {"payment": "terminal-1"}])
+def test_the_refund_of_a_sale_for_cash_or_of_one_without_amounts_goes_to_staff(shop: Shop, entered: params.Entered) -> None:
     orders = shop.cluster.client.orders
-    order = orders.confirm(orders.create(buyer="bob", lines=[{"sku": "socks", "quantity": 1}]).id, payment="cash")
+    order = orders.create(buyer="bob", lines=[{"sku": "socks", "quantity": 1}], confirm=True, entered=entered, idempotency_key="staff-6")
     orders.cancel(order.id)
     shop.deliver("refund-due")
-    assert ([row["order"] for row in database.rows("for-staff")], refunds()) == ([order.id], [])
+    assert ([case["record"]["buyer"] for case in cases()], refunds()) == (["bob"], [])
 
 
-def test_the_refund_of_an_order_that_staff_have_enlarged_goes_to_staff(shop: Shop) -> None:
-    orders, old = shop.cluster.client.orders, shop.pay(shop.buy("ann", 1)).order
-    order = orders.create(buyer="ann", lines=[{"sku": "socks", "quantity": 3}], replaces=old, confirm=True, idempotency_key="staff-6")
-    orders.cancel(order.id)
+def test_the_cancel_of_an_exchange_refunds_its_surcharge_and_the_first_payment(shop: Shop) -> None:
+    first, orders = shop.pay(shop.buy("ann", 1)), shop.cluster.shop_client.orders
+    value = [params.PaidLine(sku="slippers", quantity=1, amount=2900)]
+    hold = orders.create(buyer="ann", lines=[{"sku": "slippers", "quantity": 1}], replaces=first.order, value=value)
+    surcharge = shop.pay(provider.open_checkout(order=hold.id, lines=[], cents=1700, ends_at=datetime.now(UTC) + timedelta(minutes=31)))
+    shop.cancel("ann", surcharge)
     shop.deliver("refund-due")
-    assert ([row["order"] for row in database.rows("for-staff")], refunds()) == ([order.id], [])
+    assert (provider.refunded_cents(first.id), provider.refunded_cents(surcharge.id), cases()) == (1650, 1700, [])
+
+
+def test_a_chargeback_cancels_the_order_and_refunds_nothing(shop: Shop) -> None:
+    payment = shop.pay(shop.buy("ann", 1))
+    provider.dispute(payment)
+    for _ in range(2):
+        shop.notify(payment)
+    shop.deliver("refund-due")
+    assert (shop.status_of(payment), refunds(), cases()) == ("cancelled", [], [])
+
+
+def test_a_refund_that_the_provider_refuses_goes_to_staff(shop: Shop) -> None:
+    payment = shop.pay(shop.buy("ann", 1))
+    shop.cancel("ann", payment)
+    provider.dispute(payment)
+    shop.deliver("refund-due")
+    assert (["disputed" in case["text"] for case in cases()], refunds()) == ([True], [])
+
+
+def test_a_refund_that_fails_later_goes_to_staff(shop: Shop) -> None:
+    payment = shop.pay(shop.buy("ann", 1))
+    shop.cancel("ann", payment)
+    shop.deliver("refund-due")
+    provider.fail_refunds(payment)
+    for _ in range(2):
+        shop.notify(payment)
+    assert (["failed" in case["text"] for case in cases()], provider.refunded_cents(payment.id)) == ([True], 0)

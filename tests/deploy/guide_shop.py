@@ -47,7 +47,7 @@ class Shop:
 
 def ships_and_refunds(checks: Checks, sender: str, web: TestClient) -> None:
     ann = {"cookie": "buyer=ann"}
-    checkout = web.post("/buy", data={"cart": "cart-1", "pairs": "2"}, headers=ann).headers["location"]
+    checkout = web.post("/buy", data={"cart": "cart-1", "socks": "2"}, headers=ann).headers["location"]
     payment = provider.payment(checkout.removeprefix("/provider/"))
     assert payment, checkout
     provider.pay(payment)

@@ -1,6 +1,6 @@
 """The shops in Next.js and FastAPI, outside the checkout with the installed SDKs, in their development and production modes.
 
-The cluster has keys and TLS, and its leader is killed in each sale. Every payment must end with its goods or with one refund.
+The cluster has keys and TLS, and its leader is killed in each sale. Every payment must end with its goods, one refund or a chargeback.
 """
 
 import argparse
@@ -23,9 +23,9 @@ from urllib.parse import urlencode
 
 from harness import HOST, NODES, PATIENCE_SECONDS, TOP, Checks, Cluster, arguments, http, run, until
 
-CENTS_A_PAIR = 1200
+PRICES, SHIPPING = {"socks": 1200, "slippers": 2900}, 450
 AT_ONCE = 8
-KINDS = ("pays", "pays twice", "pays after a release", "pays for more than is held", "cancels")
+KINDS = ("pays", "pays twice", "pays after a release", "pays for more than is held", "cancels", "disputes")
 NEXT = ("node", "node_modules/next/dist/bin/next")
 UVICORN = ("venv/bin/python", "-m", "uvicorn", "socks.app:app")
 COMMANDS = {
@@ -60,6 +60,7 @@ class Sale:
         # The cents of each payment, by what must become of them.
         self.kept: dict[str, int] = {}
         self.owed: dict[str, int] = {}
+        self.disputed: dict[str, int] = {}
         self.confirmed: set[str] = set()
 
     def post(self, path: str, buyer: str, **form: object) -> str:
@@ -94,8 +95,9 @@ class Sale:
 
     def buy(self, number: int) -> None:
         buyer, kind, pairs = f"{self.data.name}-{number}", KINDS[number % len(KINDS)], 2 + number % 3
-        checkouts = [self.post("/buy", buyer, cart="cart", pairs=pairs) for _ in range(2 if kind == "pays twice" else 1)]
+        checkouts = [self.post("/buy", buyer, cart="cart", socks=pairs, slippers=1) for _ in range(2 if kind == "pays twice" else 1)]
         assert all(checkout.startswith("/provider/") for checkout in checkouts), checkouts
+        cents = pairs * PRICES["socks"] + PRICES["slippers"] + SHIPPING
         payments = [checkout.removeprefix("/provider/") for checkout in checkouts]
         order = json.loads((self.data / f"provider-checkouts/{payments[0]}.json").read_text())["order"]
         if kind == "pays after a release":
@@ -108,8 +110,12 @@ class Sale:
             self.post(checkout, buyer, notice="now")
         if kind == "cancels":
             assert self.post("/cancel", buyer, order=order) == "/"
+        if kind == "disputes":
+            self.post(checkouts[0], buyer, bank="dispute")
+            self.disputed[payments[0]] = cents
+            return
         for payment in payments:
-            (self.kept if kind in ("pays", "pays twice") and payment == payments[0] else self.owed)[payment] = pairs * CENTS_A_PAIR
+            (self.kept if kind in ("pays", "pays twice") and payment == payments[0] else self.owed)[payment] = cents
 
     def judge(self, what: str, checks: Checks) -> None:
         with suppress(TimeoutError):
@@ -118,10 +124,11 @@ class Sale:
         leader = cluster.url(cluster.leader())
         urls = [f"{leader}/v1/orders/{order}" for order in ids]
         orders = [http("GET", url, credential=cluster.operator_key, tls=cluster.tls).body for url in urls]
-        goods = {each["payment"]: each["lines"][0]["quantity"] * CENTS_A_PAIR for each in orders if each["status"] == "confirmed"}
+        sold = [each for each in orders if each["status"] == "confirmed"]
+        goods = {each["payment"]: sum(line["quantity"] * PRICES[line["sku"]] for line in each["lines"]) + SHIPPING for each in sold}
         refunds = Counter((row["payment"], row["cents"]) for row in self.rows("provider-refunds").values())
         paid = {payment: row["cents"] for payment, row in self.rows("provider-payments").items()}
-        is_right = paid == self.kept | self.owed and goods == self.kept and refunds == Counter(self.owed.items())
+        is_right = paid == self.kept | self.owed | self.disputed and goods == self.kept and refunds == Counter(self.owed.items())
         checks.that(is_right, f"{what}: of {len(paid)} payments, {len(goods)} have goods, and {refunds.total()} one refund")
         checks.that(self.rows("shipments").keys() == self.confirmed, f"{what}: it ships the {len(self.confirmed)} orders that were paid")
         checks.that(not self.rows("for-staff"), f"{what}: nothing is left to staff")
@@ -172,7 +179,8 @@ def main() -> None:
         tls = '[tls]\ncertificate = "cluster/node-1/cert.pem"\nkey = "cluster/node-1/key.pem"'
         cluster.configure(f'[access]\nsecret_file = "access.secret"\n{tls}')
         cluster.open()
-        cluster.run("sku", "create", "socks", "--stock", 100 * args.buyers, "--max-hold-ttl-ms", "1h")
+        for sku in PRICES:
+            cluster.run("sku", "create", sku, "--stock", 100 * args.buyers, "--max-hold-ttl-ms", "1h")
         shop_key = cluster.ask_for_keys()
         cluster.tls = ssl.create_default_context(cafile=cluster.dir / "cluster/ca.pem")
         (cluster.dir / "webhook.secret").touch(0o600)

@@ -24,11 +24,18 @@ function hold(string $cart, string $buyer, string $sku): ?string {
 }
 
 // Call it for each payment notice. After an exception respond with 500, so that the notice comes again.
-// $refund gets a refund record, perhaps several times. Also call it with ['data']['refund'] of each webhook `refund-due`.
-function confirm(string $order, string $payment, int $units, callable $refund): void {
-    $answer = holdfast('/v1/orders/' . rawurlencode($order) . '/confirm', ['payment' => $payment, 'if_units' => $units]);
-    if (isset($answer['refund'])) $refund($answer['refund']);
+// $paid is like ['amount' => 1650, 'lines' => [['sku' => 'socks', 'quantity' => 1, 'amount' => 1200]]].
+function confirm(string $order, string $payment, array $paid, callable $refund, callable $review): void {
+    $answer = holdfast('/v1/orders/' . rawurlencode($order) . '/confirm', ['payment' => $payment, 'paid' => $paid]);
+    if (isset($answer['refund'])) pay($answer['refund'], $refund, $review);
     elseif ($answer['status'] !== 'confirmed' && ($answer['refund_required'] ?? true)) throw new RuntimeException($answer['detail']);
+}
+
+// Call it with ['data']['refund'] of each webhook `refund-due`. Both functions may get the same thing several times.
+// $refund gets a payment, an amount and an idempotency key, and returns false if the provider refuses. $review shows a record to a person.
+function pay(array $record, callable $refund, callable $review): void {
+    if (isset($record['check']) || ($record['payments'] && !isset($record['amount']))) $review($record);
+    else foreach ($record['parts'] ?? [] as $part) $refund($part['payment'], $part['amount'], $part['key']) || $review($record);
 }
 
 // The event of this request, or null if Holdfast has not signed it.

@@ -17,6 +17,8 @@ from pathlib import Path
 from harness import HOST, PATIENCE_SECONDS, Checks, Cluster, arguments, call, running, until
 
 SKU = "ticket"
+# With the fee.
+TICKET_CENTS, SPARE_CENTS = 4650, 1350
 AT_ONCE = 24
 HOLD_SECONDS = 8
 # Longer than the example waits for a response.
@@ -33,7 +35,7 @@ class Shop:
         self.payments: list[str] = []
         shutil.copy(Path(__file__).with_name("holdfast.php"), self.dir)
         shutil.copy(Path(__file__).with_name("php_shop.php"), self.dir / "shop.php")
-        for name in ("shipped", "refunded"):
+        for name in ("shipped", "refunded", "reviewed"):
             (self.dir / name).touch()
 
     def request(self, *words: str) -> str:
@@ -53,7 +55,7 @@ class Shop:
         payments = [f"card-{number}", f"wallet-{number}"] if number % ODD_EVERY == 1 else [f"card-{number}"]
         self.payments += payments
         for payment in payments * (2 if number % ODD_EVERY <= 2 else 1):
-            self.request("confirm", order, payment)
+            self.request("confirm", order, payment, SKU)
 
     def noted(self, name: str) -> set[str]:
         return set((self.dir / name).read_text().split())
@@ -120,19 +122,24 @@ def main() -> None:
         for buyer in buyers:
             buyer.result()
         paid = paid_orders(cluster)
-        cancelled = shop.request("hold", "cart", "returning", "spare")
-        shop.request("confirm", cancelled, "returned-1")
+        for name in ("returned", "disputed"):
+            cancelled = shop.request("hold", "cart", name, "spare")
+            shop.request("confirm", cancelled, f"{name}-1", "spare")
+            cluster.run("order", "cancel", cancelled)
         shop.payments.append("returned-1")
-        cluster.run("order", "cancel", cancelled)
-        until("the refund of a cancel", lambda: any(line.endswith("/returned-1") for line in shop.noted("refunded")))
-        refunded = [line.partition("/")[2] for line in shop.noted("refunded")]
+        until("the refunds of the cancels", lambda: shop.noted("reviewed") and "/returned-1/" in "".join(shop.noted("refunded")))
+        checks.that(shop.noted("reviewed") == {"disputed"}, "only the refund that the provider refuses goes to a person")
+        refunds = [line.split("/")[1:] for line in shop.noted("refunded")]
+        refunded = [payment for payment, _ in refunds]
+        wrong = [payment for payment, cents in refunds if int(cents) != (SPARE_CENTS if payment == "returned-1" else TICKET_CENTS)]
+        checks.none(wrong, "refunds of another amount than was paid")
         told = f"of {len(shop.payments)} payments, {len(paid)} have goods and the other {len(refunded)} a refund"
         checks.that(sorted([*paid, *refunded]) == sorted(shop.payments), told)
         checks.that(stock // 2 < len(paid) <= stock, f"most of the {stock} units are sold")
         kinds = {payment.split("-")[0] for payment in refunded}
         checks.that(kinds == {"card", "wallet", "returned"}, "late and second payments were among them, and a cancel")
         until("the webhooks", lambda: shop.noted("shipped") >= set(paid))
-        checks.that(shop.noted("shipped") == {*paid, "returned-1"}, "the webhooks ship exactly the paid orders")
+        checks.that(shop.noted("shipped") == {*paid, "returned-1", "disputed-1"}, "the webhooks ship exactly the paid orders")
     checks.end()
 
 

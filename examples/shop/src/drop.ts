@@ -3,7 +3,7 @@
 import { Holdfast } from "holdfast-sdk";
 
 const { skus } = new Holdfast({ admin: process.env.HOLDFAST_ADMIN, key: process.env.HOLDFAST_KEY });
-const PAIRS = { 39: 4, 40: 8, 41: 12, 42: 16, 43: 16, 44: 12, 45: 4, 46: 1 };
+const PAIRS = { 39: 4, 40: 8, 41: 12, 42: 16, 43: 16, 44: 12, 45: 4, 46: 1, 47: 2 };
 // The checkout outlasts the hold. With "reacquire", a late payment still buys its pair if one is left.
 const terms = { hold_ttl_ms: 1000 * Number(process.env.SHOP_HOLD_SECONDS), late_confirm: "reacquire" } as const;
 

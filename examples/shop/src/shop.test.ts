@@ -35,13 +35,16 @@ async function post(url: URL | string, form: Record<string, string>, cookie = ""
 /** Signs in and asks for a pair. `next` is where the shop sends her. */
 async function hold(name: string, size: number) {
   const cookie = (await post(`${home}sign-in`, { name })).get("set-cookie") ?? "";
-  const next = new URL((await post(`${home}hold`, { cart: name, size: `aero-${size}` }, cookie)).get("location") ?? "", home);
-  /** Returns the shop's page afterwards. */
-  const pay = async () => {
-    await post(next, { session: next.searchParams.get("session") ?? "", notice: "now" });
-    return (await fetch(home, { headers: { cookie } })).text();
+  const send = async (path: string, form: Record<string, string>) => {
+    const next = new URL((await post(home + path, form, cookie)).get("location") ?? "", home);
+    /** Returns the shop's page afterwards. */
+    const pay = async (notice = "now") => {
+      await post(next, { session: next.searchParams.get("session") ?? "", notice });
+      return (await fetch(home, { headers: { cookie } })).text();
+    };
+    return { next, pay };
   };
-  return { next, pay };
+  return { ...(await send("hold", { cart: name, size: `aero-${size}` })), send };
 }
 
 test("a repeated notice refunds nothing", async () => {
@@ -63,6 +66,18 @@ test("a late payment is refunded if the last pair has gone", async () => {
   await cluster.advance(HOLD_MS + 1000);
   assert.match(await (await hold("di", 46)).pay(), /EU 46 is paid/);
   assert.match(await cy.pay(), /We refunded it/);
+});
+
+test("a dearer size waits for its surcharge, which is refunded if the first payment is charged back", async () => {
+  const gus = await hold("gus", 43);
+  const order = /Order (\w+)/.exec(await gus.pay())?.[1] ?? "";
+  const upgrade = await gus.send("change", { order, cart: "upgrade", size: "aero-47" });
+  assert.match(await (await fetch(upgrade.next)).text(), /Pay €20</);
+  assert.equal((await cluster.client.orders.get(order)).status, "confirmed");
+  assert.match(await upgrade.pay(), /EU 47 is paid/);
+  assert.match(await gus.pay("dispute"), /Your size/);
+  const { refunds } = await cluster.client.refunds.page({ order });
+  assert.deepEqual([refunds.length, refunds[0]?.amount], [1, 2000]);
 });
 
 test("a pause stops new buyers, and keeps a hold for its payment", async (context) => {

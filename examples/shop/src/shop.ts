@@ -1,26 +1,31 @@
 // The shop: holds a pair, changes its size, sends the buyer to the checkout, confirms each payment and follows the refunds.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { Holdfast, HoldfastError, type Order, RefusedError, signBuyerToken } from "holdfast-sdk";
+import { Holdfast, HoldfastError, type Order, type Part, RefusedError, type Review, signBuyerToken } from "holdfast-sdk";
 import { front, tryAgain } from "./pages.js";
+import { priceOf } from "./prices.js";
 import { signIn, signOut, type User, userOf } from "./stand-ins/accounts.js";
 import { Checkout } from "./stand-ins/checkout.js";
 import { type Call, redirect, serve } from "./web.js";
 
-const [SALE, PRICE] = ["aero", "€180"];
+const SALE = "aero";
 const [KEY, PORT] = [process.env.HOLDFAST_KEY ?? "", Number(process.env.SHOP_PORT)];
 const HOME = `http://127.0.0.1:${PORT}/`;
 
 const holdfast = new Holdfast({ api: process.env.HOLDFAST_API, key: KEY });
 const checkout = await Checkout.start({ port: PORT + 1, noticeUrl: `${HOME}notice`, returnUrl: HOME });
-// An order is one pair, and a change of size costs nothing. So each record is for one whole payment.
-const payments = holdfast.payments({
-  since: "start",
-  refund: (record) => checkout.refund(record.payments[0] ?? "", record.reason, { idempotencyKey: record.id }),
-  review: ({ id, text }) => console.error(`For staff: ${id}: ${text}`),
-});
+const payments = holdfast.payments({ since: "start", refundPart, review });
 // Store it in your database. This shop forgets it, as its checkout forgets the payments.
 let position: string | undefined;
+
+function refundPart({ payment, amount, key, record }: Part): void {
+  const refusal = checkout.refund(payment, amount, { reason: record.reason, idempotencyKey: key });
+  if (refusal) review({ id: key, text: `The refund of ${payment} was refused: ${refusal}.` });
+}
+
+function review({ id, text }: Review): void {
+  console.error(`For staff: ${id}: ${text}`);
+}
 
 function save(next: string): void {
   position = next;
@@ -36,7 +41,7 @@ async function show(call: Call): Promise<Response> {
   // The cluster knows what she has, so every tab and device shows the same. A busy node sheds this call first: then show the sizes.
   const has = user && (await holdfast.holdings(SALE, { token: await signBuyerToken(KEY, { buyer: user.id }) }).catch(console.error));
   const refunds = user ? checkout.refundsOf(user.id) : [];
-  return front({ sale, price: PRICE, user, order: has ? has.orders[0] : undefined, refunds, note: call.field("note") });
+  return front({ sale, user, order: has ? has.orders[0] : undefined, refunds, note: call.field("note") });
 }
 
 async function sizes() {
@@ -56,26 +61,36 @@ async function hold(call: Call, user: User): Promise<Response> {
   return toCheckout(await holdfast.orders.create({ buyer: user.id, lines: [{ sku: size.sku, quantity: 1 }] }, { idempotencyKey }), user);
 }
 
-/** She ends with the old size or the new one. All sizes cost the same, so a paid pair stays paid: the old order keeps the payment. */
+/** She ends with the old size or the new one. If that costs less than she has paid, Holdfast makes a record for the difference. */
 async function changeSize(old: Order, user: User, call: Call): Promise<Response> {
   const size = await chosenSize(call);
   if (!size) return redirect("/?note=no-size");
-  // Only a pair pays for a pair. A shop with other goods settles the difference here.
+  // Only a pair pays for a pair.
   const [line, ...others] = old.lines;
   if (others.length > 0 || line?.quantity !== 1 || !(await sizes()).some(({ sku }) => sku === line.sku)) return redirect("/?note=no-size");
   // A repeated form finds the paid order cancelled, and must make the same request. Holdfast refuses any other ended order.
-  const confirm = old.status === "confirmed" || old.status === "cancelled";
+  const isPaid = old.status === "confirmed" || old.status === "cancelled";
   // Her form showed one pair. A form with several units must carry their number, because a part may be refunded while it is open.
-  const order = { buyer: user.id, lines: [{ sku: size.sku, quantity: 1 }], replaces: old.id, if_units: 1, confirm };
-  await holdfast.orders.create(order, { idempotencyKey: `${old.id}/${size.sku}` });
+  const order = { buyer: user.id, lines: [{ sku: size.sku, quantity: 1 }], replaces: old.id, if_units: 1 };
+  const value = [{ sku: size.sku, quantity: 1, amount: priceOf(size.sku) }];
+  if (isPaid && priceOf(size.sku) > priceOf(line.sku)) {
+    // This hold replaces the paid pair only when its surcharge is confirmed.
+    return toCheckout(await holdfast.orders.create({ ...order, value }, { idempotencyKey: `${call.field("cart")}/${size.sku}` }), user);
+  }
+  const terms = isPaid ? { confirm: true, value } : { if_held: true };
+  await holdfast.orders.create({ ...order, ...terms }, { idempotencyKey: `${old.id}/${size.sku}` });
   return redirect("/");
 }
 
 async function toCheckout(order: Order, user: User): Promise<Response> {
   if (order.replaced_by) return redirect("/?note=order-replaced");
   if (order.status !== "held") return redirect(order.status === "confirmed" ? "/" : "/?note=hold-expired");
+  const lines = order.lines.map(({ sku, quantity }) => ({ sku, quantity, amount: quantity * priceOf(sku) }));
+  const amount = lines.reduce((sum, line) => sum + line.amount, 0);
+  const old = order.pending_exchange && order.replaces ? await holdfast.orders.get(order.replaces) : undefined;
+  const paid = old ? { amount: amount - priceOf(old.lines[0]?.sku) } : { amount, lines };
   // Without an end of its own, the checkout would take payments for a day.
-  return redirect(checkout.createSession({ reference: order.id, customer: user, price: PRICE, minutes: 30 }));
+  return redirect(checkout.createSession({ reference: order.id, customer: user, paid, minutes: 30 }));
 }
 
 async function giveBack(order: Order): Promise<Response> {
@@ -90,7 +105,8 @@ async function takeNotice(call: Call): Promise<Response> {
   if (!notice) return new Response("The signature is wrong.", { status: 400 });
   if (notice.paymentStatus === "unpaid") return new Response("Waiting for the money.");
   // An error becomes a 500, and the notice comes again.
-  const order = await payments.confirm(notice.reference, { payment: notice.payment, if_units: 1 });
+  if (notice.paymentStatus === "disputed") return payments.chargeback(notice.reference, notice.payment).then(() => new Response("Done."));
+  const order = await payments.confirm(notice.reference, { payment: notice.payment, paid: notice.paid });
   // The loop at the end of this file would make the refund too. This way the buyer sees it when she returns.
   if (!order) await makeRefunds(false);
   return new Response("Done.");
