@@ -101,7 +101,7 @@ class Shop:
         """Replaces the order that a form has shown. Only after that does the caller capture a higher price."""
         chain, is_paid, key = self.chains[form.buyer], form.status == "confirmed", secrets.token_hex(8)
         body: params.CreateOrder = {"buyer": form.buyer, "lines": lines, "replaces": form.id, "confirm": is_paid}
-        body["if_units"] = units_of(form.lines)
+        body["if_units"], body["if_held"] = units_of(form.lines), not is_paid
         if hold_ttl_ms:
             body["hold_ttl_ms"] = hold_ttl_ms
         order = self.unless_outdated("change", lambda client: client.orders.create(**body, idempotency_key=key))

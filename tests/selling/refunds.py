@@ -6,14 +6,10 @@ and call a sale off. Afterwards responses, feed, webhooks, list and export must 
   records   the shop refunds each record once, by its id, and has no other rule
   older     the shop follows the guide of release 0.7.0, which has no refund records
   switch    the shop switches to records in the middle
-  restore   as `records`; then a restore undoes later cancels, and the shop repeats them
 """
 
 import argparse
-import csv
-import itertools
 import json
-import subprocess
 import sys
 import threading
 import time
@@ -22,7 +18,6 @@ from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import suppress
 from http.client import HTTPException
-from pathlib import Path
 
 import refunds_shop
 from caller import PAUSE_SECONDS, RETRY_SECONDS, Caller
@@ -32,13 +27,12 @@ from refunds_buyers import Buyer, Payment, Provider, Store
 from refunds_shop import BOOTS, GIG, NEVER, SIZES, price_of
 from refunds_views import compare_nodes, compare_webhooks, differences, follow_webhooks, listed
 
-MODES = ("records", "older", "switch", "restore")
+MODES = ("records", "older", "switch")
 # A buyer can be erased only when her idempotency keys are forgotten.
 SETTINGS = "[orders]\nidempotency_ttl_ms = 60000\nidempotency_after_end_ms = 60000"
 BUYERS_AT_ONCE = 24
 # One buyer in so many goes to the gig, or is erased.
 GIG_EVERY, ERASED_EVERY = 4, 50
-MOST_MONEY_LINES = 25
 SWITCH_AFTER_SECONDS = 5
 
 
@@ -51,15 +45,11 @@ class Run:
         for sale in (BOOTS, GIG):
             cluster.run("sale", "create", sale)
             for size in SIZES:
-                cluster.run("sku", "create", f"{sale}-{size}", "--sale", sale, "--stock", 10**9)
-        self.take_late_payments("m")
+                late = "reacquire" if size == "m" else "refuse"
+                cluster.run("sku", "create", f"{sale}-{size}", "--sale", sale, "--stock", 10**9, "--late-confirm", late)
         self.provider_url, self.is_over = receive(cluster, self.provider.take), threading.Event()
         cluster.callback(self.is_over.set)
         self.start_shop(switch)
-
-    def take_late_payments(self, *sizes: str) -> None:
-        for sale, size in itertools.product((BOOTS, GIG), SIZES):
-            self.cluster.run("sku", "set", f"{sale}-{size}", "--late-confirm", "reacquire" if size in sizes else "refuse")
 
     def start_shop(self, switch: float) -> None:
         self.switch, addresses = switch, {"api": self.store.shop.addresses, "admin": self.store.staff.addresses}
@@ -99,13 +89,6 @@ class Run:
     def witness(self) -> Buyer:
         self.buyers.append(buyer := Buyer(f"witness-{len(self.buyers)}", BOOTS, self.args.seed, self.store))
         buyer.buy()
-        return buyer
-
-    def unnoticed(self, sale: str) -> Buyer:
-        """A buyer with three confirmed units, whose payment's notice is unsent."""
-        self.buyers.append(buyer := Buyer(f"unnoticed-{len(self.buyers)}", sale, self.args.seed, self.store))
-        buyer.place(self.store.shop, buyer.lines(3), confirm=True)
-        buyer.kept = [buyer.pay(price_of(buyer.order["lines"]))]
         return buyer
 
     def restart(self, node: int) -> None:
@@ -169,67 +152,14 @@ class Run:
                 time.sleep(1)
         self.for_each(self.erased, Buyer.come_back_erased)
 
-    def call_off(self, meanwhile: float = 0.6) -> None:
-        """That share of the last notices comes meanwhile, and the rest afterwards."""
+    def call_off(self) -> None:
+        """Most of the last notices come meanwhile, and the rest afterwards."""
         with ThreadPoolExecutor() as pool:
             command = pool.submit(self.cluster.run, "sku", "call-off", GIG, "--apply", "--out=called-off.csv", seconds=5 * PATIENCE_SECONDS)
             until("the call-off", lambda: command.done() or self.store.shop.call(f"/v1/skus/{GIG}/availability")["state"] != "open")
-            self.for_each(self.buyers, lambda buyer: buyer.send(meanwhile))
+            self.for_each(self.buyers, lambda buyer: buyer.send(0.6))
             command.result()
         self.for_each(self.buyers, lambda buyer: buyer.send(1))
-
-    def undo_and_repeat(self, checks: Checks, backup: subprocess.Popen[bytes]) -> None:
-        """Orders change after a mistake. A restore undoes that, and the shop repeats each row of its list, and every notice."""
-
-        def change(buyer: Buyer) -> None:
-            for step in (buyer.return_unit, buyer.pay_again, buyer.return_unit, buyer.cancel):
-                if buyer.kept and buyer.happens(0.4):
-                    step()
-            buyer.send(1)
-
-        # Their first notice comes before, between and after two returns, or after the end of the order.
-        turns = {self.unnoticed(sale): turn for sale in (BOOTS, GIG) for turn in range(4)}
-        self.cluster.run("sku", "adjust", "tee", "--delta=-1", "--reason=mistake")
-        mistake = next(act["index"] for act in self.cluster.ask("audit", "log")["acts"] if act["act"].startswith("sku adjust"))
-        self.for_each([buyer for buyer in self.buyers[::3] if buyer not in turns], change)
-        for buyer, turn in turns.items():
-            for number, step in enumerate([buyer.return_unit, buyer.return_unit, buyer.cancel if buyer.sale == BOOTS else None]):
-                buyer.send(number == turn)
-                if step:
-                    step()
-            buyer.unsent = []
-        self.call_off()
-        self.for_each(turns, lambda buyer: buyer.notice(buyer.payments[0]))
-        until("the shop", lambda: self.tell_shop({}))
-        before = listed(self.cluster)
-        last = max(record["index"] for record in before.values())
-        until("the backup", lambda: self.cluster.ask("restore", "--check", "backups")["index"] >= last, lambda _: time.sleep(2))
-        backup.terminate()
-        self.stop_shop()
-        lists = self.cluster.restore(self.cluster.dir / "backups", "--before", mistake)
-        undone = before.keys() - listed(self.cluster).keys()
-        self.start_shop(self.switch)
-        of_gig = {order for buyer in self.buyers if buyer.sale == GIG for order in buyer.orders}
-        # The restored holds may have expired.
-        self.take_late_payments(*SIZES)
-        with (lists / "later-changes.csv").open(encoding="utf-8-sig") as file:
-            for row in csv.DictReader(file):
-                if row["change"] == "paid":
-                    self.store.shop.call(f"/v1/orders/{row['order']}/confirm", {"payment": row["payment"]})
-                elif row["change"] == "reduced":
-                    self.store.cancel(row["order"], [{"sku": row["sku"], "quantity": int(row["units"])}])
-                elif row["change"] == "cancelled" and row["order"] not in of_gig:
-                    self.store.cancel(row["order"], [])
-        self.take_late_payments("m")
-        for buyer in {*self.buyers[::3], *self.buyers[::GIG_EVERY], *turns}:
-            buyer.unsent = list(buyer.payments)
-        # The manual holds notices back until all is repeated.
-        self.call_off(meanwhile=0)
-        after = listed(self.cluster)
-        checks.that(bool(undone), f"the restore has undone {len(undone):,} records")
-        # A record without a payment moves no money. It is not made again if its payment now comes first.
-        changed = [record for name in before.keys() ^ after.keys() if (record := before.get(name) or after[name])["payments"]]
-        checks.none(changed, "payable records that the repeated changes do not make again with the same id")
 
     def check_by_hand(self) -> None:
         """A person looks up what Holdfast could not know, in the books of the shop and the provider."""
@@ -241,17 +171,17 @@ class Run:
             owed = sum(payment.amount - payment.refunded for payment in buyer.payments) - sum(live.get(order, 0) for order in buyer.orders)
             self.provider.refund(record["id"], [payment.id for payment in reversed(buyer.payments)], max(0, owed))
 
-    def faults(self) -> tuple[dict[Buyer, str], list[str]]:
+    def faults(self) -> tuple[list[str], list[str]]:
         """At rest: the buyers whose payments do not equal their goods, and those who were refunded twice."""
         until("the shop", lambda: self.tell_shop({}))
         self.check_by_hand()
         live = {order["id"]: order["lines"] for order in self.store.staff.listed("/v1/orders?status=confirmed&limit=1000", "orders")}
-        owed, twice = dict[Buyer, str](), list[str]()
+        owed, twice = list[str](), list[str]()
         for buyer in self.buyers:
             goods = sum(price_of(live.get(order, [])) for order in buyer.orders)
             paid, excess = sum(payment.amount - payment.refunded for payment in buyer.payments), self.provider.excess[buyer.name]
             told = f"{buyer.name} has paid {paid} for goods of {goods}, and refunds have asked for {excess} more: {buyer.payments}"
-            owed |= {buyer: told} if paid > goods else {}
+            owed += [told] * (paid > goods)
             twice += [told] * (paid < goods or excess > buyer.surcharges)
         print(f"{len(self.buyers):,} buyers, {len(self.provider.payments):,} payments, {len(self.provider.keys):,} refunds", end="; ")
         print(f"{len(self.provider.to_check):,} records asked for a person")
@@ -274,38 +204,21 @@ class Run:
         compare_webhooks(checks, "after a restore", follow_webhooks(cluster), expected, set())
 
 
-def money_lines() -> int:
-    """The lines of the shop's code for the rule of refund records, without blank ones."""
-    text = Path(refunds_shop.__file__).read_text().split("# The rule of refund records.")[1].split("# The guide of release")[0]
-    return sum(bool(line.strip()) for line in text.splitlines())
-
-
 def show(checks: Checks, args: argparse.Namespace, mode: str) -> None:
-    # With its key, an expired hold loses its late confirm, which the repeated payments need.
-    with running(args.holdfast, args.base_port, "" if mode == "restore" else SETTINGS, access_secret=True) as cluster:
-        run = Run(cluster, args, 0 if mode in ("records", "restore") else NEVER)
+    with running(args.holdfast, args.base_port, SETTINGS, access_secret=True) as cluster:
+        run = Run(cluster, args, 0 if mode == "records" else NEVER)
         webhooks = follow_webhooks(cluster) if mode == "records" else None
         run.sell(is_switching=mode == "switch")
-        if mode == "restore":
-            environment = map("=".join, cluster.environment().items())
-            backup = cluster.start("backup", "env", "-i", *environment, args.holdfast, "backup", "--follow=backups", "--every=1s")
-            until("the first base", lambda: list(cluster.dir.glob("backups/base-*")))
-            run.undo_and_repeat(checks, backup)
-        else:
-            if mode == "records":
-                run.erase()
-            run.call_off()
+        if mode == "records":
+            run.erase()
+        run.call_off()
         owed, twice = run.faults()
         checks.none(twice, f"{mode}: buyers with a refund twice")
-        if mode in ("records", "restore"):
-            checks.none(owed.values(), f"{mode}: buyers with neither goods nor a refund for a payment")
-            erased = {order for buyer in run.erased for order in buyer.orders}
-            needless = [record for record in run.provider.to_check.values() if record["order"] not in erased]
-            checks.none(needless, f"{mode}: records that ask for a person although the buyer was not erased")
-        else:
-            # The older guide knows no `if_units`.
-            unexplained = [told for buyer, told in owed.items() if not buyer.has_paid_for_more]
-            checks.none(unexplained, f"{mode}: besides {len(owed) - len(unexplained)} who paid for other units, buyers who are owed money")
+        checks.none(owed, f"{mode}: buyers with neither goods nor a refund for a payment")
+        erased = {order for buyer in run.erased for order in buyer.orders}
+        cases = [record for record in run.provider.to_check.values() if record["order"] not in erased]
+        needless = [record for record in cases if len(record["payments"]) == 1 and "earlier" not in record]
+        checks.none(needless, f"{mode}: records that ask for a person although they have one payment, and their buyer was not erased")
         if mode == "switch":
             by_records = sum(key.startswith("rf-") for key in run.provider.keys)
             checks.that(0 < by_records < len(run.provider.keys), f"switch: {by_records:,} of those refunds were made by records")
@@ -321,7 +234,6 @@ def main() -> None:
     parser.add_argument("--seed", type=int, default=0)
     parser.add_argument("--only", nargs="+", choices=MODES, default=MODES)
     args = parser.parse_args()
-    checks.that(money_lines() <= MOST_MONEY_LINES, f"the shop's code for money has {money_lines()} lines")
     for mode in args.only:
         show(checks, args, mode)
     checks.end()

@@ -97,7 +97,6 @@ class Buyer:
         self.kept: list[Payment] = []
         # What a refund may ask for in vain: the payment for a dearer order is refunded apart if its notice comes after the cancel.
         self.surcharges = 0
-        self.has_paid_for_more = False
 
     def happens(self, chance: float) -> bool:
         return self.random.random() < chance
@@ -162,7 +161,6 @@ class Buyer:
         if self.happens(0.5):
             self.pay(price_of(self.order["lines"]))
         self.send(1)
-        self.has_paid_for_more = True
         self.store.acts.append("payments for other units")
 
     def leave_hold(self) -> None:

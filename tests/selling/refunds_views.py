@@ -42,7 +42,7 @@ def differences(expected: Records, shown: list[Any], erased: set[str], lacking: 
     """A record may have been shown before an erasure took the payments of the orders in `erased`. Those in `lacking` may be absent."""
 
     def lasting(record: Any) -> Any:
-        return record | {"payments": None, "check": None} if record and record["order"] in erased else record
+        return record | dict.fromkeys(("payments", "check", "buyer")) if record and record["order"] in erased else record
 
     pairs = ((record, expected.get(record["id"])) for record in shown)
     wrong = [f"{record} is listed as {known}" for record, known in pairs if lasting(record) != lasting(known)]
