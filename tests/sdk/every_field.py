@@ -87,7 +87,8 @@ ARGUMENTS = {
     "changeChoices": "it.choices",
     "extendOrder": "{ until: it.until ?? undefined }",
     "openSku": "{ onlyClose: it.only_close, endCallOff: it.end_call_off }",
-    "removePlace": "it.buyer",
+    "removePlace": "it.buyer, { presale: it.presale }",
+    "leaveLine": "{ keepOrder: it.keep_order }",
     "patchSku": "1, it",
 }
 
@@ -185,12 +186,15 @@ def literal(value: Any, is_python: bool) -> str:
 def statements(call: Any, path: FieldPath) -> tuple[str, str]:
     """The call in TypeScript and in Python."""
     schema, method = call.body or call.query, methods.METHODS[call.name]
-    fields = example(call.name, "", CONTRACT.schemas[schema], path) | ALWAYS.get(call.name, {}) if path else {}
+    # Beside a body, a query is passed as options.
+    options = {path[0]: "x"} if call.body and call.query and path[0] in CONTRACT.schemas[call.query]["properties"] else {}
+    fields = example(call.name, "", CONTRACT.schemas[schema], () if options else path) | ALWAYS.get(call.name, {}) if path else {}
     sku = '"cap"' if "/line" in call.path else '"fair"' if "/call-off" in call.path else '"demo"'
     ids = [IDS.get(call.path.split("/")[2], sku) for _ in call.ids]
     iterates = "first" * (method == "events" or (call.is_list and call.name in methods.GENERATED))
-    given = ", ".join(ids + [ARGUMENTS.get(call.name, "it")] * bool(path))
-    named = ", ".join(ids + ["1"] * (call.name == "patchSku") + [f"{in_python(name)}={literal(fields[name], True)}" for name in fields])
+    given = ", ".join(ids + [ARGUMENTS.get(call.name, "it")] * bool(path) + [literal(options, False)] * bool(options))
+    keywords = [f"{in_python(name)}={literal(value, True)}" for name, value in (fields | options).items()]
+    named = ", ".join(ids + ["1"] * (call.name == "patchSku") + keywords)
     named += ", idempotency_key=uuid.uuid4().hex" * ("idempotencyKey" in given)
     return (
         f"await send<{f'sdk.{schema}' if path else 'object'}>({literal(fields, False)}, (it) => {iterates}(client.{method}({given})));",
@@ -200,7 +204,7 @@ def statements(call: Any, path: FieldPath) -> tuple[str, str]:
 
 def fault(call: Any, path: FieldPath, line: str) -> str | None:
     method, url, body, code, result = json.loads(line)
-    sent = json.loads(body) if body else dict(parse_qsl(urlsplit(url).query))
+    sent = json.loads(body or "{}") | dict(parse_qsl(urlsplit(url).query))
     for name in path:
         sent = next((each[name] for each in (sent if isinstance(sent, list) else [sent or {}]) if name in each), None)
     is_sent = sent is not None and method == call.method and urlsplit(url).path.endswith(call.path.rpartition("}")[2])

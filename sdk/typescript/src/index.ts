@@ -29,7 +29,7 @@ export {
   WebhookError,
 } from "./errors.js";
 export { asSaleEvent, type Feed, type FeedOptions, refundOf } from "./feed.js";
-export type { Lines, Places, WaitOptions } from "./lines.js";
+export type { LeaveOptions, LineOptions, Lines, Places, WaitOptions } from "./lines.js";
 export type { CallOptions, HoldfastOptions, KeyedOptions, WithKey } from "./options.js";
 export type { BatchOrder, CancelOptions, ExtendOptions, Orders, PlacedOrder } from "./orders.js";
 export type { FollowOptions, Notice, Part, PartsOptions, Payments, PaymentsOptions, Review } from "./payments.js";

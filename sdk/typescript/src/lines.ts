@@ -7,10 +7,9 @@ import { POLL_PAUSE_MS } from "./limits.js";
 import { type CallOptions, only, whole } from "./options.js";
 import { sleep } from "./pace.js";
 import { walk } from "./pages.js";
-import * as plain from "./plain.js";
 import { prepare } from "./request.js";
 import { timers } from "./timers.js";
-import type { JoinLine, LineBoard, LinePlace, ListPlacesQuery, PlacePage, ReadRollQuery, RollPage, SetLine } from "./types.js";
+import type { JoinLine, LineBoard, LinePlace, ListPlacesQuery, PlacePage, ReadRollQuery, Removals, RemoveBuyers, RollPage, SetLine, SetNotice, TagGroups } from "./types.js";
 
 export interface WaitOptions extends CallOptions {
   /** Default: no limit. */
@@ -19,11 +18,26 @@ export interface WaitOptions extends CallOptions {
   pastFinal?: boolean;
 }
 
-export class Lines extends plain.Lines {
+export interface LineOptions extends CallOptions {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string | null;
+}
+
+export interface LeaveOptions extends CallOptions {
+  /** Also leaves a place with `confirm` that has got its order. */
+  keepOrder?: boolean;
+}
+
+/** The parts of a call that name a line, and the call's other options. */
+function named(id: string, options: LineOptions = {}): [{ id: string; query: { presale?: string } }, CallOptions] {
+  const { presale, signal } = only(options, "presale", "signal");
+  return [{ id, query: { presale: presale ?? undefined } }, { signal }];
+}
+
+export class Lines {
   readonly #caller: Caller;
 
   constructor(caller: Caller) {
-    super(caller);
     this.#caller = caller;
   }
 
@@ -33,30 +47,33 @@ export class Lines extends plain.Lines {
   }
 
   /** The public board. */
-  board(sku: string, options?: CallOptions): Promise<LineBoard> {
-    return this.#caller.call("readBoard", { id: sku }, options);
+  async board(sku: string, options?: LineOptions): Promise<LineBoard> {
+    return this.#caller.call("readBoard", ...named(sku, options));
   }
 
   /** One page of the public roll. Its `next` is `from` of the next one. */
   roll(sku: string, query: ReadRollQuery = {}, options?: CallOptions): Promise<RollPage> {
-    return this.#caller.call("readRoll", { id: sku, query }, options);
+    // A front caches only this order of the parameters.
+    return this.#caller.call("readRoll", { id: sku, query: { presale: undefined, ...query } }, options);
   }
 
   /**
-   * Gives a SKU a line, or replaces the settings of its line. For operators. The beacon `drand` becomes the first round of drand that is
-   * ten minutes after `draw_at`, and only that round's signature draws the line.
+   * Gives a SKU or a presale a line, or replaces the settings of its line. For operators. The beacon `drand` becomes the first round of
+   * drand that is ten minutes after `draw_at`, and only that round's signature draws the line.
    */
-  async set(sku: string, body: SetLine, options?: CallOptions): Promise<LineBoard> {
+  async set(sku: string, body: SetLine, options?: LineOptions): Promise<LineBoard> {
+    const [line, rest] = named(sku, options);
     const rounded = body && needsRound(body) ? withRound(body) : undefined;
     // A line that has this text already keeps it, because its beacon cannot change once a buyer has joined.
     const isNew = rounded && (await this.#beacon(sku, options)) !== body.beacon;
-    return this.#caller.call("setLine", { id: sku, body: isNew ? rounded : body }, options);
+    return this.#caller.call("setLine", { ...line, body: isNew ? rounded : body }, rest);
   }
 
-  async #beacon(sku: string, options?: CallOptions): Promise<string | null | undefined> {
+  async #beacon(sku: string, options?: LineOptions): Promise<string | null | undefined> {
     try {
-      const { body } = await this.#caller.reply({ ...prepare("readBoard", { id: sku }, options), admin: true });
-      return (body as LineBoard).draw?.beacon;
+      const { body } = await this.#caller.reply({ ...prepare("readBoard", ...named(sku, options)), admin: true });
+      const board = body as LineBoard;
+      return board.ended ? undefined : board.draw?.beacon;
     } catch (error) {
       if (error instanceof RefusedError) return undefined;
       throw error;
@@ -64,13 +81,36 @@ export class Lines extends plain.Lines {
   }
 
   /** Draws a line with the public number that its beacon names. For operators. */
-  draw(sku: string, beacon: string, options?: CallOptions): Promise<LineBoard> {
-    return this.#caller.call("drawLine", { id: sku, body: { beacon } }, options);
+  async draw(sku: string, beacon: string, options?: LineOptions): Promise<LineBoard> {
+    const [line, rest] = named(sku, options);
+    return this.#caller.call("drawLine", { ...line, body: { beacon } }, rest);
   }
 
-  /** Ends a line for ever, and forgets its places. Its orders stay. For operators. */
-  end(sku: string, options?: CallOptions): Promise<LineBoard> {
-    return this.#caller.call("endLine", { id: sku }, options);
+  /** Ends a line, and forgets its places. Its orders stay. For operators. */
+  async end(sku: string, options?: LineOptions): Promise<LineBoard> {
+    return this.#caller.call("endLine", ...named(sku, options));
+  }
+
+  /** Removes up to 1,000 buyers, so that they cannot join again, or takes that back. The public record shows it. For operators. */
+  async removeBuyers(sku: string, body: RemoveBuyers, options?: LineOptions): Promise<Removals> {
+    const [line, rest] = named(sku, options);
+    return this.#caller.call("removeBuyers", { ...line, body }, rest);
+  }
+
+  /** The largest groups of places that share a tag. For operators. */
+  async tags(sku: string, options?: LineOptions): Promise<TagGroups> {
+    return this.#caller.call("readTags", ...named(sku, options));
+  }
+
+  /** Posts a notice on the public board, in place of any earlier one. For operators. */
+  async setNotice(sku: string, body: SetNotice, options?: LineOptions): Promise<LineBoard> {
+    const [line, rest] = named(sku, options);
+    return this.#caller.call("setNotice", { ...line, body }, rest);
+  }
+
+  /** Takes the notice off the board. For operators. */
+  async clearNotice(sku: string, options?: LineOptions): Promise<LineBoard> {
+    return this.#caller.call("clearNotice", ...named(sku, options));
   }
 }
 
@@ -98,9 +138,10 @@ export class Places {
     return place;
   }
 
-  /** Leaves the line. If the turn came first, that is refused with `place-state`: release the order instead. */
-  leave(id: string, options?: CallOptions): Promise<LinePlace> {
-    return this.#caller.call("leaveLine", { id }, options);
+  /** Leaves the line. A paid order stays, and its buyer can join again. With a held offer it is refused as `place-state`: release that. */
+  async leave(id: string, options: LeaveOptions = {}): Promise<LinePlace> {
+    const { keepOrder, signal } = only(options, "keepOrder", "signal");
+    return this.#caller.call("leaveLine", { id, query: { keep_order: keepOrder || undefined } }, { signal });
   }
 
   /** Lowers the quantity of a waiting place, which keeps its turn. */
@@ -113,14 +154,16 @@ export class Places {
     return this.#caller.call("changeChoices", { id, body: { choices } }, options);
   }
 
-  /** A buyer's latest place in the line of a SKU, if there is one. */
-  async find(sku: string, buyer: string, options?: CallOptions): Promise<LinePlace | undefined> {
-    return (await this.page(sku, { buyer }, options)).places.at(-1);
+  /** A buyer's latest place in a line, if there is one. */
+  async find(sku: string, buyer: string, options?: LineOptions): Promise<LinePlace | undefined> {
+    const [{ query }, rest] = named(sku, options);
+    return (await this.page(sku, { ...query, buyer }, rest)).places.at(-1);
   }
 
   /** Removes a buyer's place for good, which the public record shows. For shops. */
-  remove(sku: string, buyer: string, options?: CallOptions): Promise<LinePlace> {
-    return this.#caller.call("removePlace", { id: sku, query: { buyer } }, options);
+  async remove(sku: string, buyer: string, options?: LineOptions): Promise<LinePlace> {
+    const [{ query }, rest] = named(sku, options);
+    return this.#caller.call("removePlace", { id: sku, query: { ...query, buyer } }, rest);
   }
 
   /** One page of the places of a line, by ticket. Without `buyer` it needs the admin listener. */
