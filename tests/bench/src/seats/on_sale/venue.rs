@@ -75,7 +75,9 @@ impl Venue {
         venue.opens_at = Time(venue.presale_at.0 + SPARE_MS[1] + ms_for(venue.allotment() as usize + scale.public().len()));
 
         let goods: Vec<_> = (0..FAN_LEVELS).map(level_name).collect();
-        let presale = json!({ "name": PRESALE, "opens_at": venue.presale_at, "up_to": venue.allotment(), "per_buyer_limit": FAN_LIMIT, "goods": goods });
+        let presale = json!({
+            "name": PRESALE, "opens_at": venue.presale_at, "up_to": venue.allotment(), "per_buyer_limit": FAN_LIMIT, "goods": goods,
+        });
         let hours = from_value(json!({ "opens_at": venue.opens_at, "presales": [presale], "any_name": true }))?;
         let client = holdfast.client();
         client.change_sku(SALE, client.sku_info(SALE).await?.version, &hours).await?;
