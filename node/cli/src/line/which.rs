@@ -1,7 +1,7 @@
 //! Which line a command means: a SKU's own, or that of one of its presales.
 
 use clap::Args;
-use holdfast_client::api::{Consistency, LineBoard, Problem, ProblemType, SkuInfo};
+use holdfast_client::api::{Consistency, LineBoard, Problem, ProblemType};
 use holdfast_client::{Client, ClientError, LineName};
 
 use crate::output::word;
@@ -35,14 +35,11 @@ pub(super) async fn board_if_running(client: &Client, line: LineName<'_>) -> Res
 }
 
 /// The boards of all lines of a SKU that nobody has ended: those of its presales, and then its own.
-pub(crate) async fn running(client: &Client, sku: &SkuInfo) -> Result<Vec<LineBoard>, ClientError> {
-    if sku.sale.is_some() {
-        return Ok(Vec::new());
-    }
-    let (presales, mut boards) = (client.availability_info(&sku.sku, Consistency::Linearizable).await?.presales, Vec::new());
+pub(crate) async fn running(client: &Client, sku: &str) -> Result<Vec<LineBoard>, ClientError> {
+    let (presales, mut boards) = (client.availability_info(sku, Consistency::Linearizable).await?.presales, Vec::new());
     for presale in presales.iter().filter(|presale| presale.waiting.is_some()) {
-        boards.extend(board_if_running(client, LineName::new(&sku.sku, Some(&presale.name))).await?);
+        boards.extend(board_if_running(client, LineName::new(sku, Some(&presale.name))).await?);
     }
-    boards.extend(board_if_running(client, LineName::from(&sku.sku)).await?);
+    boards.extend(board_if_running(client, sku.into()).await?);
     Ok(boards)
 }

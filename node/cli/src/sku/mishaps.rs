@@ -96,7 +96,7 @@ impl PostponeArgs {
 /// Warns of the times in the lines of a postponed sale that do not move. A failure to read them is ignored, because the sale is already
 /// postponed.
 async fn note_lines(client: &Client, sku: &SkuInfo) {
-    for shown in line::running(client, sku).await.unwrap_or_default() {
+    for shown in line::running(client, &sku.sku).await.unwrap_or_default() {
         let of = shown.presale.as_ref().map_or_default(|name| format!(" of the presale {name}"));
         if let Some(at) = shown.joins_at.filter(|at| at.0 > shown.board.as_of_ms) {
             output::warning(&format!("note: buyers can still join the line{of} from {at}"));

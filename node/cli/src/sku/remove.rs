@@ -31,7 +31,7 @@ impl RemoveSkuArgs {
                 None => return Err(error.into()),
                 Some(waiting) if !self.drop_waiting => return Err(Failure::would_drop(waiting, "removes the SKU")),
                 Some(_) => {
-                    for board in line::running(client, &client.sku_info(&self.sku).await?).await? {
+                    for board in line::running(client, &self.sku).await? {
                         client.end_line(LineName::of(&board)).await?;
                     }
                     client.remove_sku(&self.sku).await?;

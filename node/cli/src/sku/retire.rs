@@ -40,7 +40,7 @@ impl RetireArgs {
         // always newer than its parent. Age alone would not do, because goods may be older than their sale.
         under.reverse();
         under.sort_by_key(|sku| sku.kind == SkuKind::Sale);
-        let lines = line::running(client, &sale).await?;
+        let lines = line::running(client, &sale.sku).await?;
         under.push(sale);
         let plan = plan(client, &under, !lines.is_empty()).await?;
         for board in lines.iter().filter(|_| self.apply) {

@@ -159,7 +159,7 @@ impl Ledger {
     }
 
     /// A SKU and the sales above it.
-    fn path(&self, name: &str) -> impl Iterator<Item = &SkuInfo> {
+    pub(super) fn path(&self, name: &str) -> impl Iterator<Item = &SkuInfo> {
         std::iter::successors(self.skus.get(name), |sku| self.skus.get(sku.sale.as_ref()?))
     }
 

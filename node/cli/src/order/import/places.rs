@@ -1,10 +1,11 @@
 //! Foresees what each order does to its buyer's waiting place in a line, so that the preview can name those places.
 
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 use clap::ValueEnum;
 use holdfast_api::limits::MAX_PAGE;
-use holdfast_api::{LineInfo, PlaceStatus, PlacesQuery, Problem, ProblemType};
+use holdfast_api::{LineInfo, LinePlace, PlaceStatus, PlacesQuery};
 use holdfast_client::{Client, ClientError};
 use serde::{Deserialize, Serialize};
 
@@ -42,6 +43,8 @@ struct Waiting {
     units: u32,
     /// Empty in the line of a single SKU.
     choices: Vec<String>,
+    /// What its line gives to a place that has chosen a sale.
+    ranking: Arc<[String]>,
 }
 
 impl Places {
@@ -59,7 +62,7 @@ impl Places {
             if !self.lines.contains_key(sale) {
                 self.read(client, sale).await?;
             }
-            entry.places.extend(self.change(sale, &entry.buyer, &lines));
+            entry.places.extend(self.change(ledger, sale, &entry.buyer, &lines));
         }
         let [lowers, ends] = [false, true].map(|ends| entry.places.iter().any(|change| (change.units[1] == 0) == ends));
         let notes = [(lowers, "it lowers its buyer's waiting place"), (ends, "it ends its buyer's waiting place")];
@@ -74,9 +77,9 @@ impl Places {
         self.has_lowered.then(|| "If these orders stand for their buyers' whole places, add --places end.".to_owned())
     }
 
-    fn change(&mut self, sale: &str, buyer: &str, lines: &[&LineInfo]) -> Option<Change> {
+    fn change(&mut self, ledger: &Ledger, sale: &str, buyer: &str, lines: &[&LineInfo]) -> Option<Change> {
         let place = self.lines.get_mut(sale)?.get_mut(buyer).filter(|place| place.units > 0)?;
-        let chosen = lines.iter().filter(|line| place.choices.is_empty() || place.choices.contains(&line.sku));
+        let chosen = lines.iter().filter(|line| place.could_get(&line.sku, ledger));
         let left = match chosen.map(|line| line.quantity).sum() {
             _ if self.share == Share::End => 0,
             0 => return None,
@@ -85,21 +88,32 @@ impl Places {
         Some(Change { sku: sale.to_owned(), ticket: place.ticket, units: [std::mem::replace(&mut place.units, left), left] })
     }
 
+    /// An order changes only its buyer's place in the earliest phase that has not ended.
     async fn read(&mut self, client: &Client, sale: &str) -> Result<(), ClientError> {
-        let (mut query, mut waiting) = (PlacesQuery::default(), HashMap::new());
-        (query.status, query.from, query.limit) = (Some(PlaceStatus::Waiting), Some(0), Some(MAX_PAGE));
-        while query.from.is_some() {
-            let page = match client.places(sale, &query).await {
-                Err(error) if error.problem().and_then(Problem::kind) == Some(ProblemType::NoLine) => break,
-                page => page?,
-            };
-            for shown in page.places {
-                waiting
-                    .insert(shown.place.buyer, Waiting { ticket: shown.place.ticket, units: shown.place.quantity, choices: shown.choices });
+        let (mut boards, mut waiting) = (crate::line::running(client, sale).await?, HashMap::new());
+        boards.retain(|shown| shown.closes_at.is_none_or(|at| shown.board.as_of_ms < at.0));
+        boards.sort_by_key(|shown| shown.board.opens_at);
+        for board in boards {
+            let (mut query, ranking) = (PlacesQuery::default(), Arc::<[String]>::from(board.ranking));
+            (query.presale, query.status, query.from, query.limit) = (board.presale, Some(PlaceStatus::Waiting), Some(0), Some(MAX_PAGE));
+            while query.from.is_some() {
+                let page = client.places(sale, &query).await?;
+                for LinePlace { place, choices, .. } in page.places {
+                    let ranking = Arc::clone(&ranking);
+                    waiting.entry(place.buyer).or_insert(Waiting { ticket: place.ticket, units: place.quantity, choices, ranking });
+                }
+                query.from = page.next;
             }
-            query.from = page.next;
         }
         self.lines.insert(sale.to_owned(), waiting);
         Ok(())
+    }
+}
+
+impl Waiting {
+    fn could_get(&self, goods: &str, ledger: &Ledger) -> bool {
+        let is_under = |names: &[String]| ledger.path(goods).any(|sku| names.contains(&sku.sku));
+        let is_ranked = self.ranking.is_empty() || is_under(&self.ranking);
+        self.choices.is_empty() || self.choices.iter().any(|choice| choice == goods) || is_ranked && is_under(&self.choices)
     }
 }
