@@ -25,6 +25,10 @@ export interface Shapes {
   setLine: { query: undefined; body: types.SetLine; answer: types.LineBoard };
   drawLine: { query: undefined; body: types.DrawLine; answer: types.LineBoard };
   endLine: { query: undefined; body: undefined; answer: types.LineBoard };
+  removeBuyers: { query: undefined; body: types.RemoveBuyers; answer: types.Removals };
+  readTags: { query: undefined; body: undefined; answer: types.TagGroups };
+  setNotice: { query: undefined; body: types.SetNotice; answer: types.LineBoard };
+  clearNotice: { query: undefined; body: undefined; answer: types.LineBoard };
   readPlace: { query: types.ReadPlaceQuery; body: undefined; answer: types.LinePlace };
   leaveLine: { query: undefined; body: undefined; answer: types.LinePlace };
   lowerPlace: { query: undefined; body: types.LowerPlace; answer: types.LinePlace };
@@ -58,10 +62,6 @@ export interface Shapes {
   readSkuTable: { query: types.ReadSkuTableQuery; body: undefined; answer: types.SkuTable };
   previewItems: { query: undefined; body: types.Upload; answer: types.ItemsPreview };
   previewPlan: { query: undefined; body: types.Upload; answer: types.PlanPreview };
-  removeBuyers: { query: undefined; body: types.RemoveBuyers; answer: types.Removals };
-  readTags: { query: undefined; body: undefined; answer: types.TagGroups };
-  setNotice: { query: undefined; body: types.SetNotice; answer: types.LineBoard };
-  clearNotice: { query: undefined; body: undefined; answer: types.LineBoard };
   lookUpImports: { query: undefined; body: types.ImportLookup; answer: types.KnownImports };
   takeBackOrder: { query: undefined; body: types.TakeBack; answer: types.TakenBack };
   exportOrders: { query: types.ExportOrdersQuery; body: undefined; answer: types.ExportPage };
@@ -160,6 +160,22 @@ export const OPERATIONS = {
   },
   endLine: {
     method: "DELETE", path: "/v1/skus/{sku}/line", admin: true, bounded: false,
+    fields: ["sku", "order", "state", "joined", "waiting", "served", "front", "aside", "available", "held", "final", "ended", "max_quantity", "max_places", "index", "as_of_ms"],
+  },
+  removeBuyers: {
+    method: "POST", path: "/v1/skus/{sku}/line/removals", admin: true, bounded: false,
+    fields: ["applied", "results"],
+  },
+  readTags: {
+    method: "GET", path: "/v1/skus/{sku}/line/tags", admin: true, bounded: false,
+    fields: ["groups", "tagged", "keeps_tags"],
+  },
+  setNotice: {
+    method: "PUT", path: "/v1/skus/{sku}/line/notice", admin: true, bounded: false,
+    fields: ["sku", "order", "state", "joined", "waiting", "served", "front", "aside", "available", "held", "final", "ended", "max_quantity", "max_places", "index", "as_of_ms"],
+  },
+  clearNotice: {
+    method: "DELETE", path: "/v1/skus/{sku}/line/notice", admin: true, bounded: false,
     fields: ["sku", "order", "state", "joined", "waiting", "served", "front", "aside", "available", "held", "final", "ended", "max_quantity", "max_places", "index", "as_of_ms"],
   },
   readPlace: {
@@ -293,22 +309,6 @@ export const OPERATIONS = {
   previewPlan: {
     method: "POST", path: "/v1/previews/plan", admin: true, bounded: false,
     fields: ["outline", "categories", "notes"],
-  },
-  removeBuyers: {
-    method: "POST", path: "/v1/skus/{sku}/line/removals", admin: true, bounded: false,
-    fields: ["applied", "results"],
-  },
-  readTags: {
-    method: "GET", path: "/v1/skus/{sku}/line/tags", admin: true, bounded: false,
-    fields: ["groups", "tagged", "keeps_tags"],
-  },
-  setNotice: {
-    method: "PUT", path: "/v1/skus/{sku}/line/notice", admin: true, bounded: false,
-    fields: ["sku", "order", "state", "joined", "waiting", "served", "front", "aside", "available", "held", "final", "ended", "max_quantity", "max_places", "index", "as_of_ms"],
-  },
-  clearNotice: {
-    method: "DELETE", path: "/v1/skus/{sku}/line/notice", admin: true, bounded: false,
-    fields: ["sku", "order", "state", "joined", "waiting", "served", "front", "aside", "available", "held", "final", "ended", "max_quantity", "max_places", "index", "as_of_ms"],
   },
   lookUpImports: {
     method: "POST", path: "/v1/imports/lookup", admin: true, bounded: false,

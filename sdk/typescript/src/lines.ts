@@ -9,7 +9,20 @@ import { sleep } from "./pace.js";
 import { walk } from "./pages.js";
 import { prepare } from "./request.js";
 import { timers } from "./timers.js";
-import type { JoinLine, LineBoard, LinePlace, ListPlacesQuery, PlacePage, ReadRollQuery, Removals, RemoveBuyers, RollPage, SetLine, SetNotice, TagGroups } from "./types.js";
+import type {
+  JoinLine,
+  LineBoard,
+  LinePlace,
+  ListPlacesQuery,
+  PlacePage,
+  ReadRollQuery,
+  Removals,
+  RemoveBuyers,
+  RollPage,
+  SetLine,
+  SetNotice,
+  TagGroups,
+} from "./types.js";
 
 export interface WaitOptions extends CallOptions {
   /** Default: no limit. */

@@ -78,35 +78,6 @@ export class Plans {
   }
 }
 
-export class Lines {
-  readonly #caller: Caller;
-
-  constructor(caller: Caller) {
-    this.#caller = caller;
-  }
-
-  /** Removes up to 1,000 buyers from a line, so that they cannot join it again, or takes that back. The public record shows it. It
-   * needs the admin listener. */
-  async removeBuyers(sku: string, body: types.RemoveBuyers, options?: CallOptions): Promise<types.Removals> {
-    return this.#caller.call("removeBuyers", { id: sku, body }, options);
-  }
-
-  /** Lists the largest groups of places in a line that share a tag. It needs the admin listener. */
-  async tags(sku: string, options?: CallOptions): Promise<types.TagGroups> {
-    return this.#caller.call("readTags", { id: sku }, options);
-  }
-
-  /** Posts a notice on the public board of a line, in place of any earlier one. It needs the admin listener. */
-  async setNotice(sku: string, body: types.SetNotice, options?: CallOptions): Promise<types.LineBoard> {
-    return this.#caller.call("setNotice", { id: sku, body }, options);
-  }
-
-  /** Takes the notice off the board of a line. It needs the admin listener. */
-  async clearNotice(sku: string, options?: CallOptions): Promise<types.LineBoard> {
-    return this.#caller.call("clearNotice", { id: sku }, options);
-  }
-}
-
 export class Orders {
   readonly #caller: Caller;
 

@@ -88,6 +88,22 @@ END_LINE = Operation(
     "endLine", "DELETE", "/v1/skus/{sku}/line", models.LineBoard,
     is_admin=True, is_bounded=False,
 )
+REMOVE_BUYERS = Operation(
+    "removeBuyers", "POST", "/v1/skus/{sku}/line/removals", models.Removals,
+    is_admin=True, is_bounded=False,
+)
+READ_TAGS = Operation(
+    "readTags", "GET", "/v1/skus/{sku}/line/tags", models.TagGroups,
+    is_admin=True, is_bounded=False,
+)
+SET_NOTICE = Operation(
+    "setNotice", "PUT", "/v1/skus/{sku}/line/notice", models.LineBoard,
+    is_admin=True, is_bounded=False,
+)
+CLEAR_NOTICE = Operation(
+    "clearNotice", "DELETE", "/v1/skus/{sku}/line/notice", models.LineBoard,
+    is_admin=True, is_bounded=False,
+)
 READ_PLACE = Operation(
     "readPlace", "GET", "/v1/places/{place}", models.LinePlace,
     is_admin=False, is_bounded=False,
@@ -218,22 +234,6 @@ PREVIEW_ITEMS = Operation(
 )
 PREVIEW_PLAN = Operation(
     "previewPlan", "POST", "/v1/previews/plan", models.PlanPreview,
-    is_admin=True, is_bounded=False,
-)
-REMOVE_BUYERS = Operation(
-    "removeBuyers", "POST", "/v1/skus/{sku}/line/removals", models.Removals,
-    is_admin=True, is_bounded=False,
-)
-READ_TAGS = Operation(
-    "readTags", "GET", "/v1/skus/{sku}/line/tags", models.TagGroups,
-    is_admin=True, is_bounded=False,
-)
-SET_NOTICE = Operation(
-    "setNotice", "PUT", "/v1/skus/{sku}/line/notice", models.LineBoard,
-    is_admin=True, is_bounded=False,
-)
-CLEAR_NOTICE = Operation(
-    "clearNotice", "DELETE", "/v1/skus/{sku}/line/notice", models.LineBoard,
     is_admin=True, is_bounded=False,
 )
 LOOK_UP_IMPORTS = Operation(

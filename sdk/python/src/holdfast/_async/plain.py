@@ -67,28 +67,6 @@ class AsyncPlans:
         return await self._caller.call(_contract.PREVIEW_PLAN.request(body=body))
 
 
-class AsyncLines:
-    def __init__(self, caller: AsyncCaller) -> None:
-        self._caller = caller
-
-    async def remove_buyers(self, sku: str, **body: Unpack[params.RemoveBuyers]) -> models.Removals:
-        """Removes up to 1,000 buyers from a line, so that they cannot join it again, or takes that back. The public record shows it.
-        It needs the admin listener."""
-        return await self._caller.call(_contract.REMOVE_BUYERS.request(sku, body=body))
-
-    async def tags(self, sku: str) -> models.TagGroups:
-        """Lists the largest groups of places in a line that share a tag. It needs the admin listener."""
-        return await self._caller.call(_contract.READ_TAGS.request(sku))
-
-    async def set_notice(self, sku: str, **body: Unpack[params.SetNotice]) -> models.LineBoard:
-        """Posts a notice on the public board of a line, in place of any earlier one. It needs the admin listener."""
-        return await self._caller.call(_contract.SET_NOTICE.request(sku, body=body))
-
-    async def clear_notice(self, sku: str) -> models.LineBoard:
-        """Takes the notice off the board of a line. It needs the admin listener."""
-        return await self._caller.call(_contract.CLEAR_NOTICE.request(sku))
-
-
 class AsyncOrders:
     def __init__(self, caller: AsyncCaller) -> None:
         self._caller = caller

@@ -12,51 +12,71 @@ from .._drand import needs_round, with_round
 from .._errors import RefusedError
 from .._limits import POLL_PAUSE_SECONDS
 from .._monotonic import monotonic
-from . import plain
 from .caller import Caller
 from .pages import walk
 
 
-class Lines(plain.Lines):
+class Lines:
+    """With `presale`, a method means the line of that presale instead of the SKU's own."""
+
+    def __init__(self, caller: Caller) -> None:
+        self._caller = caller
+
     def join(self, sku: str, **body: Unpack[params.JoinLine]) -> models.LinePlace:
         """Joins the line of a SKU, or with `choices` that of a sale. It can be repeated: a buyer who has a place gets that place."""
         return self._caller.call(_contract.JOIN_LINE.request(sku, body=body))
 
-    def board(self, sku: str) -> models.LineBoard:
+    def board(self, sku: str, *, presale: str | None = None) -> models.LineBoard:
         """The public board."""
-        return self._caller.call(_contract.READ_BOARD.request(sku))
+        return self._caller.call(_contract.READ_BOARD.request(sku, query={"presale": presale}))
 
     def roll(self, sku: str, **query: Unpack[params.ReadRollQuery]) -> models.RollPage:
         """One page of the public roll. Its `next` is `from_` of the next one."""
         return self._caller.call(_contract.READ_ROLL.request(sku, query=query))
 
-    def set(self, sku: str, **body: Unpack[params.SetLine]) -> models.LineBoard:
-        """Gives a SKU a line, or replaces the settings of its line. For operators.
+    def set(self, sku: str, *, presale: str | None = None, **body: Unpack[params.SetLine]) -> models.LineBoard:
+        """Gives a SKU or a presale a line, or replaces the settings of its line. For operators.
 
         The beacon `drand` becomes the first round of drand that is ten minutes after `draw_at`. Only that round's signature draws the line.
         """
         rounded = with_round(body) if needs_round(body) else None
         # A line that has this text already keeps it, because its beacon cannot change once a buyer has joined.
-        if rounded and self._beacon(sku) != body.get("beacon"):
+        if rounded and self._beacon(sku, presale) != body.get("beacon"):
             body = rounded
-        return self._caller.call(_contract.SET_LINE.request(sku, body=body))
+        return self._caller.call(_contract.SET_LINE.request(sku, query={"presale": presale}, body=body))
 
-    def _beacon(self, sku: str) -> str | None:
-        request = _contract.READ_BOARD.request(sku)
+    def _beacon(self, sku: str, presale: str | None) -> str | None:
+        request = _contract.READ_BOARD.request(sku, query={"presale": presale})
         request.is_admin = True
         try:
-            draw = (self._caller.call(request)).draw
+            board = self._caller.call(request)
         except RefusedError:
             return None
-        return draw.beacon if draw else None
+        return board.draw.beacon if board.draw and not board.ended else None
 
-    def draw(self, sku: str, beacon: str) -> models.LineBoard:
+    def draw(self, sku: str, beacon: str, *, presale: str | None = None) -> models.LineBoard:
         """Draws a line with the public number that its beacon names. For operators."""
-        return self._caller.call(_contract.DRAW_LINE.request(sku, body={"beacon": beacon}))
+        return self._caller.call(_contract.DRAW_LINE.request(sku, query={"presale": presale}, body={"beacon": beacon}))
 
-    def end(self, sku: str) -> models.LineBoard:
-        """Ends a line for ever, and forgets its places. Its orders stay. For operators."""
-        return self._caller.call(_contract.END_LINE.request(sku))
+    def end(self, sku: str, *, presale: str | None = None) -> models.LineBoard:
+        """Ends a line, and forgets its places. Its orders stay. For operators."""
+        return self._caller.call(_contract.END_LINE.request(sku, query={"presale": presale}))
+
+    def remove_buyers(self, sku: str, *, presale: str | None = None, **body: Unpack[params.RemoveBuyers]) -> models.Removals:
+        """Removes up to 1,000 buyers, so that they cannot join again, or takes that back. The public record shows it. For operators."""
+        return self._caller.call(_contract.REMOVE_BUYERS.request(sku, query={"presale": presale}, body=body))
+
+    def tags(self, sku: str, *, presale: str | None = None) -> models.TagGroups:
+        """The largest groups of places that share a tag. For operators."""
+        return self._caller.call(_contract.READ_TAGS.request(sku, query={"presale": presale}))
+
+    def set_notice(self, sku: str, *, presale: str | None = None, **body: Unpack[params.SetNotice]) -> models.LineBoard:
+        """Posts a notice on the public board, in place of any earlier one. For operators."""
+        return self._caller.call(_contract.SET_NOTICE.request(sku, query={"presale": presale}, body=body))
+
+    def clear_notice(self, sku: str, *, presale: str | None = None) -> models.LineBoard:
+        """Takes the notice off the board. For operators."""
+        return self._caller.call(_contract.CLEAR_NOTICE.request(sku, query={"presale": presale}))
 
 
 class Places:
@@ -81,9 +101,12 @@ class Places:
             place = self._caller.call(request)
         return place
 
-    def leave(self, place_id: str) -> models.LinePlace:
-        """Leaves the line. If the turn came first, that is refused with `place-state`: release the order instead."""
-        return self._caller.call(_contract.LEAVE_LINE.request(place_id))
+    def leave(self, place_id: str, *, keep_order: bool = False) -> models.LinePlace:
+        """Leaves the line. A paid order stays, and its buyer can join again. With a held offer it is refused as `place-state`: release that.
+
+        A place with `confirm` that has got its order needs `keep_order`.
+        """
+        return self._caller.call(_contract.LEAVE_LINE.request(place_id, query={"keep_order": keep_order or None}))
 
     def lower(self, place_id: str, quantity: int) -> models.LinePlace:
         """Lowers the quantity of a waiting place, which keeps its turn."""
@@ -93,14 +116,14 @@ class Places:
         """Lets a waiting place take other goods too, and keeps its turn. Pass all its choices: only one that is finally sold out can go."""
         return self._caller.call(_contract.CHANGE_CHOICES.request(place_id, body={"choices": choices}))
 
-    def find(self, sku: str, buyer: str) -> models.LinePlace | None:
-        """A buyer's latest place in the line of a SKU, if there is one."""
-        page = self.page(sku, buyer=buyer)
+    def find(self, sku: str, buyer: str, *, presale: str | None = None) -> models.LinePlace | None:
+        """A buyer's latest place in a line, if there is one."""
+        page = self._caller.call(_contract.LIST_PLACES.request(sku, query={"presale": presale, "buyer": buyer}))
         return page.places[-1] if page.places else None
 
-    def remove(self, sku: str, buyer: str) -> models.LinePlace:
+    def remove(self, sku: str, buyer: str, *, presale: str | None = None) -> models.LinePlace:
         """Removes a buyer's place for good, which the public record shows. For shops."""
-        return self._caller.call(_contract.REMOVE_PLACE.request(sku, query={"buyer": buyer}))
+        return self._caller.call(_contract.REMOVE_PLACE.request(sku, query={"presale": presale, "buyer": buyer}))
 
     def page(self, sku: str, **query: Unpack[params.ListPlacesQuery]) -> models.PlacePage:
         """One page of the places of a line, by ticket. Without `buyer` it needs the admin listener."""
