@@ -163,11 +163,11 @@ mod tests {
     fn the_confirm_of_a_pending_exchange_waits_for_the_paid_order() {
         let mut hold = OrderInfo::new("b".into(), OrderStatus::Held, "ann".into(), Vec::new(), Time(0), 1, 7);
         (hold.replaces, hold.pending_exchange) = (Some("a".into()), true);
-        let held = FeedEvent::Change(ChangeEvent::new(EventId { index: 7, position: 0 }, Time(0), FeedChange::of_status(hold)));
+        let began = FeedEvent::Change(ChangeEvent::new(EventId { index: 7, position: 0 }, Time(0), FeedChange::of_status(hold)));
         let [old, new] = [confirmed(1, "a", None), confirmed(2, "b", Some("a"))];
-        let mut window = Window::new(held.id());
-        assert_eq!([&held, &old, &new].map(|event| window.push(event.clone()).is_some()), [true, false, false]);
-        assert_eq!([window.accepted(&held), window.accepted(&old)], [Some(old.clone()), Some(new)]);
+        let mut window = Window::new(began.id());
+        assert_eq!([&began, &old, &new].map(|event| window.push(event.clone()).is_some()), [true, false, false]);
+        assert_eq!([window.accepted(&began), window.accepted(&old)], [Some(old.clone()), Some(new)]);
     }
 
     #[test]
