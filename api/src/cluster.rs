@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::Standing;
+use crate::{CatchUp, Standing};
 
 /// Answer to `GET /v1/cluster`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -33,6 +33,12 @@ pub struct ClusterStatus {
     /// Whether the members have room for more orders.
     #[serde(default)]
     pub space: Space,
+    /// Present while the cluster is catching up after a restore.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub catch_up: Option<CatchUp>,
+    /// The clusters from whose backups this one descends, oldest first. Their positions in the feed are valid here.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub restored_from: Vec<String>,
 }
 
 /// One member as the answering node sees it. Fields that only the leader knows are `null` if the leader does not answer.

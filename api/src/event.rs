@@ -40,8 +40,12 @@ pub struct ChangeEvent {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub retired: bool,
     /// Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not marked.
+    /// A partial refund that the shop has reported after a restore is marked too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub imported: bool,
+    /// The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary duplicate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub repeats: Option<String>,
 }
 
 /// What happened. `type` equals the `event:` line of the feed.
@@ -335,7 +339,7 @@ impl FeedChange {
 impl ChangeEvent {
     /// The event at this position in history.
     pub fn new(EventId { index, position }: EventId, at: Time, change: FeedChange) -> Self {
-        Self { index, position, at, change, retired: false, imported: false }
+        Self { index, position, at, change, retired: false, imported: false, repeats: None }
     }
 
     /// The event's position in history.

@@ -101,3 +101,6 @@ const _: () = assert!(MAX_BATCH_ORDER_BYTES == 64 + 4 * MAX_NAME_BYTES + MAX_LIN
 
 /// Most orders in a chain of replacements, the first one included. A payment notice may have to read them all.
 pub const MAX_CHAIN_ORDERS: usize = 100;
+
+/// Most payments or steps in one request of a catch-up.
+pub const MAX_CATCH_UP_ITEMS: usize = 100;

@@ -130,6 +130,12 @@ pub const GAPS: &str = "/v1/cluster/gaps";
 pub const HISTORY_DROP: &str = "/v1/cluster/history/drop";
 /// Filling a gap in history from a backup.
 pub const HISTORY_FILL: &str = "/v1/cluster/history/fill";
+/// Bring back the shop's payments and refunds after a restore.
+pub const CATCH_UP_PAYMENTS: &str = "/v1/catch-up/payments";
+/// Repeat what a backup has after the restored point.
+pub const CATCH_UP_STEPS: &str = "/v1/catch-up/steps";
+/// End the catch-up after a restore.
+pub const CATCH_UP_END: &str = "/v1/catch-up/end";
 /// Read and change the replicated settings.
 pub const SETTINGS: &str = "/v1/cluster/settings";
 /// The members of the cluster, with their changes.

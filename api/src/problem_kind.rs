@@ -53,6 +53,10 @@ pub enum ProblemKind {
     OrderDropped,
     /// The history to drop has confirmed orders of SKUs that are not retired.
     HistoryInUse,
+    /// The cluster was restored, and sells nothing until an operator ends its catch-up.
+    CatchingUp,
+    /// The call does not fit the state of the catch-up.
+    CatchUpState,
 }
 
 impl ProblemKind {
@@ -62,13 +66,12 @@ impl ProblemKind {
             [Self::NotGoods, Self::NotAChoice, Self::PresaleFull, Self::SaleRule, Self::SkuActive, Self::BuyerActive, Self::OrderErased];
         let of_seats = [Self::SeatTaken, Self::NotTogether, Self::UnknownSeat, Self::UnknownStop, Self::UnknownPlan, Self::NoPlan];
         let of_changes = [Self::OrderReplaced, Self::NoWriteOff, Self::StockStale, Self::PlanInUse, Self::OrderStale, Self::ChainTooLong];
-        ProblemType::ALL
-            .into_iter()
-            .map(Self::Released)
-            .chain(later)
-            .chain(of_seats)
-            .chain(of_changes)
-            .chain([Self::OrderDropped, Self::HistoryInUse])
+        ProblemType::ALL.into_iter().map(Self::Released).chain(later).chain(of_seats).chain(of_changes).chain([
+            Self::OrderDropped,
+            Self::HistoryInUse,
+            Self::CatchingUp,
+            Self::CatchUpState,
+        ])
     }
 
     /// The type with this URN; `None` if this build does not know it.
@@ -137,6 +140,12 @@ impl ProblemKind {
             Self::OrderStale => Facts { status: 412, ..conflict("urn:holdfast:problem:order-stale", "The order has changed") },
             Self::ChainTooLong => conflict("urn:holdfast:problem:chain-too-long", "The order was replaced too often"),
             Self::OrderDropped => Facts { status: 410, ..conflict("urn:holdfast:problem:order-dropped", "The order is no longer kept") },
+            Self::CatchingUp => Facts {
+                status: 503,
+                retry: Retry::Helps,
+                ..conflict("urn:holdfast:problem:catching-up", "The cluster is catching up after a restore")
+            },
+            Self::CatchUpState => conflict("urn:holdfast:problem:catch-up-state", "The catch-up does not allow this now"),
             Self::HistoryInUse => conflict("urn:holdfast:problem:history-in-use", "The history has orders that may still be needed"),
         }
     }

@@ -45,6 +45,8 @@ fn description(kind: ProblemKind) -> (&'static str, &'static str) {
         ProblemKind::OrderStale => ("the order to replace does not have the units in `if_units`: read it again", "`pointer`, `index`"),
         ProblemKind::ChainTooLong => ("the order to replace is the last that its chain of replacements may have", "`limit`, `index`"),
         ProblemKind::OrderDropped => ("an operator has dropped the history that had the order. This is no reason to refund", ""),
+        ProblemKind::CatchingUp => ("the cluster was restored, and an operator has not ended its catch-up. Keep the payment notice", ""),
+        ProblemKind::CatchUpState => ("the cluster is not catching up, or the later entries of its backup must be repeated first", ""),
         ProblemKind::HistoryInUse => {
             ("the history to drop has a confirmed order of a SKU that is neither retired nor named in `skus`", "`sku`")
         }

@@ -125,6 +125,7 @@ mod backup;
 #[cfg(feature = "bench")]
 pub mod bench;
 mod call;
+mod catch_up;
 mod client;
 mod cluster;
 mod cluster_clock;

@@ -30,6 +30,7 @@
 //! | `seat` | seating plans, train journeys and the seats of orders |
 //! | `line` | the waiting line of a SKU: its settings, places and public board; the draw |
 //! | `upkeep` | maintenance: changes of parameters and their bounds; erasing buyers, and how history shows their orders |
+//! | `catch_up` | what a restored cluster brings back before it sells |
 //! | `state` | the replicated state, with one file for each command |
 //! | `view` | small copies of the state for the Desk |
 //! | `desk` | the node-local protocol: admits orders, sends them in batches, asks for refills |
@@ -45,6 +46,7 @@ mod amounts;
 pub mod books;
 mod buyer_name;
 mod call_off;
+pub mod catch_up;
 pub mod codec;
 mod command;
 pub mod desk;

@@ -124,6 +124,8 @@ pub enum Doubt {
     Exchanged,
     /// The [earlier](RefundDue::earlier) records had no payment, and a person may have refunded them.
     Earlier,
+    /// The payment may have bought its goods in a time that a restore has lost.
+    Restored,
 }
 
 /// The payments of an order and of those that it has replaced, as a node has read them for a cancel.

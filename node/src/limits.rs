@@ -145,8 +145,8 @@ pub(crate) const RENEWAL_LOOK: Duration = Duration::from_secs(5);
 /// Longest wait for a machine to answer `ssh`.
 pub(crate) const SETUP_SSH_CONNECT_SECONDS: u32 = 20;
 
-/// SKUs that one line of a restore's text names.
-pub(crate) const RESTORE_NAMED_SKUS: usize = 20;
+/// Steps in one part of a file `.later`. A part must stay below what the codec decodes.
+pub(crate) const LATER_PART_STEPS: usize = 1_000;
 
 /// Longest wait for one response of Kubernetes' API server.
 pub(crate) const KUBERNETES_CALL: Duration = Duration::from_secs(30);

@@ -73,6 +73,7 @@ pub use node::handle::RaftNode;
 pub use replay::{EarlyEnd, EndCause, History, Ledger, OrdersByStatus, Replay, ReplayError, SkuLedger, replay};
 pub use store::cleanliness::{Cleaned, Cleanliness};
 pub use store::machine::APPLY_TIME;
+pub use store::restores::SharedRestores;
 pub use system::blocking::{blocking, blocking_for_body, blocking_for_request};
 pub use system::chance::draw_secret;
 pub use system::net::PeerListener;

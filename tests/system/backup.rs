@@ -44,12 +44,12 @@ fn names(dir: &Path) -> Result<BTreeSet<std::ffi::OsString>> {
     fs::read_dir(dir)?.map(|entry| Ok(entry?.file_name())).collect()
 }
 
-/// Loses all disks, restores `saved` in their place, and checks every directory before its first start.
+/// Loses all disks, restores `saved` in their place, checks every directory before its first start, and ends the catch-up.
 async fn restore(cluster: &mut Cluster) -> Result<Value> {
-    restore_with(cluster, "").await
+    restore_with(cluster, "", "").await
 }
 
-async fn restore_with(cluster: &mut Cluster, flags: &str) -> Result<Value> {
+async fn restore_with(cluster: &mut Cluster, key: &str, flags: &str) -> Result<Value> {
     cluster.kill_all().await?;
     for id in cluster.ids() {
         fs::remove_dir_all(cluster.data(id))?;
@@ -62,6 +62,7 @@ async fn restore_with(cluster: &mut Cluster, flags: &str) -> Result<Value> {
         ensure!(skus.iter().all(|sku| sku["sliced"] == 0), "a slice of the old cluster is left: {report}");
     }
     cluster.start_all().await?;
+    ensure!(Operator(cluster, key).run("catch-up end").await?["ended"] == restored["catching_up"], "{restored}");
     Ok(restored)
 }
 
@@ -177,14 +178,14 @@ async fn a_restore_names_the_keys_that_it_revives_and_replaces_a_lost_secret() -
     fs::write(cluster.dir().join("plain.toml"), plain.cluster_file(cluster.members()))?;
     refused(&cluster, "", "restore saved --config plain.toml --out new", "access.secret_file").await?;
 
-    let access = restore(&mut cluster).await?["access"].take();
+    let access = restore_with(&mut cluster, &root, "").await?["access"].take();
     ensure!(access["revived"][0]["name"] == "web" && access["revived"][1].is_null(), "{access}");
     ensure!(hold(&cluster, &web, "ann").await?.status == 201 && hold(&cluster, "", "bob").await?.status == 401);
     create(&cluster, &root, "app", "shop").await?;
     ensure!(hold(&cluster, &later, "bob").await?.status == 401, "a key from after the backup was made again");
 
     let root = root_key(&cluster, "b").await?;
-    let access = restore(&mut cluster).await?["access"].take();
+    let access = restore_with(&mut cluster, &root, "").await?["access"].take();
     ensure!(access["revived"] == json!([]) && access["ended"][0]["name"] == "web", "{access}");
     ensure!(hold(&cluster, &web, "ann").await?.status == 401);
     hold(&cluster, &create(&cluster, &root, "web", "shop").await?, "ann").await?.expect(201)?;
@@ -203,10 +204,10 @@ async fn two_restores_of_one_file_give_different_keys() -> Result<()> {
     };
     // The first backup has no policy, and the second has one.
     for name in ["ann", "bob"] {
-        run(&cluster, "", "backup --out saved --json").await?.json()?;
+        run(&cluster, &root, "backup --out saved --json").await?.json()?;
         let mut keys = BTreeSet::from([create(&cluster, name).await?]);
         for _ in 0..2 {
-            restore(&mut cluster).await?;
+            ensure!(restore_with(&mut cluster, &root, "").await?["access"]["mode"] == "keys", "it has an access secret");
             ensure!(keys.insert(create(&cluster, name).await?), "{name} got a key of another cluster");
         }
         fs::remove_file(cluster.dir().join("saved"))?;
@@ -215,7 +216,7 @@ async fn two_restores_of_one_file_give_different_keys() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_restore_names_the_sales_that_it_stops_and_the_draws_that_it_may_change() -> Result<()> {
+async fn a_restore_closes_and_opens_nothing_and_names_the_draws_that_it_may_change() -> Result<()> {
     let mut cluster = Cluster::shared(crate::options().nodes(1)).await?;
     for sku in ["plain", "queue", "raffle", "stopped", "ended"] {
         operator::create_sku(cluster.admin(1), sku, 3).await?;
@@ -231,11 +232,13 @@ async fn a_restore_names_the_sales_that_it_stops_and_the_draws_that_it_may_chang
     run(&cluster, "", "backup --out saved --json").await?.json()?;
 
     let said = run(&cluster, "", "restore saved --out trial").await?.stdout;
-    ensure!(said.contains("`holdfast sku open queue`") && said.contains("raffle at 2099-01-01T00:00:00.000Z, with 1 ticket:"), "{said}");
+    ensure!(said.contains("`holdfast catch-up end`") && said.contains("raffle at 2099-01-01T00:00:00.000Z, with 1 ticket:"), "{said}");
+    let rehearsal = run(&cluster, "", "restore saved --open --out rehearsal").await?.stdout;
+    ensure!(said.contains("STOP EVERY NODE") && rehearsal.contains("sells at once") && !rehearsal.contains("STOP"), "{rehearsal}");
     let lines = restore(&mut cluster).await?["lines"].take();
     let pending = json!([{ "sku": "raffle", "draw_at": "2099-01-01T00:00:00.000Z", "tickets": 1, "frozen": false }]);
-    ensure!(lines == json!({ "stopped_sales": ["queue", "raffle"], "pending_draws": pending }), "{lines}");
-    for (sku, state) in [("plain", "open"), ("queue", "closed"), ("raffle", "closed"), ("ended", "open")] {
+    ensure!(lines == json!({ "pending_draws": pending }), "{lines}");
+    for (sku, state) in [("plain", "open"), ("queue", "open"), ("raffle", "open"), ("stopped", "closed"), ("ended", "open")] {
         ensure!(http::call(cluster.admin(1), &Call::get(format!("/v1/skus/{sku}"))).await?.expect(200)?["state"] == state, "{sku}");
     }
     cluster.end().await
@@ -267,7 +270,7 @@ async fn time_that_a_wrong_clock_has_put_a_year_ahead_is_named_and_a_restore_set
     refused(&cluster, "", "restore saved --out new --reset-time", "holdfast access init").await?;
 
     fs::write(cluster.dir().join("secret"), "b".repeat(64))?;
-    let restored = restore_with(&mut cluster, " --reset-time").await?;
+    let restored = restore_with(&mut cluster, "", " --reset-time --open --access open").await?;
     ensure!(restored["time_reset"] == true && restored["access"]["ended"][0]["name"] == "web", "{restored}");
     let now = u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis())?;
     let time = http::call(cluster.api(1), &Call::get("/v1/time")).await?.expect(200)?;
@@ -280,26 +283,5 @@ async fn time_that_a_wrong_clock_has_put_a_year_ahead_is_named_and_a_restore_set
     ensure!(run(&cluster, "", &format!("order confirm {held} --json")).await?.json()?["status"] == "confirmed");
     cluster.stop_all().await?;
     ensure!(run(&cluster, "", "verify --data node-1 --json").await?.json()?["orders"]["confirmed"] == 1);
-    cluster.end().await
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_restore_does_not_advise_to_open_a_paused_sale() -> Result<()> {
-    let turn = Turn::share().await?;
-    let mut cluster = Cluster::prepare(&turn, crate::options().nodes(1))?;
-    fs::write(cluster.dir().join("hall.csv"), "row,seats\nA,1..4\n")?;
-    cluster.start_all().await?;
-    let shop = Operator(&cluster, "");
-    let plan = shop.run("plan add hall.csv").await?["id"].as_str().context("no id")?.to_owned();
-    shop.run_all(&[&format!("sku create hall --plan {plan}"), "sku create queue --stock 1", "sku create selling --stock 1"]).await?;
-    shop.run_all(&["line set queue", "sku pause queue", "sku pause hall", "backup --out saved"]).await?;
-    let backup = fs::read(cluster.dir().join("saved"))?;
-    cluster.end().await?;
-
-    let cluster = Cluster::prepare(&turn, crate::options().nodes(1))?;
-    fs::write(cluster.dir().join("saved"), backup)?;
-    let restored = Operator(&cluster, "").run("restore saved --closed --out .").await?;
-    let lists = json!([restored["closed"], restored["lines"]["stopped_sales"], restored["seats"]["stopped_before"]]);
-    ensure!(lists == json!([["selling"], [], ["hall"]]), "{restored}");
     cluster.end().await
 }

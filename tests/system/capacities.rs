@@ -72,15 +72,15 @@ async fn a_cluster_warns_then_raises_an_alarm_and_keeps_its_raised_room_after_a_
 
     let mut cluster = Cluster::prepare(&turn, crate::options())?;
     fs::write(cluster.dir().join("saved"), backup)?;
-    let seats = Operator(&cluster, "").run("restore saved --out .").await?["seats"].take();
-    ensure!(seats == json!({ "stopped_sales": ["g1", "g2", "g3", "g4"], "stopped_before": ["g3", "g4"] }), "{seats}");
+    Operator(&cluster, "").run("restore saved --open --out .").await?;
     cluster.start_all().await?;
     let shop = Operator(&cluster, "");
     let settings = shop.run("settings show").await?;
     ensure!(settings["max_plans_bytes"] == 1 << 30 && settings["max_maps_bytes"] == 2_u64 << 30, "{settings}");
-    shop.is_refused("sku open g1 g0 g2", "Done: 2 of 3 SKUs").await?;
-    shop.run_all(&["buy g1 --buyer cy", "buy g2 --buyer cy"]).await?;
+    shop.run("buy g1 --buyer cy").await?;
     shop.is_refused("buy g3 --buyer cy", "closed").await?;
+    shop.is_refused("sku open g3 g0 g4", "Done: 2 of 3 SKUs").await?;
+    shop.run_all(&["buy g3 --buyer cy", "buy g4 --buyer cy"]).await?;
     cluster.end().await
 }
 

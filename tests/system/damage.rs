@@ -69,6 +69,8 @@ async fn lost_history_is_logged_set_aside_and_an_alarm_until_it_is_accepted() ->
     fs::remove_dir_all(cluster.data(1))?;
     says(&cluster, "restore saved --out .", 0, &["INCOMPLETE"]).await?;
     cluster.start_all().await?;
+    says(&cluster, "status --check", 1, &["CATCHING UP", "ALARM the cluster is catching up"]).await?;
+    says(&cluster, "catch-up end", 0, &["sells again"]).await?;
     // Cluster time is behind for a moment after a restore, which is an alarm.
     let checked = async || says(&cluster, "status --check", 0, &["accepted gaps", "no alarms"]).await.ok();
     wait::until("a status that names the gap and has no alarm", AGREED_WITHIN, checked).await?;

@@ -155,7 +155,7 @@ async fn nothing_is_written_in_place_of_a_moved_directory_and_the_advised_backup
     ensure!(!data.exists() && metrics.sample::<u64>("holdfast_missing_files") > Some(0));
     command_line::enter(&shop.cluster, 1, "", "backup --out saved --json").await?.json()?;
     shop.cluster.kill_all().await?;
-    command_line::enter(&shop.cluster, 1, "", "restore saved --out . --closed --json").await?.json()?;
+    command_line::enter(&shop.cluster, 1, "", "restore saved --out . --json").await?.json()?;
     shop.restart().await?;
     shop.cluster.end().await
 }

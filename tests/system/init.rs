@@ -107,6 +107,7 @@ async fn a_restore_after_a_replacement_runs_with_the_files_that_the_machines_hav
     ensure!(said.contains("restored/node-1, restored/node-3, restored/node-4\n") && said.contains("node 4 has replaced node 2"), "{said}");
     let _nodes =
         [1, 3, 4].map(|node| serve(room, node, &[&format!("--data=restored/node-{node}")])).into_iter().collect::<Result<Vec<_>>>()?;
+    in_the_end(room, "holdfast catch-up end").await?;
     in_the_end(room, "holdfast status --check").await?;
     done(room, &format!("HOLDFAST_KEY=$(cat web.key) holdfast buy tee --buyer ann --api https://{}", host(4))).await?;
     let said = done(room, "holdfast enroll --sync && . cluster/operator.sh && echo $HOLDFAST_API").await?;

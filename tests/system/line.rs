@@ -90,8 +90,7 @@ async fn after_a_restore_and_the_kill_of_the_leader_at_the_opening_the_winners_a
 
     lose_all_disks_and_restore(&mut cluster).await?;
     let leader = cluster.leader().await?;
-    // A restore stops sales with a line. Once the sale is open again, the line opens with its draw.
-    run(&cluster, "sku open tee").await?.json()?;
+    run(&cluster, "catch-up end").await?.json()?;
     run(&cluster, "line draw tee --beacon 4-8-15").await?.json()?;
     cluster.kill(leader).await?;
     let interrupted = board_when(&cluster, "the board", |_| true).await?;

@@ -32,6 +32,7 @@ mod bridge;
 mod buyer_limit;
 mod call_off;
 mod capacities;
+mod catch_up;
 mod changes_cli;
 mod chaos_planted;
 mod continuous_backup;

@@ -32,7 +32,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
 use self::going_on::{ensure_pictures, replace_on, sell_on, sell_seats_on};
-use self::starting::{await_level, restore, start, unpack};
+use self::starting::{await_level, catch_up, restore, start, unpack};
 
 /// The commit of a release.
 type Release = &'static str;
@@ -149,20 +149,10 @@ async fn is_restored_whole(release: Release, backup: &str) -> Result<()> {
     restore(&dir, backup).await?;
     let cluster = start(&turn, &dir).await?;
     await_level(&cluster, Level::NEWEST).await?;
-    // A restore closes the SKUs that have seats.
-    for sku in written.skus_with_seats() {
-        http::call(cluster.admin(1), &Call::new(hyper::Method::POST, format!("/v1/skus/{sku}/open"))).await?.expect(200)?;
-    }
+    catch_up(&cluster).await?;
     ensure_whole(&cluster, 1, &written).await?;
     sell_seats_on(&cluster, &written).await?;
     ensure_pictures(&cluster, &written).await?;
-    // It also closes a sale whose line runs, such as that of a changed offer.
-    for successor in written.reads.values().filter(|order| order["replaces"].is_string()) {
-        let goods = successor["lines"][0]["sku"].as_str().context("an order without a SKU")?;
-        if let Some(sale) = get(cluster.admin(1), &format!("/v1/skus/{goods}")).await?["sale"].as_str() {
-            http::call(cluster.admin(1), &Call::new(hyper::Method::POST, format!("/v1/skus/{sale}/open"))).await?.expect(200)?;
-        }
-    }
     replace_on(&cluster, &written).await?;
     ensure_access(&cluster, &written).await?;
     cluster.end().await
@@ -229,13 +219,6 @@ fn includes(now: &Value, was: &Value) -> bool {
 impl Written {
     fn read(room: &Path, name: &str) -> Result<Self> {
         read_flat(&std::fs::read(room.join(name).with_extension("json"))?)
-    }
-
-    /// Those that `reads` has a map of, or shows in a sale.
-    fn skus_with_seats(&self) -> BTreeSet<&str> {
-        let maps = self.reads.iter().filter(|(path, _)| path.contains("/map")).map(|(_, map)| map);
-        let goods = self.reads.values().filter_map(|sale| sale["skus"].as_array()).flatten().map(|goods| &goods["seating"]);
-        maps.chain(goods).filter_map(|seats| seats["sku"].as_str()).collect()
     }
 
     /// Whether `now` is one of the orders, as it was left.

@@ -18,13 +18,13 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
 
 /// A cluster that asks for keys, and sells the SKU `tee`.
-struct Shop {
-    cluster: Cluster,
-    keys: Keys,
+pub(crate) struct Shop {
+    pub(crate) cluster: Cluster,
+    pub(crate) keys: Keys,
 }
 
 impl Shop {
-    async fn open(turn: &Turn) -> Result<Self> {
+    pub(crate) async fn open(turn: &Turn) -> Result<Self> {
         let mut cluster = Cluster::prepare(turn, crate::options().set("access", "secret_file", SECRET_FILE))?;
         fs::write(cluster.dir().join(SECRET_FILE), "a".repeat(64))?;
         cluster.start_all().await?;
@@ -34,11 +34,11 @@ impl Shop {
         Ok(shop)
     }
 
-    async fn enter(&self, by: u64, line: &str) -> Result<Said> {
+    pub(crate) async fn enter(&self, by: u64, line: &str) -> Result<Said> {
         command_line::enter(&self.cluster, by, &self.keys.operator, line).await
     }
 
-    async fn done(&self, by: u64, line: &str) -> Result<String> {
+    pub(crate) async fn done(&self, by: u64, line: &str) -> Result<String> {
         let said = self.enter(by, line).await?;
         ensure!(said.code == Some(0), "{line}: {said:?}");
         Ok(said.stdout)
@@ -64,13 +64,13 @@ impl Shop {
         Process::start(command, &self.cluster.dir().join(format!("{role}.log")))
     }
 
-    async fn start_both(&self, hooks: SocketAddr) -> Result<[Process; 2]> {
+    pub(crate) async fn start_both(&self, hooks: SocketAddr) -> Result<[Process; 2]> {
         let sender = format!("webhook --url http://{hooks}/ --secret-file secret --cursor cursor --from 0");
         Ok([self.start("viewer", &sender).await?, self.start("backup", "backup --follow kept --every 1s").await?])
     }
 
     /// Sells one unit, and waits until the receiver and the backup have that order.
-    async fn sell(&self, at: u64, buyer: &str, received: &Mutex<String>) -> Result<()> {
+    pub(crate) async fn sell(&self, at: u64, buyer: &str, received: &Mutex<String>) -> Result<()> {
         self.buy(at, buyer).await?;
         let logs = || ["viewer.log", "backup.log"].map(|log| fs::read_to_string(self.cluster.dir().join(log)).unwrap_or_default()).concat();
         wait::until(buyer, READY_WITHIN, async || received.lock().ok()?.contains(buyer).then_some(())).await.with_context(logs)?;
@@ -84,7 +84,7 @@ impl Shop {
 }
 
 /// Accepts every webhook. Returns its address, and all that it has read.
-async fn receiver() -> Result<(SocketAddr, Arc<Mutex<String>>)> {
+pub(crate) async fn receiver() -> Result<(SocketAddr, Arc<Mutex<String>>)> {
     let (listener, received) = (TcpListener::bind("127.0.0.1:0").await?, Arc::new(Mutex::new(String::new())));
     let (address, all) = (listener.local_addr()?, Arc::clone(&received));
     tokio::spawn(async move {

@@ -118,6 +118,7 @@ async fn limit_and_capacity_are_exact_at_all_nodes_and_after_a_restore_and_a_sel
     Operator(&cluster, "").run("restore saved --out .").await?;
     cluster.start_all().await?;
     let shop = Operator(&cluster, "");
+    shop.run("catch-up end").await?;
     ensure!(shop.verify().await? == before && before["drop"] == 50, "{before}");
     shop.is_refused("buy m --buyer early-7", "buyer-limit").await?;
     let (late, _) = rush(&cluster, "late", 100).await?;

@@ -79,12 +79,10 @@ async fn seats_are_sold_once_with_keys_a_killed_leader_a_node_down_and_a_restore
 
     cluster.kill_all().await?;
     cluster.ids().into_iter().try_for_each(|id| fs::remove_dir_all(cluster.data(id)))?;
-    let restored = Operator(&cluster, "").run("restore saved --out .").await?;
-    ensure!(restored["seats"]["stopped_sales"].as_array().is_some_and(|names| names.contains(&json!("gala-rear"))), "{restored}");
+    Operator(&cluster, "").run("restore saved --out .").await?;
     cluster.start_all().await?;
     let shop = Operator(&cluster, &root);
-    shop.is_refused("buy gala-rear --buyer di", "closed").await?;
-    shop.run_all(&["sku block gala-rear --seats Stalls-C-1 --reason lost", "sku open gala-rear"]).await?;
+    shop.run_all(&["sku block gala-rear --seats Stalls-C-1 --reason lost", "catch-up end"]).await?;
     shop.is_refused("buy gala-rear --seats Stalls-C-1 --buyer di", "seat-taken").await?;
     ensure!(shop.run("sku map gala-rear --list blocked").await? == lost);
     ensure!(shop.run("sku map g2 --from C --list taken").await? == json!(["1-1-B"]));

@@ -71,6 +71,7 @@ async fn restore_in_place_of_a_node(cluster: &mut Cluster, flags: impl Fn(&str) 
     let new = id(cluster, &format!("restore saved --config cluster-{NEW}.toml --out . --json{}", flags(&old))).await?;
     cluster.spawn(NEW)?;
     cluster.ready(NEW).await?;
+    enter(cluster, NEW, "", "catch-up end --json").await?.json()?;
     Ok([old, new])
 }
 

@@ -85,6 +85,7 @@ async fn a_year_later_all_of_it_works_with_keys_and_a_node_down_and_outlasts_a_r
     Operator(&cluster, "").run("restore saved --out .").await?;
     start_a_year_later(&mut cluster, &[1, 2], &operator, 0).await?;
     let shop = Operator(&cluster, &operator);
+    shop.run("catch-up end").await?;
     let settings = shop.run("settings show").await?;
     ensure!(settings["max_skus"] == 7 && settings["cancel_window_ms"] == DAY_MS, "{settings}");
     for id in [&anns, &bobs, &anns, &bobs] {

@@ -29,6 +29,8 @@ pub enum Cause {
     Clocks,
     /// A disk is short of room.
     Disk,
+    /// The cluster was restored, and does not sell yet.
+    CatchingUp,
     /// Anything else. The sentence says what to do.
     Other,
 }
@@ -57,7 +59,10 @@ pub fn cluster_alarms(cluster: &ClusterStatus) -> Vec<String> {
 
 /// The alarms in one node's view of the cluster.
 pub fn of_cluster(cluster: &ClusterStatus) -> Vec<Alarm> {
-    let mut alarms: Vec<Alarm> = cluster.members.iter().flat_map(member_alarms).collect();
+    let catching_up =
+        cluster.catch_up.iter().map(|it| format!("the cluster is catching up after a restore, and sells nothing: {}", it.next));
+    let mut alarms: Vec<Alarm> = catching_up.map(|text| Cause::CatchingUp.alarm(text)).collect();
+    alarms.extend(cluster.members.iter().flat_map(member_alarms));
     let clock = |member: &Member| WallClock { node: member.id, votes: member.role == Role::Voter, offset_ms: member.clock_offset_ms };
     alarms.extend(WallClocks::new(cluster.members.iter().map(clock)).findings().iter().map(|found| Cause::Clocks.alarm(found.to_string())));
     let is_alone = cluster.members.len() == 1;
@@ -139,6 +144,8 @@ mod tests {
             level: 0,
             disk: Disk { used_bytes: 100, free_bytes: 1_000 },
             space: crate::Space::default(),
+            catch_up: None,
+            restored_from: Vec::new(),
         }
     }
 

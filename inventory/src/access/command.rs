@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::words::{of_decision, of_halt, of_line, of_member, of_params, settings, utc};
 use super::{AuditAction, SetPolicy, Who};
+use crate::catch_up::CatchUpCommand;
 use crate::{
     AdjustStock, Block, BuyerErasure, Command, CreateSku, Decision, Erasure, Fingerprint, Gap, HaltChange, Label, Level, LineCommand,
     LogIndex, MemberCommand, Monitor, MoreParamsPatch, MoreSettings, ParamsPatch, PatchSku, PlanId, Row, SetStock, SkuId, SkuOptions,
@@ -205,6 +206,8 @@ pub enum OperatorCommand {
         /// Why.
         stuck: Stuck,
     },
+    /// A step of the catch-up after a restore, or its end.
+    CatchUp(CatchUpCommand),
 }
 
 impl OperatorCommand {
@@ -244,6 +247,7 @@ impl OperatorCommand {
             Self::EndClose { .. } => Level::END_CLOSE,
             Self::SetNotice { .. } => Level::LINE_NOTICES,
             Self::DecideCallOff { .. } | Self::NoteCallOffStuck { .. } => Level::CALL_OFFS_FINISH,
+            Self::CatchUp(_) => Level::CATCH_UPS,
         }
     }
 
@@ -305,6 +309,7 @@ impl OperatorCommand {
             Self::Halt { sku, change } => AuditAction::new(of_halt(*change), &name(*sku), ""),
             Self::DecideCallOff { sku, decision } => AuditAction::new("call-off decide", &name(*sku), &of_decision(decision, &name)),
             Self::NoteCallOffStuck { .. } => AuditAction::new("call-off stuck", "", ""),
+            Self::CatchUp(command) => command.action(),
             Self::Postpone { sku, opens_at, .. } => AuditAction::new("sku postpone", &name(*sku), &format!("opens_at={}", utc(*opens_at))),
             Self::Bar { sku, tickets, undo } => {
                 AuditAction::new(if *undo { "line restore" } else { "line remove" }, &name(*sku), &format!("buyers={}", tickets.len()))

@@ -88,7 +88,7 @@ impl Account {
         let units = |lines: &[OrderLine]| lines.iter().map(|line| u64::from(line.units)).sum::<u64>();
         // A shop that states a value relies on a record for the difference, which nobody here can know.
         let may_be_cheaper = !options.value().is_empty() && options.paid().is_none_or(|surcharge| surcharge.amount == 0);
-        let record = self.record(self.hashes.refund_of_exchange(own.at), without(&own.lines, lines));
+        let record = self.record(self.hashes.refund_of_exchange(own.public), without(&own.lines, lines));
         let refund = match sums {
             Ok(sums) => self.with_sums(record, sums),
             Err(_) if units(lines) < units(&own.lines) => Some(RefundDue { doubt: Some(Doubt::Exchanged), ..record }),

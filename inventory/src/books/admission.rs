@@ -65,6 +65,8 @@ impl Books {
             match self.refusal_of(notice.payment).map(|at| &self.records[at]) {
                 Some(refusal) if refusal.is_settled(own.at) => return Some(Finding::Settled),
                 Some(refusal) if refusal.reason == RefundReason::Mismatch => return Some(Finding::Mismatch),
+                // Otherwise the state refuses it, because it has the fingerprint of the first payment that it has refused.
+                Some(_) if self.may_have_lost && own.is_open() => return Some(Finding::RefusedBefore),
                 None if self.is_entered_elsewhere && own.is_open() => return Some(Finding::Entered),
                 // It may be among those that were refused without a record.
                 None if self.is_full() && self.may_buy(notice) => return Some(Finding::Mismatch),

@@ -47,6 +47,10 @@ pub enum Finding {
     Settled,
     /// Staff have entered or honoured another order of the buyer for the payment.
     Entered,
+    /// A catch-up has brought back the record of an earlier refusal of the payment.
+    RefusedBefore,
+    /// The payment has bought nothing here, but may have in a time that a restore has lost.
+    Restored,
 }
 
 impl Finding {
@@ -61,7 +65,8 @@ impl Finding {
             | Self::Released
             | Self::ReplacedUnpaid
             | Self::Cancelled
-            | Self::ChainEnded => true,
+            | Self::ChainEnded
+            | Self::RefusedBefore => true,
             Self::TakenBack
             | Self::PassedOn
             | Self::OfCancel
@@ -70,7 +75,8 @@ impl Finding {
             | Self::PaymentErased
             | Self::ChainUnknown
             | Self::Settled
-            | Self::Entered => false,
+            | Self::Entered
+            | Self::Restored => false,
         }
     }
 

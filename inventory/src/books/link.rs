@@ -8,6 +8,8 @@ use crate::{Fingerprint, Hashes, OrderLines, OrderOptions, OrderRef, Status};
 pub struct Link {
     /// The order's id.
     pub at: OrderRef,
+    /// The position from which its id and those of its records are made. It differs if a catch-up has brought the order back.
+    pub public: OrderRef,
     /// Its status.
     pub status: Status,
     /// The lines that it has, or had at its end.

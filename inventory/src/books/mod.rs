@@ -59,6 +59,8 @@ pub struct Books {
     pub is_called_off: bool,
     /// Whether a payment for the order may have been refused before history had records.
     pub predates_records: bool,
+    /// Whether a time that a restore has lost may have decided about a payment for the order.
+    pub may_have_lost: bool,
     /// Whether staff have used the payment in question for another order of the buyer. Set it if the payment [is new](Self::is_new).
     pub is_entered_elsewhere: bool,
     /// The cluster's level.
@@ -123,7 +125,7 @@ impl Books {
 
     /// The id that the refund of a whole payment for `order` has.
     fn id_of(&self, order: &Link, payment: Option<&str>) -> RefundId {
-        self.hashes.refund_of_payment(order.at, payment.map(|id| self.hashes.payment(id)))
+        self.hashes.refund_of_payment(order.public, payment.map(|id| self.hashes.payment(id)))
     }
 
     /// The place of the record that an earlier refusal of this payment has made. The record of a cancel has the same id if the payment

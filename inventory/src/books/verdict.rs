@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use super::{Books, Finding, Has, Notice};
+use crate::planted::planted;
 use crate::{
     Doubt, Hashes, Level, MAX_REFUND_ITEMS, OrderLines, OrderRef, Paid, RefundDue, RefundId, RefundReason, Seated, Settled, Share, Status,
     Sums,
@@ -50,11 +51,21 @@ pub enum Due {
 }
 
 impl Verdict {
-    /// The verdict on a confirm of an order that does not exist.
-    pub fn of_unknown(hashes: &Hashes, level: Level, order: OrderRef, notice: Notice<'_>) -> Self {
-        let mut record = notice.whole(hashes, order, RefundReason::Late, OrderLines::new());
+    /// The verdict on a confirm of an order that does not exist. A restore `may_have_lost` it.
+    pub fn of_unknown(hashes: &Hashes, level: Level, order: OrderRef, notice: Notice<'_>, may_have_lost: bool) -> Self {
+        let mut record = notice.whole(hashes, (order, order), RefundReason::Late, OrderLines::new());
         record.doubt = (notice.payment.is_none() && level >= Level::BOOKS).then_some(Doubt::Unpaid);
-        Self { finding: Some(Finding::UnknownOrder), due: Due::OnlyHere(record.into()) }
+        let verdict = Self { finding: Some(Finding::UnknownOrder), due: Due::OnlyHere(record.into()) };
+        if may_have_lost { verdict.for_a_person() } else { verdict }
+    }
+
+    /// The lost time may have sold the goods for this payment, and the shop may have shipped them.
+    fn for_a_person(mut self) -> Self {
+        planted!(RestoreRefundsBlindly => return self);
+        if let Due::Write(record) | Due::OnlyHere(record) = &mut self.due {
+            Arc::make_mut(record).doubt = Some(Doubt::Restored);
+        }
+        Self { finding: Some(Finding::Restored), ..self }
     }
 }
 
@@ -68,7 +79,9 @@ impl Books {
             Heard::Barred(finding) => Some(finding),
             Heard::Accepted | Heard::Refused(_) => return Verdict { finding: None, due: Due::Outdated },
         };
-        Verdict { finding, due: self.due(notice, finding) }
+        let verdict = Verdict { finding, due: self.due(notice, finding) };
+        let is_decided = matches!(verdict.due, Due::Known(at) if self.records[at].doubt != Some(Doubt::Restored));
+        if self.may_have_lost && finding.is_some_and(Finding::requires_refund) && !is_decided { verdict.for_a_person() } else { verdict }
     }
 
     /// What is due because the shop says that the money of `payment` has left. None if that payment has bought the chain, whose cancel
@@ -78,7 +91,7 @@ impl Books {
             return None;
         }
         let (own, notice) = (self.own(), Notice { payment: Some(payment), ..Notice::default() });
-        let whole = notice.whole(&self.hashes, own.at, RefundReason::Cancel, own.lines.clone());
+        let whole = notice.whole(&self.hashes, (own.at, own.public), RefundReason::Cancel, own.lines.clone());
         let record = RefundDue { sums: Some(Sums::settled(Settled::All).into()), ..whole };
         Some(self.refusal_of(Some(payment)).map_or_else(|| self.to_write(record), Due::Known))
     }
@@ -99,7 +112,7 @@ impl Books {
         match end {
             Some(end) if own.has_payment() => Due::Known(end),
             Some(end) => {
-                let whole = notice.whole(&self.hashes, own.at, self.reason(finding), own.lines.clone());
+                let whole = notice.whole(&self.hashes, (own.at, own.public), self.reason(finding), own.lines.clone());
                 self.to_write(RefundDue { earlier: vec![self.records[end].id], doubt: Some(Doubt::Earlier), ..whole })
             }
             None => match finding.and_then(|finding| self.for_refused(notice, finding)) {
@@ -124,7 +137,7 @@ impl Books {
         let (own, payment) = (self.own(), notice.payment?);
         let waiting: Vec<&RefundDue> = self.waiting().take(MAX_REFUND_ITEMS).collect();
         let returns: Vec<&RefundDue> = waiting.iter().copied().filter(|record| !record.is_whole).collect();
-        let whole = returns.last().map(|last| notice.whole(&self.hashes, own.at, last.reason, last.lines.clone()))?;
+        let whole = returns.last().map(|last| notice.whole(&self.hashes, (own.at, own.public), last.reason, last.lines.clone()))?;
         let (has_bought, pays_a_part) = (finding.is_none() || self.has(payment), self.records.iter().any(|record| record.names(payment)));
         let is_new = self.find(whole.id).is_none();
         let record = if (has_bought || !self.has_any_payment()) && self.has_ended() && !pays_a_part && is_new {
@@ -141,7 +154,7 @@ impl Books {
     /// The record of a payment that has bought nothing.
     fn for_refused(&self, notice: Notice<'_>, finding: Finding) -> Option<RefundDue> {
         let own = self.own();
-        let whole = notice.whole(&self.hashes, own.at, self.reason(Some(finding)), own.lines.clone());
+        let whole = notice.whole(&self.hashes, (own.at, own.public), self.reason(Some(finding)), own.lines.clone());
         if notice.payment.is_none() {
             // Without an id, a payment for a cancelled order cannot be told from the one that has bought it.
             let is_new = finding.requires_refund() && (!own.was_sold() || finding == Finding::Mismatch);
@@ -155,7 +168,7 @@ impl Books {
 
     /// What is due if the payment belongs to a living chain, and has left it with more than its goods are worth.
     fn for_surplus(&self, notice: Notice<'_>) -> Due {
-        let id = self.hashes.refund_of_surplus(self.own().at);
+        let id = self.hashes.refund_of_surplus(self.own().public);
         let is_kept = notice.payment.is_some_and(|payment| self.own().has(&self.hashes, payment) == Has::Yes);
         let is_alive = self.newest().is_some_and(|newest| newest.status == Status::Confirmed);
         match self.find(id) {
@@ -190,8 +203,8 @@ impl Books {
 
 impl Notice<'_> {
     /// The record of the whole payment, which was made for these lines of `order`.
-    fn whole(self, hashes: &Hashes, order: OrderRef, reason: RefundReason, lines: OrderLines) -> RefundDue {
-        let id = hashes.refund_of_payment(order, self.payment.map(|id| hashes.payment(id)));
+    fn whole(self, hashes: &Hashes, (order, public): (OrderRef, OrderRef), reason: RefundReason, lines: OrderLines) -> RefundDue {
+        let id = hashes.refund_of_payment(public, self.payment.map(|id| hashes.payment(id)));
         let payments = self.payment.map(|payment| Paid { order, payment: payment.into() }).into_iter().collect();
         let sums = self.paid.map(|paid| {
             let parts = (paid.amount > 0).then_some(Share { order, amount: paid.amount }).into_iter().collect();

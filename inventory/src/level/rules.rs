@@ -139,8 +139,6 @@ impl Level {
     pub const MONITORS: Self = Self::L13_JOURNALS;
     /// A log file of a backup names the state that it continues, and lies in a folder for its hour.
     pub const BACKUPS_NAME_STATE: Self = Self::L13_JOURNALS;
-    /// A restore gets an audit entry, and the new cluster begins without a backup.
-    pub const RESTORES_ARE_RECORDED: Self = Self::L13_JOURNALS;
     /// A SKU can be paused or called off.
     pub const HALTS: Self = Self::L13_JOURNALS;
     /// A sale can be postponed.
@@ -235,4 +233,6 @@ impl Level {
     pub const PRESALES_OF_SOME_GOODS: Self = Self::L16_DEFAULTS;
     /// A buyer who has paid can leave her place, and then join again.
     pub const PAID_BUYERS_JOIN_AGAIN: Self = Self::L16_DEFAULTS;
+    /// A restored cluster catches up before it sells, and its lost orders come back with their ids.
+    pub const CATCH_UPS: Self = Self::L16_DEFAULTS;
 }

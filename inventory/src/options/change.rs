@@ -53,12 +53,16 @@ impl OrderOption {
 }
 
 impl OrderOptions {
-    /// Whether these options replace an order, take house seats, keep returned units off sale, or let staff enter, honour or take back an order.
+    /// Whether these options replace an order, take house seats, keep returned units off sale, let staff enter, honour or take back an
+    /// order, or belong to a catch-up.
     #[inline]
     pub fn is_change(&self) -> bool {
-        use OrderOption::{Entered, Former, Honour, House, HouseSeats, Pending, Replaces, TakeBack, WriteOff};
+        use OrderOption::{Entered, Former, Honour, House, HouseSeats, Pending, Repeats, Replaces, TakeBack, WriteOff};
         self.iter().any(|option| {
-            matches!(option, Replaces(_) | Former(_) | House | HouseSeats(_) | WriteOff | Entered(_) | TakeBack(_) | Honour(_) | Pending(_))
+            matches!(
+                option,
+                Replaces(_) | Former(_) | House | HouseSeats(_) | WriteOff | Entered(_) | TakeBack(_) | Honour(_) | Pending(_) | Repeats(_)
+            )
         })
     }
 

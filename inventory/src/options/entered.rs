@@ -82,8 +82,8 @@ impl OrderOptions {
         self.entered().is_some_and(|entered| entered.import.is_some())
     }
 
-    /// The rules that the order may pass. None unless staff enter it.
+    /// The rules that the order may pass. None unless staff enter it, or a catch-up brings it back.
     pub fn passes(&self) -> Passes {
-        self.entered().map_or_default(|entered| entered.passes)
+        if self.is_brought_back() { Passes::ALL } else { self.entered().map_or_default(|entered| entered.passes) }
     }
 }

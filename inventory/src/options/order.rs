@@ -156,6 +156,10 @@ pub enum OrderOption {
     InPresale(Arc<str>),
     /// In a join: the buyer stays on the waiting list that follows the line.
     Stay,
+    /// A [catch-up](crate::catch_up) makes this request. It names the event that the request repeats, if the backup has that.
+    Repeats(Option<OrderRef>),
+    /// The position that the order had before a restore lost it. The order keeps the id that is made from it.
+    Was(OrderRef),
 }
 
 /// The options of a request or an event.
@@ -239,6 +243,8 @@ impl OrderOption {
             Self::Reserved(_) => Traits { rank: 45, level: Level::PENDING_EXCHANGES, is_kept: true, is_personal: false },
             Self::InPresale(_) => Traits { rank: 46, level: Level::LINES_OF_PHASES, is_kept: false, is_personal: false },
             Self::Stay => Traits { rank: 47, level: Level::LINES_OF_PHASES, is_kept: false, is_personal: false },
+            Self::Repeats(_) => Traits { rank: 48, level: Level::CATCH_UPS, is_kept: true, is_personal: false },
+            Self::Was(_) => Traits { rank: 49, level: Level::CATCH_UPS, is_kept: false, is_personal: false },
         }
     }
 }
@@ -289,6 +295,8 @@ impl Optional for OrderOption {
             | Self::BooksRead(_)
             | Self::Pending(_)
             | Self::Stay
+            | Self::Repeats(_)
+            | Self::Was(_)
             | Self::By(_)
             | Self::Forgotten { .. }
             | Self::Seats(_)
@@ -357,7 +365,7 @@ impl OrderOption {
             | Self::Refund(_) => matches!(request, Request::Confirm(_)),
             Self::Forgotten { .. } | Self::Payments(_) => matches!(request, Request::Cancel(_) | Request::CancelPart(_)),
             Self::SeatPreferences(_) => matches!(request, Request::Order(_) | Request::ReleasePart(_) | Request::CancelPart(_)),
-            Self::Seats(_) => matches!(
+            Self::Seats(_) | Self::Repeats(_) => matches!(
                 request,
                 Request::Confirm(_)
                     | Request::Release(_)
@@ -376,7 +384,7 @@ impl OrderOption {
             Self::Sums(_) | Self::BooksRead(_) => {
                 matches!(request, Request::Confirm(_) | Request::Order(_) | Request::Cancel(_) | Request::CancelPart(_))
             }
-            Self::SeatsBack(_) | Self::ReplacedBy(_) | Self::TakenBack | Self::Reseated | Self::Reserved(_) => false,
+            Self::SeatsBack(_) | Self::ReplacedBy(_) | Self::TakenBack | Self::Reseated | Self::Reserved(_) | Self::Was(_) => false,
             Self::By(_) => true,
         }
     }

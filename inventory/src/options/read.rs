@@ -1,7 +1,7 @@
 //! Reads and sets single options in the list of an order.
 
 use super::{Author, OrderOption, OrderOptions, Passes};
-use crate::{ChainPayments, Fingerprint, LogIndex, Millis, RefundDue, Request, SeatPreference, Seated, SkuId, Stamp, Status};
+use crate::{ChainPayments, Fingerprint, LogIndex, Millis, OrderRef, RefundDue, Request, SeatPreference, Seated, SkuId, Stamp, Status};
 
 impl OrderOptions {
     /// Builds a list from the three options that [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) serialized as fields.
@@ -99,6 +99,22 @@ impl OrderOptions {
         self.iter().find_map(|option| if let OrderOption::ForCallOff(decided) = option { Some(*decided) } else { None })
     }
 
+    /// See [`OrderOption::Repeats`].
+    pub fn repeats(&self) -> Option<Option<OrderRef>> {
+        self.iter().find_map(|option| if let OrderOption::Repeats(event) = option { Some(*event) } else { None })
+    }
+
+    /// See [`OrderOption::Was`].
+    #[inline]
+    pub fn was(&self) -> Option<OrderRef> {
+        self.iter().find_map(|option| if let OrderOption::Was(order) = option { Some(*order) } else { None })
+    }
+
+    /// Whether a catch-up brings this order back. It was accepted before, so only stock, seats and a call-off can stop it.
+    pub(crate) fn is_brought_back(&self) -> bool {
+        self.was().is_some() && self.repeats().is_some()
+    }
+
     /// Whether the list has this option, with this value.
     pub fn has(&self, option: &OrderOption) -> bool {
         self.iter().any(|other| other == option)
@@ -148,6 +164,11 @@ impl OrderOptions {
             OrderOption::Payment(_) => self.entered().is_some(),
             OrderOption::Audited(_) => self.honour().is_some(),
             OrderOption::Former(_) | OrderOption::HouseSeats(_) => self.pending().is_some() && matches!(request, Request::Confirm(_)),
+            OrderOption::Was(_) | OrderOption::Repeats(_) | OrderOption::SettlesPlace if self.is_brought_back() => {
+                matches!(request, Request::Order(_))
+            }
+            OrderOption::Was(_) => self.is_import(),
+            OrderOption::SeatPreferences(_) => self.honour().is_some() && self.repeats().is_some(),
             _ => false,
         };
         self.is_well_formed() && self.iter().all(|option| option.fits(request) || is_beside_other(option))

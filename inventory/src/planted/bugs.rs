@@ -267,6 +267,18 @@ pub enum Planted {
     AbsentStay,
     /// A repeated join gives a buyer who has paid a new place.
     RepeatedJoinBuysAgain,
+    /// The clocks of holds run while a restored cluster catches up.
+    CatchUpTakesHolds,
+    /// A catch-up that is run again repeats an operator's change a second time.
+    CatchUpRepeatsTwice,
+    /// A catch-up brings an offer back, and leaves its buyer waiting in the line.
+    CatchUpKeepsPlace,
+    /// A catch-up leaves out the records of refused payments.
+    CatchUpDropsRefusals,
+    /// The refund of an order that came back gets another id than it had.
+    CatchUpRenamesRefund,
+    /// A payment that a lost time may have accepted is refunded without a person.
+    RestoreRefundsBlindly,
 }
 
 #[cfg(feature = "planted-bugs")]

@@ -42,6 +42,13 @@ pub struct Seated {
     pub seats: SeatList,
 }
 
+impl Seated {
+    /// Asks for these very seats.
+    pub fn as_preference(&self) -> SeatPreference {
+        SeatPreference { sku: self.sku, journey: Some(self.journey), seats: self.seats.clone(), apart: false }
+    }
+}
+
 /// The seats of the order that `events[at]` accepts or changes. They are read from the `Annotated` event that follows it.
 pub fn seats_behind(events: &[Event], at: usize) -> Option<&Seats> {
     let EventKind::Annotated { options, .. } = &events.get(at.checked_add(1)?)?.kind else { return None };

@@ -66,11 +66,13 @@ impl Inventory {
     /// need the units of expired holds.
     fn sweep(&mut self, cx: &mut EntryContext) {
         let most = self.params().sweep_per_entry.clamp(1, MAX_SWEPT);
-        self.expire_holds(cx, most);
+        // A catch-up keeps the keys of its partial returns, because it may be repeated however long it takes.
+        let unless_catching_up = if self.restores.is_catching_up() { 0 } else { most };
+        self.expire_holds(cx, unless_catching_up);
         self.forget_keys(cx, most);
         self.forget_orders(cx, most);
         self.forget_adjustments(cx, most);
-        self.forget_parts(cx, most);
+        self.forget_parts(cx, unless_catching_up);
     }
 
     fn tick(&mut self, cx: &mut EntryContext) -> CommandOutcome {

@@ -119,8 +119,8 @@ impl Inventory {
         }
     }
 
-    /// Hashes the optional parts of the state: the start of history, the parameters that were added after the first release, and the
-    /// monitors. They leave the digest unchanged until they are set.
+    /// Hashes the optional parts of the state: the start of history, the parameters that were added after the first release, the
+    /// monitors and the restores. They leave the digest unchanged until they are set.
     fn hash_if_set(&self, hash: &mut Keyed) {
         if let Some(begin) = self.history_begin {
             hash.bytes(&codec::encode(&begin));
@@ -131,6 +131,7 @@ impl Inventory {
         if !self.monitors.is_empty() {
             hash.bytes(&codec::encode(&*self.monitors));
         }
+        self.restores.hash_into(hash);
     }
 }
 

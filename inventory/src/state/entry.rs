@@ -74,6 +74,11 @@ impl EntryContext {
         self.annotate_with(order, options.kept_of_request());
     }
 
+    /// Records with the last event, which is about `order`, that a catch-up has made its request.
+    pub(super) fn annotate_repeated(&mut self, order: OrderRef, options: &OrderOptions) {
+        self.annotate_with(order, options.iter().filter(|option| matches!(option, OrderOption::Repeats(_))));
+    }
+
     /// Records an `Annotated` event with the `kept` options, which describes the order of the last event. Does nothing if `kept` is empty.
     #[inline]
     pub(super) fn annotate_with<'a>(&mut self, order: OrderRef, kept: impl Iterator<Item = &'a OrderOption> + Clone) {

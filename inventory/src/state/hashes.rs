@@ -56,6 +56,7 @@ impl Hashes {
                 | OrderOption::Exchange(_)
                 | OrderOption::BuyerRead(_)
                 | OrderOption::Pending(_)
+                | OrderOption::Was(_)
                 | OrderOption::Entered(_) => &mut hash,
                 OrderOption::Former(_) => {
                     planted!(HashReadAt => _ = hash.u64(0).bytes(&codec::encode(option)));

@@ -21,6 +21,10 @@ pub(super) const MAX_TEXT_CHARS: usize = 200;
 pub(super) const MAX_ADJUSTMENTS: u32 = 1_000_000;
 /// Maximum number of imported orders whose ids the state keeps, 60 bytes each.
 pub(super) const MAX_IMPORTED: u64 = 10_000_000;
+/// Maximum number of orders and operators' changes that catch-ups bring back, 32 bytes each.
+pub(super) const MAX_BROUGHT_BACK: usize = 16_000_000;
+/// How many restores a cluster remembers.
+pub(super) const MAX_RESTORES: usize = 16;
 /// The latest time to which a sale can be put off: the end of the year 9999, which is the last that the API can write.
 pub(super) const LAST_STAMP: Stamp = Stamp(253_402_300_799_999);
 /// Maximum number of partial returns whose idempotency key is remembered, 75 bytes each.

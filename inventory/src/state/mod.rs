@@ -80,6 +80,7 @@ pub use snapshot::reader::{SnapshotError, SnapshotJob, SnapshotReader};
 pub use snapshot::writer::SnapshotChunks;
 pub use tables::erased::ErasedOrders;
 pub use tables::records::{HoldNotes, MissingNotes};
+pub use tables::restores::Restores;
 pub use tables::session::Session;
 
 use crate::{
@@ -148,6 +149,7 @@ pub struct Inventory {
     history_begin: Option<HistoryBegin>,
     /// Sorted by kind and name. Empty below [`Level::MONITORS`].
     monitors: Arc<[Monitor]>,
+    restores: Arc<Restores>,
 
     // The state of the features. The fields of each type are private to its folder.
     lines: LineTable,
@@ -199,6 +201,7 @@ impl Inventory {
             more_params: MoreParams::default(),
             history_begin: None,
             monitors: Arc::default(),
+            restores: Arc::default(),
             pauses: Pauses::default(),
             remedies: Remedies::default(),
             imports: Imports::new(secret),

@@ -278,12 +278,12 @@ impl Inventory {
 
     /// An upper bound on how long the oldest hold that still awaits expiry has been past its deadline. Zero while expiry keeps up.
     pub fn expiry_lag(&self) -> Millis {
-        self.ledger.hold_deadlines().lag(self.clock)
+        if self.restores.is_catching_up() { Millis(0) } else { self.ledger.hold_deadlines().lag(self.clock) }
     }
 
     /// The earliest cluster time at which an entry would expire a hold, close the draw of a waiting line, or serve a place.
     pub fn next_deadline(&self) -> Option<Stamp> {
-        self.ledger.hold_deadlines().next().into_iter().chain(hooks::next_work(self)).min()
+        self.ledger.hold_deadlines().next().into_iter().chain(hooks::next_work(self)).min().filter(|_| !self.restores.is_catching_up())
     }
 
     /// The earliest cluster time at which an entry would forget an idempotency key, an order or an adjustment.
@@ -292,7 +292,7 @@ impl Inventory {
             self.ledger.key_deadlines().next(),
             self.ledger.order_deadlines().next(),
             self.adjustment_deadlines.next(),
-            self.ledger.part_deadlines().next(),
+            self.ledger.part_deadlines().next().filter(|_| !self.restores.is_catching_up()),
         ];
         firsts.into_iter().flatten().min()
     }

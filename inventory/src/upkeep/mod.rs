@@ -100,6 +100,12 @@ pub enum UpkeepRefusal {
     /// The history to drop has an order that the state still remembers.
     #[error("an order of that history can still change")]
     OrderRemembered,
+    /// The command belongs to a catch-up.
+    #[error("the cluster is not catching up")]
+    NotCatchingUp,
+    /// The catch-up would end without the entries that its backup has after the restored point.
+    #[error("the later entries of the backup are not repeated yet")]
+    LaterEntriesPending,
 }
 
 /// Where history begins, after an operator has dropped its oldest part. The serialized layout is frozen.

@@ -5,6 +5,7 @@
 mod against_the_model;
 mod bench;
 mod books;
+mod catch_up;
 mod changes;
 mod desk_gathering;
 mod desk_lines;

@@ -322,7 +322,7 @@ fn removed_members_fill_the_records_and_a_restore_empties_them() {
         .unwrap();
     assert!(refusal.to_string().ends_with("restore a backup as a new cluster"), "{refusal}");
     assert_eq!(world.state.fills().member_records, Fill { used: node.0 - 1, limit: node.0 - 1 });
-    world.state.restore(LogIndex(1 << 20), &[first(1)], None);
+    world.restore(true);
     assert_eq!(world.state.fills().member_records.used, 1);
     assert!(world.state.member_records().after(&MemberCommand::Admit(admission(node))).is_ok());
 }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use holdfast_inventory::catch_up::{Later, Restoring};
 use holdfast_inventory::*;
 
 pub(crate) struct World {
@@ -13,12 +14,15 @@ pub(crate) struct World {
     /// Set by tests that send made-up order contents. A partial return may then report on an order that was never accepted, which otherwise
     /// fails the test.
     pub(crate) gets_false_contents: bool,
+    /// While it is set, it takes each entry.
+    pub(crate) later: Option<Later>,
 }
 
 impl World {
     /// Creates a bootstrapped cluster of nodes 1 and 2, each with an open session.
     pub(crate) fn new(params: Params) -> Self {
-        let mut world = Self { state: Inventory::new(), clock: 1_000, index: 0, contents: BTreeMap::new(), gets_false_contents: false };
+        let mut world =
+            Self { state: Inventory::new(), clock: 1_000, index: 0, contents: BTreeMap::new(), gets_false_contents: false, later: None };
         world.entry(&Entry::Members(Cow::Owned(vec![NodeId(1), NodeId(2)])));
         world.apply(Command::Bootstrap(Bootstrap { params, secret: Secret([5; 16]) }));
         world.open(1, 1);
@@ -29,6 +33,9 @@ impl World {
     pub(crate) fn entry(&mut self, entry: &Entry<'_>) -> Applied {
         self.index += 1;
         let applied = self.state.apply(LogIndex(self.index), entry);
+        if let Some(later) = &mut self.later {
+            later.take(Some(entry), &applied, &self.state);
+        }
         for event in &applied.events {
             match &event.kind {
                 EventKind::Accepted { order, .. } => drop(self.contents.insert(order.at, order.clone())),
@@ -50,6 +57,13 @@ impl World {
     pub(crate) fn raise(&mut self, to: Level) {
         let records = [1, 2].map(|node| FirstMember { node: NodeId(node), disk: DiskId(node.into()), weight: 1, votes: true }).into();
         self.apply(Command::RaiseWithMembers { to, records });
+    }
+
+    /// Makes the state that of a new cluster of node 1, with an open session.
+    pub(crate) fn restore(&mut self, catches_up: bool) {
+        self.index += 1_000;
+        restore(&mut self.state, LogIndex(self.index), catches_up);
+        self.open(1, 1);
     }
 
     pub(crate) fn open(&mut self, node: u64, attempt: u64) -> Applied {
@@ -93,6 +107,12 @@ pub(crate) fn order(buyer: &str, key: &str, lines: &[(SkuId, u32)]) -> OrderRequ
         confirm: false,
         apply_before: Stamp(u64::MAX),
     }
+}
+
+/// Restores `state` as a cluster of node 1 that begins with the entry `at`.
+pub(crate) fn restore(state: &mut Inventory, at: LogIndex, catches_up: bool) {
+    let founders = [FirstMember { node: NodeId(1), disk: DiskId(9), weight: 1, votes: true }];
+    state.restore(&Restoring { catches_up, ..Restoring::new(at, &founders) });
 }
 
 pub(crate) fn bytes(state: &Inventory) -> Vec<u8> {

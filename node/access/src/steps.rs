@@ -50,6 +50,13 @@ impl PolicyDoc {
         self
     }
 
+    /// The policy in another mode. Only for a [restored](Self::restored) one, which has its secret if the mode needs it.
+    #[must_use]
+    pub fn in_mode(mut self, mode: Mode) -> Self {
+        self.mode = Written::Known(mode);
+        self
+    }
+
     /// Makes a key, or gives the holder's key again.
     ///
     /// The document remembers when a secret was given out, so each such request is a change: it appears in the audit log.

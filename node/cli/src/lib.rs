@@ -15,6 +15,7 @@ pub mod bench;
 mod buy;
 mod buyer;
 pub mod ca;
+pub mod catch_up;
 mod checks;
 pub mod deploy;
 mod doctor;

@@ -109,3 +109,6 @@ pub(crate) const REPORT_BAR_COLUMNS: u64 = 40;
 pub const MONITOR_WITHIN: std::ops::RangeInclusive<Duration> = Duration::from_secs(4)..=Duration::from_hours(366 * 24);
 /// Refunds in the table of `order refunds`. An export has all.
 pub(crate) const SHOWN_REFUNDS: usize = 1_000;
+
+/// Bytes of the payments or steps in one request of a catch-up, unless one alone has more.
+pub(crate) const CATCH_UP_REQUEST_BYTES: usize = 128 << 10;

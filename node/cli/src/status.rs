@@ -110,7 +110,8 @@ fn access_line(access: &AccessInfo) -> String {
 
 fn lines(status: &Status) -> Vec<String> {
     let cluster = &status.cluster;
-    let mut fields = vec![
+    let mut fields = Vec::from_iter(cluster.catch_up.as_ref().map(|it| ("CATCHING UP", format!("sells nothing. Next: {}", it.next))));
+    fields.extend([
         ("cluster", cluster.cluster_id.clone()),
         ("answered by", format!("node {}", cluster.node)),
         ("leader", cluster.leader.map_or_else(|| "none".to_owned(), |leader| format!("node {leader}"))),
@@ -119,7 +120,7 @@ fn lines(status: &Status) -> Vec<String> {
         ("committed", cluster.committed.to_string()),
         ("level", cluster.level.to_string()),
         ("digest", format!("{} at {}", cluster.digest.value, cluster.digest.index)),
-    ];
+    ]);
     fields.extend(status.access.as_ref().map(|access| ("access", access_line(access))));
     fields.push(("peers", status.peer_traffic.to_string()));
     let unscrubbed: Vec<String> = status.unscrubbed.iter().map(ToString::to_string).collect();

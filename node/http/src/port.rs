@@ -15,7 +15,7 @@ use holdfast_inventory::{
     Applied, Command, CommandOutcome, Inventory, LogIndex, MemberDone, Millis, NodeId, RecordChange, Seats, SessionId, Stamp, Standing, Who,
 };
 use holdfast_raft::backup::LogSource;
-use holdfast_raft::{Cleanliness, Comparison, MemberError, RecordList};
+use holdfast_raft::{Cleanliness, Comparison, MemberError, RecordList, SharedRestores};
 use holdfast_storage::{Missing, OrderLog};
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
@@ -50,6 +50,9 @@ pub trait Port: Send + Sync + 'static {
 
     /// Locks the replicated state for reading. Hold the lock for a few look-ups only, and never across an await.
     fn inventory(&self) -> RwLockReadGuard<'_, Inventory>;
+
+    /// What the state knows of its restores. Reading it takes no lock of the state.
+    fn restores(&self) -> &SharedRestores;
 
     /// The order log. Reads may access the disk, so handlers call them on a blocking thread.
     fn orders(&self) -> &OrderLog;

@@ -45,7 +45,7 @@ impl Later {
 
     pub(super) fn fields(&self) -> Vec<(&'static str, String)> {
         let (paid, erasures) = (counted(self.paid_orders, "paid order"), counted(self.erasures, "erasure"));
-        let mut fields = Vec::from_iter(self.counted_to.map(|to| ("leaves out", format!("{paid} and {erasures} of buyers, up to {to}"))));
+        let mut fields = Vec::from_iter(self.counted_to.map(|to| ("later", format!("{paid} and {erasures} of buyers, up to {to}"))));
         fields
             .extend(self.partial.then(|| ("leaves out", "ORDERS AND ERASURES THAT CANNOT BE COUNTED, behind a gap in the folder".into())));
         fields.extend(self.first_act.clone().map(|act| ("stops before", act)));

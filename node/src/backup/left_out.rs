@@ -1,22 +1,19 @@
-//! What a restore to an earlier point gives up, counted while the later entries of the folder are applied.
+//! What a backup has after the point that is restored, collected while the later entries of the folder are applied.
 
 use std::collections::BTreeSet;
 use std::io;
 
-use holdfast_inventory::{Applied, AuditEntry, CommandOutcome, EntryAt, EventKind, Inventory, LogIndex, OrderRef, Status};
+use holdfast_inventory::catch_up::Later;
+use holdfast_inventory::{Applied, AuditEntry, CommandOutcome, Entry, EntryAt, EventKind, Inventory, LogIndex, OrderRef, Status};
 use holdfast_raft::backup::act_of;
 use holdfast_storage::OrderLog;
-
-use super::later_orders::LaterOrders;
 
 /// What a folder has after the point that is restored.
 #[derive(Default)]
 pub(super) struct LeftOut {
     paid: BTreeSet<OrderRef>,
-    /// The orders that are lost, and the changes of those that are kept.
-    pub(super) orders: LaterOrders,
-    /// The state after the last entry that was counted. It has the names of the SKUs of those orders, and knows which were erased.
-    pub(super) state: Option<Inventory>,
+    /// What a catch-up repeats.
+    pub(super) later: Later,
     /// The erasures of buyers.
     pub(super) erasures: u64,
     /// The first entry of the audit log.
@@ -33,6 +30,18 @@ impl LeftOut {
         self.paid.len() as u64
     }
 
+    /// The last entry that was counted, if the catch-up has steps to repeat.
+    pub(super) fn pending(&self) -> Option<LogIndex> {
+        self.through.filter(|_| !self.later.steps.is_empty()).map(|last| last.index)
+    }
+
+    /// Completes the steps. `last` is the state after the last entry that was counted.
+    pub(super) fn finish(&mut self, last: Option<&Inventory>) {
+        if let Some(last) = last {
+            self.later.mask(last);
+        }
+    }
+
     /// What a node's history has of the entries after `state`, up to `through`. Erasures are not counted.
     pub(super) fn in_history(orders: &OrderLog, state: &Inventory, through: LogIndex) -> io::Result<Self> {
         let mut left_out = Self { is_partial: orders.appended_index() < Some(through), ..Self::default() };
@@ -41,15 +50,15 @@ impl LeftOut {
             left_out.is_partial |= events.is_none();
             if let Some(events) = events.filter(|events| !events.is_empty()) {
                 let stamp = orders.events((index, 0), 0)?.first().map_or(state.clock(), |(_, stamp, _)| *stamp);
-                left_out.count(&Applied { index, stamp, outcome: CommandOutcome::Done, events, touched: Vec::new() }, state);
+                left_out.count(None, &Applied { index, stamp, outcome: CommandOutcome::Done, events, touched: Vec::new() }, state);
             }
         }
-        left_out.state = left_out.through.map(|_| state.clone());
+        left_out.finish(Some(state));
         Ok(left_out)
     }
 
-    /// Counts one entry. `state` has just applied it.
-    pub(super) fn count(&mut self, applied: &Applied, state: &Inventory) {
+    /// Counts one entry. `state` has just applied it. History has only the results of entries.
+    pub(super) fn count(&mut self, entry: Option<&Entry<'_>>, applied: &Applied, state: &Inventory) {
         self.through = Some(EntryAt { index: applied.index, stamp: applied.stamp });
         // A drop of history counts as an erasure in the state, but is not about a buyer.
         let is_drop = state.history_begin().is_some_and(|begin| begin.dropped_at == applied.stamp);
@@ -57,7 +66,7 @@ impl LeftOut {
         if self.first_act.is_none() {
             self.first_act = act_of(applied);
         }
-        self.orders.take(applied, state);
+        self.later.take(entry, applied, state);
         for event in &applied.events {
             let (order, status) = match &event.kind {
                 EventKind::Accepted { order, status } => (order.at, *status),
@@ -118,9 +127,10 @@ mod tests {
             let mut left_out = LeftOut::default();
             state.apply(LogIndex(1), &Entry::Members(vec![NodeId(1)].into()));
             for (index, (stamp, command)) in (2..).zip(commands()) {
-                let applied = state.apply(LogIndex(index), &Entry::Command(stamp, command));
+                let entry = Entry::Command(stamp, command);
+                let applied = state.apply(LogIndex(index), &entry);
                 if index > point {
-                    left_out.count(&applied, &state);
+                    left_out.count(Some(&entry), &applied, &state);
                 }
             }
             assert_eq!((left_out.paid_orders(), left_out.erasures), (paid, erasures), "at {point}");

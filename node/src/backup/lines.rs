@@ -1,4 +1,4 @@
-//! What a restore does to the lines of a backup: it stops their sales, and their draws are made again.
+//! The draws that a restored cluster makes again.
 
 use holdfast_api::Time;
 use holdfast_inventory::Inventory;
@@ -8,8 +8,6 @@ use serde::Serialize;
 /// The lines that an operator must look at.
 #[derive(Default, Serialize)]
 pub(super) struct Lines {
-    /// SKUs whose sale the restore stops. Those that were closed or paused before are not among them.
-    stopped_sales: Vec<String>,
     /// Draws that the backup does not have. The old cluster may have made and published them.
     pending_draws: Vec<PendingDraw>,
 }
@@ -30,8 +28,6 @@ impl Lines {
     /// `state` is that of the backup.
     pub(super) fn of(state: &Inventory) -> Self {
         let mut lines = Self::default();
-        let stopped = state.skus().filter(|sku| !sku.is_stopped() && state.lines_of(sku.id).any(|line| state.has_open_line(line)));
-        lines.stopped_sales.extend(stopped.map(|sku| sku.name.to_string()));
         for (line, at) in state.pending_draws() {
             let Some((sku, board)) = state.sku(line.sku).zip(state.board(line)) else { continue };
             let (tickets, frozen) = (board.frozen.unwrap_or(board.joined), board.frozen.is_some());
@@ -47,10 +43,6 @@ impl Lines {
     }
 
     pub(super) fn fields(&self) -> Vec<(&'static str, String)> {
-        let stopped = self.stopped_sales.iter().map(|sku| {
-            let sku = word(sku);
-            ("stopped sale", format!("{sku} has a line: confirm its paid offers, then run `holdfast sku open {sku}`"))
-        });
         let pending = self.pending_draws.iter().map(|PendingDraw { sku, presale, draw_at, tickets, frozen }| {
             let (sku, tickets) = (word(sku), counted((*tickets).into(), "ticket"));
             let risk = if *frozen {
@@ -61,6 +53,6 @@ impl Lines {
             let presale = presale.as_ref().map_or_default(|name| format!(" --presale {name}"));
             ("pending draw", format!("{sku}{presale} at {draw_at}, with {tickets}: {risk}"))
         });
-        stopped.chain(pending).collect()
+        pending.collect()
     }
 }

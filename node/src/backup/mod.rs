@@ -10,28 +10,25 @@
 //! | `losses` | the names by which a folder remembers a lost part |
 //! | `source` | reads the file or the folder that is restored |
 //! | `restore`, `keys` | writes the data directories of a new cluster; decides about its access policy |
-//! | `consent` | what a restore warns of, and asks at a terminal |
-//! | `lines`, `seats` | the sales that a restore stops, and the draws that it may change |
-//! | `left_out`, `later_orders`, `later_stock`, `lists` | what a restore to an earlier point loses, and the files that list it |
+//! | `newer` | refuses a backup if a newer one is known |
+//! | `lines` | the draws that a restore may change |
+//! | `left_out`, `later` | what a backup has after the restored point; reads that for `holdfast catch-up` |
 //! | `summary`, `cost` | what both print about a backup; what a restore gives up |
 
-mod consent;
 mod cost;
 mod download;
 mod draft;
 pub(crate) mod fill;
 mod follow;
-mod keys;
-mod later_orders;
-mod later_stock;
+pub(crate) mod keys;
+pub(crate) mod later;
 mod left_out;
 mod lines;
-mod lists;
 mod losses;
+mod newer;
 mod reserve;
 pub(crate) mod restore;
 mod salvage;
-mod seats;
 pub(crate) mod source;
 mod summary;
 pub(crate) mod take;

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use holdfast_api::Time;
+use holdfast_api::{Time, next_step_of_catch_up};
 use holdfast_inventory::{Millis, NodeId, Stamp, Stay};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::output;
@@ -18,22 +18,21 @@ use holdfast_storage::{ClusterId, DataDir, OpenMode, create_dir_durably};
 use serde::Serialize;
 use tempfile::TempDir;
 
-use super::consent::{self, Terminal};
-use super::keys::Keys;
+use super::keys::{Keys, NamedMode};
 use super::lines::Lines;
-use super::lists::Lists;
-use super::seats::Seats;
+use super::newer;
 use super::source::{Source, Wanted, open};
 use super::summary::Summary;
 use crate::failure::of_node;
 use crate::guest;
 use crate::init::install::backup::{Kept, kept};
 use crate::init::successors;
-use crate::limits::{RESTORE_NAMED_SKUS, RESTORE_SPARE_BYTES};
+use crate::limits::RESTORE_SPARE_BYTES;
 
 /// Make the data directories of a new cluster from a backup. The old cluster must never sell again.
+///
+/// The new cluster sells nothing until `holdfast catch-up end`.
 #[derive(Debug, Args)]
-#[allow(clippy::struct_excessive_bools, reason = "the flags of the command line")]
 pub(crate) struct RestoreArgs {
     /// The backup: a file, or the folder of `holdfast backup --follow`.
     #[arg(value_name = "BACKUP")]
@@ -44,8 +43,7 @@ pub(crate) struct RestoreArgs {
     /// `holdfast init`, a member that was replaced gives way to its successor.
     #[arg(long, value_name = "FILE", default_value = "cluster.toml")]
     config: PathBuf,
-    /// Where to write a directory `node-ID` for each member. None of them may exist. With --until or --before it also gets the lists of
-    /// what is left out.
+    /// Where to write a directory `node-ID` for each member. None of them may exist.
     #[arg(long, value_name = "DIR", required_unless_present = "check")]
     out: Option<PathBuf>,
     /// Set cluster time back to this machine's clock, if wrong clocks have put it ahead. Holds keep the time that they had left. A cluster
@@ -56,19 +54,34 @@ pub(crate) struct RestoreArgs {
     /// cluster secret. Never use it in a rehearsal.
     #[arg(long, value_name = "CLUSTER_ID", conflicts_with = "check")]
     supersede: Option<ClusterId>,
-    /// Start with every sale and SKU closed, so that nothing sells before you have put the stock right. At a terminal, the restore
-    /// asks otherwise.
-    #[arg(long)]
-    closed: bool,
-    /// Let the cluster sell as soon as it starts, without that question. Units that were sold after the backup are sold again.
-    #[arg(long, conflicts_with_all = ["closed", "check"])]
-    open: bool,
-    /// Only check the backup, say what a restore would lose, and list the times that a folder can restore. Writes nothing.
-    #[arg(long, conflicts_with_all = ["out", "config", "reset_time", "closed"])]
+    #[command(flatten)]
+    start: Start,
+    /// Only check the backup, say what it has after the point, and list the times that a folder can restore. Writes nothing.
+    #[arg(long, conflicts_with_all = ["out", "config", "reset_time", "closed", "open", "access"])]
     check: bool,
     /// Print JSON.
     #[arg(long)]
     json: bool,
+}
+
+/// How the new cluster starts.
+#[derive(Clone, Copy, Debug, Args)]
+pub(crate) struct Start {
+    /// Sell nothing until `holdfast catch-up end`. That is the default.
+    #[arg(long, hide = true)]
+    closed: bool,
+    /// For a rehearsal: sell at once, without a catch-up. Units and seats that were sold after the backup are sold again.
+    #[arg(long, conflicts_with = "closed")]
+    pub(crate) open: bool,
+    /// The access mode of the new cluster. Default: keys, if the configuration has an access secret.
+    #[arg(long, value_name = "MODE")]
+    access: Option<NamedMode>,
+}
+
+impl Start {
+    pub(crate) fn is_given(self) -> bool {
+        self.closed || self.open || self.access.is_some()
+    }
 }
 
 const WARNING: &str = "STOP EVERY NODE OF THE OLD CLUSTER FOR GOOD before the new one sells. Otherwise both sell the same units.";
@@ -94,17 +107,16 @@ struct Report {
     /// What to know about cluster time.
     #[serde(skip)]
     time_note: Option<String>,
-    /// The sales and SKUs that `--closed` has closed, except paused ones: below level 16, opening those may end their pause.
-    closed: Vec<String>,
-    /// The files with what the folder has after the point.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    lists: Option<Lists>,
     access: Keys,
     lines: Lines,
-    seats: Seats,
-    warning: &'static str,
-    /// What was said before anything was written.
-    warnings: Vec<String>,
+    catching_up: bool,
+    /// The cluster lacks the shop's payments and refunds since this time.
+    payments_since: Time,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+    /// A rehearsal has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<&'static str>,
 }
 
 impl RestoreArgs {
@@ -125,9 +137,10 @@ pub(crate) fn run(args: &RestoreArgs) -> Result<(), Failure> {
     };
     let mut config = Config::load(&args.config).map_err(of_node)?;
     refuse_members(&config, out)?;
+    // First, because a running backup may add to the very folder that is restored.
+    let kept = Vec::from_iter(kept().map(|backup| ("this machine".to_owned(), backup)));
     let source = args.source()?;
     let member_notes = successors::put_in(&args.config, &mut config.members, source.backup.state.member_records());
-    let kept = Vec::from_iter(kept().map(|backup| ("this machine".to_owned(), backup)));
     let report = Report { member_notes, ..restore(args, source, &config, out, &kept)? };
     if args.json {
         return output::json(&report);
@@ -144,18 +157,23 @@ pub(crate) struct Checked {
 
 impl Checked {
     /// Blocks.
-    pub(crate) fn read(file: &Path, wanted: Wanted, closed: bool, open: bool) -> Result<Self, Failure> {
+    pub(crate) fn read(file: &Path, wanted: Wanted, start: Start) -> Result<Self, Failure> {
         guest::spare_nodes(false);
         let source = Source::read(file, wanted, false)?;
         let (file, config, supersede) = (file.to_owned(), PathBuf::new(), Some(source.backup.manifest.cluster));
         Ok(Self {
-            args: RestoreArgs { file, wanted, config, out: None, reset_time: false, supersede, closed, open, check: false, json: false },
+            args: RestoreArgs { file, wanted, config, out: None, reset_time: false, supersede, start, check: false, json: false },
             source,
         })
     }
 
     pub(crate) fn cluster(&self) -> String {
         self.source.backup.manifest.cluster.to_string()
+    }
+
+    /// The option that says that this very backup is meant.
+    pub(crate) fn name_the_point(&self) -> String {
+        newer::name_the_point(&self.source.backup.manifest)
     }
 
     /// The members whose addresses the backup has: those that have joined or moved.
@@ -177,13 +195,16 @@ impl Checked {
 }
 
 fn restore(args: &RestoreArgs, source: Source, config: &Config, out: &Path, kept: &[(String, Kept)]) -> Result<Report, Failure> {
-    let Source { backup, base, summary, room_bytes, left_out } = source;
+    let Source { backup, base, summary, room_bytes, pending, erasures, policy } = source;
+    if !args.wanted.is_point_in_time() {
+        newer::refuse_older(&backup.manifest, kept)?;
+    }
     let supersedes = args.supersede.map(|old| predecessor(old, &backup, config)).transpose()?;
     refuse_members(config, out)?;
     refuse_small_disk(room_bytes, config, out)?;
     let now = super::now();
-    let access = Keys::restored(&backup.state, config, now)?;
-    let (lines, seats) = (Lines::of(&backup.state), Seats::of(&backup.state));
+    let access = Keys::restored(&policy, args.start.access, config, now)?;
+    let (lines, catches_up, payments_since) = (Lines::of(&backup.state), !args.start.open, Time(backup.manifest.clock.0));
     let (ahead, reset_time) = (backup.manifest.clock - now, args.reset_time);
     let time_reset = reset_time && ahead > Millis(0);
     if time_reset {
@@ -194,26 +215,9 @@ fn restore(args: &RestoreArgs, source: Source, config: &Config, out: &Path, kept
         output::fields(&summary.fields())?;
         output::line("")?;
     }
-    let mut terminal = Terminal::new(args.json);
-    if !args.wanted.is_point_in_time() {
-        consent::refuse_older(&mut terminal, &backup.manifest, kept)?;
-    }
-    let is_closed = args.closed || consent::keeps_closed(&mut terminal, &backup.manifest, args.open);
-    let closed = if is_closed { backup.state.clone().stop_all() } else { Vec::new() };
-    let closed =
-        closed.into_iter().filter_map(|sku| Some(backup.state.sku(sku).filter(|sku| !sku.is_stopped())?.name.to_string())).collect();
-    let new = |founders| NewCluster {
-        name: config.cluster.name.clone(),
-        founders,
-        policy: Some(access.policy.clone()),
-        now,
-        reset_time,
-        closed: is_closed,
-        supersedes,
-    };
-    // First, because that frees the later state.
-    let lists = create_dir_durably(out, 0o777).and_then(|()| Lists::write(left_out, out));
-    let lists = lists.map_err(|error| Failure::Failed(format!("cannot write into {}: {error}", out.display())))?;
+    let (name, policy) = (config.cluster.name.clone(), access.policy.clone());
+    let new = |founders| NewCluster { name, founders, policy, now, reset_time, catches_up, pending, erasures, supersedes };
+    create_dir_durably(out, 0o777).map_err(|error| Failure::Failed(format!("cannot write into {}: {error}", out.display())))?;
     let Restored { cluster, index } = write(config, out, |founders| backup.restore(open(&base, "restoring")?, &new(founders)))
         .map_err(|error| Failure::Failed(format!("cannot restore {} into {}: {error}", args.file.display(), out.display())))?;
     let directories = config.members.iter().map(|member| directory(out, member.id).display().to_string()).collect();
@@ -227,13 +231,12 @@ fn restore(args: &RestoreArgs, source: Source, config: &Config, out: &Path, kept
         time_ahead_ms: ahead.0,
         time_reset,
         time_note,
-        closed,
-        lists,
         access,
         lines,
-        seats,
-        warning: WARNING,
-        warnings: terminal.warnings,
+        catching_up: catches_up,
+        payments_since,
+        next: catches_up.then(|| next_step_of_catch_up(payments_since, pending.is_some())),
+        warning: (catches_up || supersedes.is_some()).then_some(WARNING),
     })
 }
 
@@ -310,15 +313,13 @@ impl Report {
         new.extend(self.supersedes.iter().map(|old| ("supersedes", format!("{old}, {SUPERSEDES_IF}"))));
         new.extend(self.member_notes.iter().map(|note| ("members", note.clone())));
         new.extend(self.time_note.clone().map(|note| ("time", note)));
-        new.extend(self.closed.chunks(RESTORE_NAMED_SKUS).map(|skus| {
-            (
-                "closed",
-                format!("{}: open each with `holdfast sku open`", skus.iter().map(|sku| output::word(sku)).collect::<Vec<_>>().join(", ")),
-            )
-        }));
-        new.extend(self.lists.iter().flat_map(Lists::fields));
-        output::fields(&[new, self.access.fields(), self.lines.fields(), self.seats.fields()].concat())?;
-        output::line(&format!("\n{WARNING}"))?;
-        output::line("Units that were sold after the backup are for sale again.")
+        new.extend([self.access.fields(), self.lines.fields()].concat());
+        match &self.next {
+            Some(next) => new.extend([("catching up", "sells nothing until `holdfast catch-up end`".to_owned()), ("next", next.clone())]),
+            None => new.push(("open", "sells at once, also the units and seats that were sold after the backup".to_owned())),
+        }
+        output::fields(&new)?;
+        output::line("")?;
+        self.warning.map_or(Ok(()), output::line)
     }
 }

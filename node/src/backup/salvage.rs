@@ -8,12 +8,12 @@ use holdfast_node_cli::output;
 use holdfast_node_server::ServeError;
 use holdfast_raft::backup::{BackupChunks, Manifest};
 use holdfast_raft::{EarlyEnd, EndCause};
-use holdfast_storage::{DataDir, create_dir_durably};
+use holdfast_storage::DataDir;
 use serde::Serialize;
 
 use super::draft::Draft;
+use super::later::LaterFile;
 use super::left_out::LeftOut;
-use super::lists::Lists;
 use super::summary::Summary;
 use crate::failure::of_node;
 use crate::verify;
@@ -37,7 +37,8 @@ struct Rest {
     reason: String,
     /// What that means for acknowledged orders.
     orders: &'static str,
-    lists: Option<Lists>,
+    /// The file with the steps that the node's history has for them.
+    later: Option<PathBuf>,
 }
 
 /// Blocks.
@@ -64,7 +65,7 @@ pub(super) fn run(data: &Path, before: Option<LogIndex>, out: &Path, json: bool)
         Ok(Ok((unreadable, rest)))
     })??;
     let (checked, manifest) = draft.check(Manifest::of_whole)?;
-    let left_out = rest.map(|(end, left_out)| Rest::write(end, left_out, out)).transpose()?;
+    let left_out = rest.map(|(end, left_out)| Rest::write(end, left_out, out, &manifest)).transpose()?;
     checked.keep(out)?;
     let report = Report { backup: Summary::of(out, &manifest)?, unreadable, left_out };
     if json { output::json(&report) } else { output::fields(&report.fields()) }
@@ -79,25 +80,16 @@ fn meaning(end: EarlyEnd, left_out: &LeftOut) -> &'static str {
         }
         (_, true, _) => "THEY MAY HAVE ACKNOWLEDGED ORDERS that this disk cannot list: try the other nodes and the continuous backup",
         (_, false, None) => "they have no order",
-        (_, false, Some(_)) => "AFTER A RESTORE, WORK THROUGH THE LISTS of what they have changed",
+        (_, false, Some(_)) => "after a restore, `holdfast catch-up run` repeats what they have changed",
     }
 }
 
 impl Rest {
-    /// Writes the lists into a folder beside the backup `out`, if the node's history has later events.
-    fn write(end: EarlyEnd, left_out: LeftOut, out: &Path) -> Result<Self, Failure> {
+    /// Writes the later steps into a file beside the backup `out`, if the node's history has any.
+    fn write(end: EarlyEnd, left_out: LeftOut, out: &Path, manifest: &Manifest) -> Result<Self, Failure> {
         let orders = meaning(end, &left_out);
-        let folder = out.with_added_extension("left-out");
-        if left_out.through.is_some() {
-            create_dir_durably(&folder, 0o700)?;
-        }
-        Ok(Self {
-            from: end.before.0,
-            through: end.through.0,
-            reason: end.cause.to_string(),
-            orders,
-            lists: Lists::write(left_out, &folder)?,
-        })
+        let later = LaterFile::write(out, manifest, left_out)?;
+        Ok(Self { from: end.before.0, through: end.through.0, reason: end.cause.to_string(), orders, later })
     }
 }
 
@@ -105,10 +97,10 @@ impl Report {
     fn fields(&self) -> Vec<(&'static str, String)> {
         let mut fields = self.backup.fields();
         fields.extend(self.unreadable.iter().map(|file| ("read errors", format!("in {}; a later attempt may get more", file.display()))));
-        if let Some(Rest { from, through, reason, orders, lists }) = &self.left_out {
+        if let Some(Rest { from, through, reason, orders, later }) = &self.left_out {
             fields.push(("STOPS BEFORE", format!("entry {from}: {reason}")));
             fields.push(("leaves out", format!("entries {from} to {through}; {orders}")));
-            fields.extend(lists.iter().flat_map(Lists::fields));
+            fields.extend(later.iter().map(|file| ("later", format!("{}: keep it beside the backup", file.display()))));
         }
         fields
     }

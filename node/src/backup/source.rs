@@ -6,13 +6,15 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use holdfast_api::{Time, TimeError};
-use holdfast_inventory::{LogIndex, Stamp};
+use holdfast_inventory::catch_up::LaterErasure;
+use holdfast_inventory::{LogIndex, Policy, Stamp};
 use holdfast_node_cli::failure::Failure;
 use holdfast_node_cli::progress::Progress;
 use holdfast_node_cli::values::read_time;
 use holdfast_raft::backup::{Backup, BackupError, Folder, Recovered, Shortfall, Until};
 
 use super::cost::{self, Later, TimeSpan};
+use super::later::LaterFile;
 use super::left_out::LeftOut;
 use super::losses;
 use super::summary::{FolderSummary, Summary};
@@ -57,8 +59,12 @@ pub(super) struct Source {
     pub(super) summary: Summary,
     /// What one data directory is expected to take.
     pub(super) room_bytes: u64,
-    /// What a folder has after the point that is restored.
-    pub(super) left_out: LeftOut,
+    /// The last of the backup's entries after the restored point, if a catch-up must repeat some of them.
+    pub(super) pending: Option<LogIndex>,
+    /// The erasures among those entries.
+    pub(super) erasures: Vec<LaterErasure>,
+    /// The access policy after the last of them.
+    pub(super) policy: Policy,
 }
 
 impl Source {
@@ -67,19 +73,24 @@ impl Source {
         let until = until.map(|until| Until::Time(Stamp(until.0))).or(before);
         if path.is_dir() {
             return Self::of_folder(path, until, may_lack_orders, lists_spans);
-        } else if (until.is_some() || may_lack_orders) && path.exists() {
-            return Err(Failure::Usage(
-                "--until, --before and --may-lack-orders need the folder of `holdfast backup --follow`, and not a file".into(),
-            ));
         }
         let backup = open(path, "checking the backup").and_then(Backup::read).map_err(|error| refused(path, error))?;
-        let summary = Summary::of_read(path, &backup)?;
+        let own = [Until::Index(backup.manifest.index), Until::Time(backup.manifest.clock)];
+        if may_lack_orders || until.is_some_and(|until| !own.contains(&until)) {
+            return Err(Failure::Usage(format!(
+                "--until, --before and --may-lack-orders need the folder of `holdfast backup --follow`. This file has only one point, \
+                 --before {}",
+                backup.manifest.index.0 + 1
+            )));
+        }
         Ok(Self {
-            backup,
             base: path.to_owned(),
-            summary,
+            summary: Summary::of_read(path, &backup)?,
             room_bytes: path.metadata()?.len() * RESTORE_ROOM_FACTOR,
-            left_out: LeftOut::default(),
+            pending: LaterFile::of(path, &backup.manifest)?.map(|file| file.through),
+            erasures: Vec::new(),
+            policy: backup.state.policy().clone(),
+            backup,
         })
     }
 
@@ -87,7 +98,7 @@ impl Source {
         let progress = Progress::of_time("checking the backup");
         let folder = Folder::read(path).map_err(|error| refused(path, error.into()))?;
         let mut left_out = LeftOut::default();
-        let recovered = folder.recover(until, |applied, state| left_out.count(applied, state));
+        let recovered = folder.recover(until, |entry, applied, state| left_out.count(Some(entry), applied, state));
         let losses = losses::of(&folder);
         let (periods, unread) = if lists_spans { folder.periods() } else { Default::default() };
         drop(progress);
@@ -99,7 +110,7 @@ impl Source {
                 Failure::Unsound(reason) => Failure::Unsound([reason].into_iter().chain(others()).collect::<Vec<_>>().join(". ")),
                 failure => failure,
             })?;
-        left_out.state = later_state;
+        let policy = later_state.map_or_else(|| backup.state.policy().clone(), |last| last.policy().clone());
         left_out.is_partial = is_partial;
         let mut unused: Vec<String> = unused.iter().chain(&unread).map(ToString::to_string).collect();
         unused.sort();
@@ -124,7 +135,8 @@ impl Source {
             .map(|act| format!("{}. To leave it out, restore with --before {}", cost::act(&act), act.0.index));
         let (log_files, later) = (backup.logs().len(), Later::of(&left_out));
         let folder = FolderSummary { log_files, log_bytes, unused, lacks, losses, included_act, left_out: later, spans };
-        Ok(Self { summary: Summary::of_read(&base, &backup)?.and_folder(folder), backup, base, room_bytes, left_out })
+        let (summary, pending) = (Summary::of_read(&base, &backup)?.and_folder(folder), left_out.pending());
+        Ok(Self { backup, base, summary, room_bytes, pending, erasures: left_out.later.erasures, policy })
     }
 }
 

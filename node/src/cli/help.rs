@@ -13,7 +13,7 @@ const GROUPS: [(&str, &[&str]); 8] = [
     ("Control access", &["access", "key", "limit", "audit"]),
     ("Check a cluster", &["status", "doctor", "monitor", "verify", "bench"]),
     ("Change a running cluster", &["member", "leader", "settings", "level", "history"]),
-    ("Back up and repair", &["backup", "restore", "readmit"]),
+    ("Back up and repair", &["backup", "restore", "catch-up", "readmit"]),
     ("Set up your shell", &["completions", "man"]),
 ];
 

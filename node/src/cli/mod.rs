@@ -15,7 +15,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use holdfast_node_cli::failure::Failure;
-use holdfast_node_cli::{arguments, output, upload};
+use holdfast_node_cli::{arguments, catch_up, output, upload};
 use holdfast_node_process::exit::Exit;
 use holdfast_node_process::{leave, log, terminal};
 use holdfast_storage::Disk;
@@ -45,6 +45,7 @@ enum Command {
     Deploy(deploy::DeployArgs),
     Backup(backup::take::BackupArgs),
     Restore(backup::restore::RestoreArgs),
+    CatchUp(catch_up::CatchUpArgs),
     Verify(verify::VerifyArgs),
     Readmit(readmit::ReadmitArgs),
     Completions(shell_help::CompletionsArgs),
@@ -140,6 +141,7 @@ impl Command {
             Self::Deploy(args) => args.json(),
             Self::Backup(args) => args.json(),
             Self::Restore(args) => args.json(),
+            Self::CatchUp(args) => args.json(),
             Self::Verify(args) => args.json(),
         }
     }
@@ -171,6 +173,7 @@ impl Command {
             },
             Self::Backup(args) => Box::pin(backup::take::run(args)).await,
             Self::Restore(args) => backup::restore::run(&args),
+            Self::CatchUp(args) => Box::pin(catch_up::run(args, backup::later::read)).await,
             Self::Readmit(args) => readmit::run(&args),
             Self::Completions(args) => shell_help::completions(&args),
             Self::Man(args) => shell_help::man(&args),

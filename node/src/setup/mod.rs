@@ -40,6 +40,7 @@ use holdfast_node_server::config::Member;
 use holdfast_node_server::limits::MAX_VOTERS;
 use tokio::time::{sleep, timeout};
 
+use crate::backup::restore::Start;
 use crate::backup::source::Wanted;
 use crate::init::authority::Life;
 use crate::init::host::{self, Host};
@@ -86,12 +87,8 @@ pub(crate) struct SetupArgs {
     restore: Option<PathBuf>,
     #[command(flatten)]
     wanted: Wanted,
-    /// Restore with every sale and SKU closed. --until and --before imply it. At a terminal, the restore asks otherwise.
-    #[arg(long)]
-    closed: bool,
-    /// Restore and sell at once, without that question. Units that were sold after the backup are sold again.
-    #[arg(long, conflicts_with_all = ["closed", "until", "before"])]
-    open: bool,
+    #[command(flatten)]
+    start: Start,
     /// Found an empty cluster, although the folder has founded one. It knows nothing of what that one has sold.
     #[arg(long, conflicts_with_all = ["vote", "replace"])]
     new_cluster: bool,
@@ -118,8 +115,11 @@ pub(crate) async fn run(args: &SetupArgs) -> Result<(), Failure> {
     if args.replace.is_some() && args.hosts.len() > 1 {
         return Err(Failure::Usage("--replace takes one host".into()));
     }
-    if args.restore.is_none() && (args.closed || args.open || args.wanted.is_given()) {
-        return Err(Failure::Usage("--until, --before, --may-lack-orders, --open and --closed need --restore".into()));
+    if args.restore.is_none() && (args.start.is_given() || args.wanted.is_given()) {
+        return Err(Failure::Usage("--until, --before, --may-lack-orders, --open and --access need --restore".into()));
+    }
+    if args.start.open && args.wanted.is_point_in_time() {
+        return Err(Failure::Usage("--open would sell the units of the later orders again: leave it out, and catch up".into()));
     }
     if args.dir.exists() {
         let name = Top::read(&args.dir)?.config.cluster.name;
@@ -142,10 +142,8 @@ pub(crate) async fn run(args: &SetupArgs) -> Result<(), Failure> {
         Some(format!("take {} out of your shop's addresses, or run `holdfast deploy all` for its load balancers.", host.name()))
     } else if let Some(backup) = &args.restore {
         Box::pin(restore::run(args, backup)).await?;
-        Some(
-            "make up for what happened after the backup, and open what is closed: docs/operating/restore.md#what-a-restore-changes"
-                .to_owned(),
-        )
+        let program = word(&args.dir.join(shell::PROGRAM).to_string_lossy()).into_owned();
+        (!args.start.open).then(|| format!("catch up, as `{program} status` says: docs/operating/restore.md"))
     } else {
         let program = word(&args.dir.join(shell::PROGRAM).to_string_lossy()).into_owned();
         Box::pin(found::run(args)).await?.then(|| format!("{program} sku create tee-m --stock 1000 --per-buyer-limit 4"))

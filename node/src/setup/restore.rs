@@ -35,7 +35,7 @@ const PROGRESS: &str = "restore.json";
 struct Written {
     /// What the operator has asked for.
     request: String,
-    /// The name of the folder with the data. Lists of what was left out stay there.
+    /// The name of the folder with the data.
     out: String,
     /// The old and the new one.
     clusters: [String; 2],
@@ -43,7 +43,7 @@ struct Written {
 
 pub(super) async fn run(args: &SetupArgs, backup: &Path) -> Result<(), Failure> {
     let (top, nodes, place) = (Top::read(&args.dir)?, init::members(&args.hosts)?, args.dir.join(RESTORING));
-    let request = format!("{} {:?} {} {:?}", backup.display(), args.wanted, args.closed, args.hosts);
+    let request = format!("{} {:?} {:?} {:?}", backup.display(), args.wanted, args.start, args.hosts);
     let (mut lacking, earlier) = (Vec::new(), progress(&args.dir));
     for node in &nodes {
         let (installed, key) = (Machine::new(node, &args.user).inspect()?, read(&place.join(node_folder(node.id)).join(KEY)).ok());
@@ -82,8 +82,7 @@ fn progress(dir: &Path) -> Option<Written> {
 }
 
 async fn write(args: &SetupArgs, top: &Top<'_>, backup: &Path, request: String) -> Result<Written, Failure> {
-    let closed = args.closed || args.wanted.is_point_in_time();
-    let checked = Checked::read(backup, args.wanted, closed, args.open)?;
+    let checked = Checked::read(backup, args.wanted, args.start)?;
     let survey = Survey::search(args, top, &checked.members()).await?;
     if !survey.0.is_empty() {
         return Err(survey.refusal());
@@ -101,10 +100,11 @@ async fn write(args: &SetupArgs, top: &Top<'_>, backup: &Path, request: String) 
     }
     let (old, out) =
         (checked.cluster(), format!("restored-{}", SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs()));
-    if let Some(newest) = founded::clusters(&args.dir)?.last().filter(|newest| **newest != old && !closed) {
+    if let Some(newest) = founded::clusters(&args.dir)?.last().filter(|newest| **newest != old && !args.wanted.is_point_in_time()) {
         return Err(Failure::Failed(format!(
             "the backup is of cluster {old}, and lacks all that the folder's newest cluster {newest} has sold: fetch a backup of that one, \
-             or add --closed"
+             or {}",
+            checked.name_the_point()
         )));
     }
     forget(&args.dir)?;
@@ -121,7 +121,6 @@ fn delete_data(dir: &Path, written: &Written) -> Result<(), Failure> {
     for entry in fs::read_dir(&out).into_iter().flatten().flatten().filter(|entry| entry.path().is_dir()) {
         discard(dir, &entry.path())?;
     }
-    // It stays if it has lists.
     drop(fs::remove_dir(out));
     Ok(())
 }

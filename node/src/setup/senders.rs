@@ -31,8 +31,7 @@ const SECRET_FILE: &str = "webhook.secret";
 pub(super) async fn keep(args: &SetupArgs, contact: &Contact, nodes: &[Node<'_>], leaving: &[Sender]) -> Result<(), Failure> {
     let mut monitors = contact.client.health().await?.monitors;
     monitors.retain(|monitor| monitor.kind == MonitorKind::Webhook && node_of(monitor).is_some());
-    // After a restore the operator decides when and where the old senders go on.
-    let is_current = |sender: &&Sender| sender.cursor.as_ref().is_some_and(|cursor| cursor.cluster == contact.status.cluster_id);
+    let is_current = |sender: &&Sender| sender.cursor.as_ref().is_some_and(|cursor| cursor.fits(&contact.status));
     let staying = || nodes.iter().flat_map(Node::senders);
     let kept = leaving.iter().chain(staying().filter(|sender| sender.environment.contains(PREFIX))).filter(is_current);
     let mut wanted: BTreeMap<String, Sender> = kept.map(|sender| (sender.name.clone(), sender.clone())).collect();

@@ -73,9 +73,13 @@ struct Recovery {
 
 impl Folder {
     /// Recovers the state with all entries up to `until`, or with all entries if that is `None`. Needs as much memory as the state took on
-    /// a node, and with `until` up to twice as much. `on_later` gets each entry after that point, with the state that has just applied it.
-    /// Blocks.
-    pub fn recover(&self, until: Option<Until>, mut on_later: impl FnMut(&Applied, &Inventory)) -> Result<Recovered, BackupError> {
+    /// a node, and with `until` up to twice as much. `on_later` gets each entry after that point, with its result and the state that has
+    /// just applied it. Blocks.
+    pub fn recover(
+        &self,
+        until: Option<Until>,
+        mut on_later: impl FnMut(&Entry<'_>, &Applied, &Inventory),
+    ) -> Result<Recovered, BackupError> {
         self.cluster()?;
         let mut refused = Vec::new();
         let Some((base, backup)) = self.fitting_base(until, &mut refused) else {
@@ -127,7 +131,7 @@ impl Folder {
 
 impl Recovery {
     /// Applies the entries of the log file at `path` that the state lacks.
-    fn advance(&mut self, path: &Path, on_later: &mut impl FnMut(&Applied, &Inventory)) -> Result<(), BackupError> {
+    fn advance(&mut self, path: &Path, on_later: &mut impl FnMut(&Entry<'_>, &Applied, &Inventory)) -> Result<(), BackupError> {
         let Recovered { backup, last_act, .. } = &mut self.found;
         let (mut reader, began) = (LogReader::open(open(path)?)?, backup.state.last_index());
         if !reader.head.level.is_known() {
@@ -142,7 +146,7 @@ impl Recovery {
                 }
                 let applied = apply(&mut backup.state, index, &change)?;
                 if self.wanted.is_some() {
-                    on_later(&applied, &backup.state);
+                    on_later(&change, &applied, &backup.state);
                 } else if let Some(act) = act_of(&applied) {
                     *last_act = Some(act);
                 }

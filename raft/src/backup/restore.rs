@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::sync::mpsc;
 
+use holdfast_inventory::catch_up::{LaterErasure, Restoring};
 use holdfast_inventory::{
-    AuditAction, AuditEntry, AuditResult, Event, EventKind, FirstMember, Inventory, Level, LogIndex, Millis, NodeId, SnapshotReader, Stamp,
-    Who, codec,
+    AuditAction, AuditEntry, AuditResult, ErasedOrders, Event, EventKind, FirstMember, Inventory, Level, LogIndex, Millis, NodeId,
+    SnapshotReader, Stamp, Who, codec,
 };
 use holdfast_storage::{ClusterId, DataDir, KnownMembers, OrderLog, PageBlock, Roster, Succession};
 
@@ -31,14 +32,18 @@ pub struct NewCluster {
     pub name: String,
     /// The initial members. All of them are voters.
     pub founders: Vec<Founder>,
-    /// Replaces the access policy of the backup, if that has one.
+    /// Replaces the access policy of the backup.
     pub policy: Option<Vec<u8>>,
     /// The wall-clock time of the restore.
     pub now: Stamp,
     /// Whether the backup's cluster time was wrong. If so, a cluster time that is ahead of `now` is set back to `now`.
     pub reset_time: bool,
-    /// Whether nothing is on sale until an operator opens it.
-    pub closed: bool,
+    /// Whether the cluster sells nothing until an operator ends its catch-up.
+    pub catches_up: bool,
+    /// The last index of the backup's entries after the restored point, if some of them must be repeated.
+    pub pending: Option<LogIndex>,
+    /// The erasures among the entries after that point.
+    pub erasures: Vec<LaterErasure>,
     /// The old cluster that the new one replaces. It must stop selling when one of its nodes has a handshake with the new cluster.
     pub supersedes: Option<ClusterId>,
 }
@@ -70,22 +75,25 @@ impl Backup {
         let index = leap::first_index(self.manifest.index, taken, new.now).ok_or(BackupError::IndexTooHigh)?;
         let roster = self.found(new)?;
         let histories = new.founders.iter().map(|founder| founder.data.orders()).collect::<Result<Vec<_>, _>>()?;
-        self.copy_history(file, &histories, LogIndex(index.0 - 1))?;
+        let erased = self.state.erased_with(&new.erasures);
+        self.copy_history(file, &histories, &erased, LogIndex(index.0 - 1))?;
 
         let disk = |founder: &Founder| roster.members[&founder.node];
         let record =
             |founder: &Founder| FirstMember { node: founder.node, disk: disk(founder), weight: founder.member.weight, votes: true };
-        let act = (self.manifest.level >= Level::RESTORES_ARE_RECORDED).then(|| self.act());
-        let mut state = self.state;
+        let (act, mut state) = (self.act(), self.state);
         if new.reset_time && state.clock() > new.now {
             state.set_time_back(state.clock() - new.now);
         }
-        if new.closed {
-            state.stop_all();
-        }
-        let mut applied = state.restore(index, &new.founders.iter().map(record).collect::<Vec<_>>(), new.policy.as_deref());
+        let founders: Vec<FirstMember> = new.founders.iter().map(record).collect();
+        let (cluster, policy, catches_up, pending) = (self.manifest.cluster.0, new.policy.as_deref(), new.catches_up, new.pending);
+        let mut applied = state.restore(&Restoring { at: index, founders: &founders, policy, cluster, catches_up, pending });
+        state.erase_again(&new.erasures, |order| {
+            let stored = histories.first().map(|orders| orders.order(order)).transpose()?.flatten();
+            io::Result::Ok(stored.map(|stored| (stored.order, stored.options.seats().to_vec())))
+        })?;
         let position = u16::try_from(applied.events.len()).map_err(io::Error::other)?;
-        applied.events.extend(act.map(|kind| Event { position, kind }));
+        applied.events.push(Event { position, kind: act });
         let members = new.founders.iter().map(|founder| (founder.node.0, founder.member.on_disk(disk(founder).0))).collect();
         for (founder, orders) in new.founders.iter().zip(histories) {
             orders.append(index, applied.stamp, &applied.events)?;
@@ -112,7 +120,7 @@ impl Backup {
         let identities = new.founders.iter().map(|founder| founder.data.start(founder.node)).collect::<Result<Vec<_>, _>>()?;
         let roster = roster_of(&new.name, &identities.iter().map(|identity| (identity.node.0, identity.disk.0)).collect());
         for (founder, mut identity) in new.founders.iter().zip(identities) {
-            identity.level = self.manifest.level;
+            identity.level = Level::NEWEST;
             founder.data.set_roster(&mut identity, roster.clone())?;
             if new.supersedes.is_some() {
                 founder.data.set_succession(Succession { supersedes: new.supersedes, superseded_by: None })?;
@@ -123,9 +131,15 @@ impl Backup {
 
     /// Copies the backup's history into each order log, and marks it as complete up to `through`. That includes the log indexes that the
     /// restore skips. They have no events, and if they counted as missing, nodes would try to fetch them from each other.
-    fn copy_history(&mut self, file: impl Read, histories: &[OrderLog], through: LogIndex) -> Result<(), BackupError> {
+    fn copy_history(
+        &mut self,
+        file: impl Read,
+        histories: &[OrderLog],
+        erased: &ErasedOrders,
+        through: LogIndex,
+    ) -> Result<(), BackupError> {
         let install_all = |block: &PageBlock| histories.iter().try_for_each(|orders| install(orders, block));
-        histories.iter().try_for_each(|orders| orders.erase_as_of(self.state.erased(), self.manifest.index))?;
+        histories.iter().try_for_each(|orders| orders.erase_as_of(erased, self.manifest.index))?;
         histories.iter().try_for_each(|orders| orders.jump_to(self.base))?;
         let has_logs = !self.logs.is_empty();
         if has_logs {

@@ -44,7 +44,9 @@ pub(super) fn new_cluster(root: &TempDir, nodes: &[u64], now: Stamp) -> NewClust
         policy: Some(b"new".to_vec()),
         now,
         reset_time: false,
-        closed: false,
+        catches_up: true,
+        pending: None,
+        erasures: Vec::new(),
         supersedes: None,
     }
 }
@@ -72,13 +74,13 @@ fn at_every_level_the_new_members_get_the_same_state_and_the_whole_history() {
             let (identity, replayed) = (founder.data.peek().unwrap().unwrap(), replay(&founder.data).unwrap());
             assert_eq!(replayed.history.ledger().unwrap().orders.values().sum::<u64>(), 2);
             let mut state = replayed.inventory;
-            assert_eq!((state.level(), identity.level, state.epoch(), state.secret().0), (level, level, old.epoch(), old.secret().0));
-            assert_eq!((state.last_index(), state.voters()), (restored.index, &[NodeId(1), NodeId(5)][..]));
             assert_eq!(
-                state.member_records().get(founder.node).map(|record| record.disk),
-                (level >= Level::L2_MEMBERS).then_some(identity.disk)
+                (state.level(), identity.level, state.epoch(), state.secret().0),
+                (Level::NEWEST, Level::NEWEST, old.epoch(), old.secret().0)
             );
-            assert_eq!(state.policy().version, 0, "a cluster without a policy gets none");
+            assert_eq!((state.last_index(), state.voters()), (restored.index, &[NodeId(1), NodeId(5)][..]));
+            assert_eq!(state.member_records().get(founder.node).map(|record| record.disk), Some(identity.disk));
+            assert_eq!((&*state.policy().bytes, state.restores().is_catching_up()), (&b"new"[..], true));
             let opened = apply(&mut state, open(Incarnation(2))).outcome;
             assert!(matches!(opened, CommandOutcome::SessionOpened(SessionOpened::Opened { fresh: true, .. })), "{opened:?}");
             digests.push(state.digest());

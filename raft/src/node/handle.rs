@@ -44,7 +44,9 @@ use crate::store::cleanliness::{Cleaning, Cleanliness};
 use crate::store::machine::Consensus;
 use crate::upkeep::files::Files;
 use crate::wire::CallBody;
-use crate::{CallError, Fatal, LeaderView, PeerNode, ProposeError, RaftRole, RaftStatus, Service, StampSource, Timing, Trail, limits};
+use crate::{
+    CallError, Fatal, LeaderView, PeerNode, ProposeError, RaftRole, RaftStatus, Service, SharedRestores, StampSource, Timing, Trail, limits,
+};
 
 /// A running node. Clones are handles of the same node. It stops when the last handle is dropped; [`shutdown`](Self::shutdown) stops it in
 /// order.
@@ -56,6 +58,7 @@ pub(crate) struct Handle {
     pub(crate) identity: Identity,
     pub(crate) consensus: Consensus,
     pub(crate) inventory: Arc<RwLock<Inventory>>,
+    pub(crate) restores: SharedRestores,
     pub(crate) orders: OrderLog,
     pub(crate) log_source: LogSource,
     pub(crate) cleaning: Arc<Cleaning>,
@@ -225,6 +228,11 @@ impl RaftNode {
     /// The replicated state. Never hold the lock across an await.
     pub fn inventory(&self) -> &Arc<RwLock<Inventory>> {
         &self.0.inventory
+    }
+
+    /// What the state knows of its restores. Reading it takes no lock of the state.
+    pub fn restores(&self) -> &SharedRestores {
+        &self.0.restores
     }
 
     /// The order log. Its methods may block on the disk.

@@ -128,6 +128,7 @@ async fn start(
         identity,
         consensus,
         inventory: replica.inventory,
+        restores: replica.restores,
         orders: replica.orders,
         log_source,
         cleaning: replica.cleaning,

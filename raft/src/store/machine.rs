@@ -116,6 +116,7 @@ impl Machine {
                 resume_unwind(panic)
             });
             self.replica.trail.push(index, inventory.digest(), is_idle(&change, &applied));
+            self.replica.restores.follow(&inventory);
             let erased = inventory.erased().version();
             if erased != self.erased {
                 self.replica.orders.erase(inventory.erased());
@@ -231,6 +232,7 @@ impl Machine {
         self.note_level(inventory.level());
         let records = Arc::clone(inventory.member_records());
         self.replica.trail.load(inventory.last_index(), inventory.digest());
+        self.replica.restores.follow(&inventory);
         let old = std::mem::replace(&mut *self.replica.inventory.write().unwrap_or_else(PoisonError::into_inner), inventory);
         // Freeing the old state may take long, so it happens outside the lock.
         tokio::spawn(blocking(move || drop(old)));

@@ -4,6 +4,7 @@ pub(crate) mod cleanliness;
 pub(crate) mod log;
 pub(crate) mod machine;
 pub(crate) mod replica;
+pub(crate) mod restores;
 pub(crate) mod retention;
 pub(crate) mod snapshot;
 pub(crate) mod stores;

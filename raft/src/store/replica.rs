@@ -13,12 +13,13 @@ use crate::members::{Levels, Roll};
 use crate::store::cleanliness::Cleaning;
 use crate::store::log::Log;
 use crate::store::stores::Stores;
-use crate::{Observer, Trail};
+use crate::{Observer, SharedRestores, Trail};
 
 /// The state, the stores and the observers of one node. Clones share everything.
 #[derive(Clone)]
 pub(crate) struct Replica {
     pub(crate) inventory: Arc<RwLock<Inventory>>,
+    pub(crate) restores: SharedRestores,
     pub(crate) orders: OrderLog,
     pub(crate) snapshots: Snapshots,
     pub(crate) log: Log,
@@ -51,6 +52,7 @@ impl Replica {
     ) -> Self {
         Self {
             inventory: Arc::new(RwLock::new(Inventory::new())),
+            restores: SharedRestores::default(),
             orders: stores.orders.clone(),
             snapshots: stores.snapshots.clone(),
             log: Log::new(stores.log.clone()),

@@ -114,6 +114,12 @@ fn named_for(bug: Planted) -> &'static [Invariant] {
         | Planted::BestIsWorst
         | Planted::AbsentStay
         | Planted::RepeatedJoinBuysAgain
+        | Planted::CatchUpTakesHolds
+        | Planted::CatchUpRepeatsTwice
+        | Planted::CatchUpKeepsPlace
+        | Planted::CatchUpDropsRefusals
+        | Planted::CatchUpRenamesRefund
+        | Planted::RestoreRefundsBlindly
         | Planted::DropLiveChoice
         | Planted::NewChoiceNotQueued => &[],
         Planted::ReturnWithoutRefund | Planted::RefundMissesPayment => &[Invariant::OneRefund],

@@ -139,7 +139,7 @@ async fn a_cluster_that_was_put_back_to_an_image_begins_a_new_backup_and_the_old
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_restore_stops_before_a_mistake_says_what_it_leaves_out_and_starts_closed() -> Result<()> {
+async fn a_restore_stops_before_a_mistake_says_what_comes_later_and_catches_up() -> Result<()> {
     let turn = Turn::share().await?;
     let mut cluster = Cluster::prepare(&turn, crate::options().nodes(1).set("access", "secret_file", "access.secret"))?;
     run(&cluster, "access init").await?;
@@ -165,9 +165,12 @@ async fn a_restore_stops_before_a_mistake_says_what_it_leaves_out_and_starts_clo
             "{said:?}"
         );
     }
-    ensure!(restore(&mut cluster, &format!(" --before {index} --closed")).await? == 4);
+    ensure!(restore(&mut cluster, &format!(" --before {index} --access observe")).await? == 4);
     let (tee, acts) = (run(&cluster, "sku show tee --json").await?.json()?, run(&cluster, "audit log --json").await?.json()?);
-    ensure!(tee["stock"] == 1_000 && tee["state"] == "closed" && acts["acts"][0]["who"] == "restore", "{tee} {acts}");
+    ensure!(tee["stock"] == 1_000 && tee["state"] == "open" && acts["acts"][0]["who"] == "restore", "{tee} {acts}");
     ensure!(recorded_at(&cluster).await? == 0, "the old cluster's backup counts for the new one");
+    run(&cluster, "catch-up run kept --apply --json").await?.json()?;
+    let audit = run(&cluster, "sku audit tee --json").await?.json()?;
+    ensure!(audit["stock"] == 1_000 && audit["confirmed"] == 11, "{audit}");
     cluster.end().await
 }

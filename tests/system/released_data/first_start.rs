@@ -18,7 +18,7 @@ use super::going_on::sell_on;
 use super::journals::SIXTH;
 use super::records::EIGHTH;
 use super::remedies::SEVENTH;
-use super::starting::{await_level, clock_after, prepare, restore, spawn_all, start, unpack};
+use super::starting::{await_level, catch_up, clock_after, prepare, restore, spawn_all, start, unpack};
 use super::volumes::FIFTH;
 use super::{FIRST, FOURTH, Release, SECOND, THIRD, Written, ensure_verified, ensure_whole, get};
 
@@ -98,15 +98,16 @@ async fn holds_outlast_the_stop(release: Release) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_age_of_an_older_backup_is_no_outage() -> Result<()> {
+async fn the_age_of_an_older_backup_is_no_outage_and_takes_no_hold() -> Result<()> {
     let (turn, room) = (Turn::share().await?, unpack(SEVENTH).await?);
     let (written, dir) = (Written::read(room.path(), "clean")?, room.path().join("clean"));
     restore(&dir, "../clean.backup").await?;
     let mut cluster = prepare(&turn, &dir)?;
     spawn_all(&mut cluster, &clock_after(&dir, LONG_STOP)?).await?;
+    catch_up(&cluster).await?;
     let hold = get(cluster.admin(1), &path_of_a_hold(&written)?).await?;
     let health = get(cluster.admin(1), "/v1/cluster/health").await?;
-    ensure!(hold["status"] == "expired" && health["last_outage"].is_null(), "{hold} {health}");
+    ensure!(hold["status"] == "held" && health["last_outage"].is_null(), "{hold} {health}");
     cluster.end().await
 }
 

@@ -7,7 +7,7 @@ use holdfast_tests::limits::AGREED_WITHIN;
 use holdfast_tests::turn::Turn;
 use serde_json::{Value, json};
 
-use super::starting::{restore, start, unpack};
+use super::starting::{catch_up, restore, start, unpack};
 use super::volumes::opens_whole_after_a_raise_and_a_kill;
 use super::{Release, get, includes, is_restored_whole, opens_whole_and_sells_on};
 
@@ -61,6 +61,9 @@ async fn keeps_its_remedies(name: &str, backup: Option<&str>) -> Result<()> {
         restore(&dir, backup).await?;
     }
     let cluster = start(&turn, &dir).await?;
+    if backup.is_some() {
+        catch_up(&cluster).await?;
+    }
     ensure_line(&cluster).await?;
     ensure_refunds(&cluster).await?;
     ensure_imports(&cluster).await?;

@@ -98,6 +98,15 @@ fn on_ports_of(members: &[Member], mut config: Table) -> Result<Table> {
 pub(super) async fn restore(dir: &Path, backup: &str) -> Result<()> {
     (1..=3).try_for_each(|id| std::fs::remove_dir_all(dir.join(format!("node-{id}"))))?;
     let mut restore = command_line::holdfast(program!(), &["restore", backup, "--out", ".", "--json"]);
+    // The tests call without keys.
+    restore.args(if dir.join("access.secret").exists() { &["--access", "observe"][..] } else { &[] });
     restore.current_dir(dir);
     command_line::run_within(restore, READY_WITHIN).await?.json().map(drop)
+}
+
+/// Ends the catch-up of a restored cluster.
+pub(super) async fn catch_up(cluster: &Cluster) -> Result<()> {
+    let answer = command_line::enter(cluster, 1, "", "catch-up end --json").await?.json()?;
+    ensure!(answer["ended"] == true, "{answer}");
+    Ok(())
 }

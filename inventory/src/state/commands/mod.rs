@@ -6,6 +6,7 @@
 pub(super) mod accept_gaps;
 pub(super) mod adjust_stock;
 pub(super) mod bootstrap;
+mod catch_up;
 pub(super) mod close_session;
 pub(super) mod create_sku;
 pub(super) mod drop_history;
@@ -97,6 +98,7 @@ impl Inventory {
             OperatorCommand::Halt { sku, change } => CommandOutcome::Sku(self.halt(cx, *sku, *change)),
             OperatorCommand::DecideCallOff { sku, decision } => CommandOutcome::Sku(self.decide_call_off(cx, *sku, decision)),
             OperatorCommand::NoteCallOffStuck { decided, stuck } => CommandOutcome::Upkeep(self.note_call_off_stuck(*decided, stuck)),
+            OperatorCommand::CatchUp(command) => self.catch_up(cx, command),
             OperatorCommand::Postpone { sku, opens_at, if_version } => CommandOutcome::Sku(self.postpone(cx, *sku, *opens_at, *if_version)),
             OperatorCommand::Bar { sku, tickets, undo } => CommandOutcome::Sku(self.bar(cx, *sku, tickets, *undo)),
             OperatorCommand::SetNotice { sku, text } => CommandOutcome::Sku(self.set_notice(cx, *sku, None, text.as_deref())),
@@ -120,7 +122,7 @@ impl Inventory {
         }
     }
 
-    pub(in crate::state) fn name_of(&self, sku: SkuId) -> String {
+    pub(crate) fn name_of(&self, sku: SkuId) -> String {
         self.sku_or_removed(sku).map_or_else(|| format!("#{sku}"), |sku| sku.name.to_string())
     }
 }
@@ -156,6 +158,7 @@ fn refused(command: &OperatorCommand, of_sku: SkuRefusal) -> CommandOutcome {
         | OperatorCommand::EraseBuyer(_)
         | OperatorCommand::NoteBackup { .. }
         | OperatorCommand::NoteCallOffStuck { .. }
+        | OperatorCommand::CatchUp(_)
         | OperatorCommand::SetMonitors(_)
         | OperatorCommand::RemoveMonitors(_)
         | OperatorCommand::DropHistory { .. }

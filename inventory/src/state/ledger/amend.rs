@@ -9,7 +9,7 @@ use crate::state::entry::EntryContext;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{HeldOrder, Hold, Marks, OrderRecord, PartEntry};
 use crate::state::{Inventory, hashing, hooks};
-use crate::{BuyerHash, Content, Fingerprint, KeyHash, Level, Order, OrderLine, OrderLines, Seated, SkuId, Stamp};
+use crate::{BuyerHash, BuyerName, Content, Fingerprint, KeyHash, Level, Order, OrderLine, OrderLines, OrderOptions, Seated, SkuId, Stamp};
 
 /// A return of some units of an order, which keeps others.
 pub(in crate::state) struct Reduction<'a> {
@@ -75,6 +75,14 @@ impl Inventory {
     pub(in crate::state) fn mask_order(&mut self, at: Packed, masked: Fingerprint) {
         self.ledger.orders.update(at, |record| record.content = masked.0);
         planted!(EraseForgetsPayment => { self.ledger.payments.remove(at); self.ledger.orders.update(at, |record| record.payment = None) });
+    }
+
+    /// Removes the buyer's name and the notes from a hold. Returns its order as it was, and its seats.
+    pub(in crate::state) fn unname_hold(&mut self, at: Packed) -> Option<(Order, Vec<Seated>)> {
+        let held = self.ledger.held.get(at)?.clone();
+        let unnamed = Order { buyer: BuyerName::default(), ..Order::clone(&held.order) };
+        self.ledger.held.update(at, |hold| *hold = Hold::new(HeldOrder::new(&unnamed, held.until, held.extended, &OrderOptions::NONE)));
+        Some((Order::clone(&held.order), self.ledger.held_seats.get(at).map_or_default(|seats| seats.to_vec())))
     }
 
     /// Keeps the hash of an erased order's buyer, if a cancel of the order may have to lower that buyer's counts.

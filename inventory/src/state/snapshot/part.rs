@@ -3,7 +3,7 @@
 //! A snapshot is the bytes `MAGIC`, the format version, and then these parts: one `Head` with the state's small fields; the shard counts of
 //! the hash maps; SKUs; pages of idempotency keys, buyers and adjustments; pages of orders, pending exchanges, holds, payments, erased
 //! orders, their buyers, presales and marks; chunks of deadlines; waiting lines; seats; halts; outages and postponements; remedies; imports;
-//! one end with checksums.
+//! restores; one end with checksums.
 //!
 //! The order is fixed, so equal logs give equal bytes.
 //! Pages and chunks are written as they are in memory, without sorting or lookups. The order of their records is part of the state, because
@@ -29,6 +29,7 @@ use crate::state::features::remedies::RemedyPart;
 use crate::state::features::seats::stored::SeatPart;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Adjustment, Buyer, Hold, KeyEntry, Marks, OrderRecord, PartEntry, Pending};
+use crate::state::tables::restores::RestoresPart;
 use crate::state::tables::slots::Slots;
 use crate::{
     AcceptedGaps, BuyerHash, Fingerprint, HistoryBegin, KeyHash, LogIndex, MemberRecords, Millis, Monitor, MoreParams, MoreSettings,
@@ -75,6 +76,7 @@ const IMPORTS_END: u8 = 28;
 const REMEDY: u8 = 29;
 const CLOCK_STOPS: u8 = 30;
 const REFUNDS_BEGIN: u8 = 31;
+const RESTORES: u8 = 32;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -134,6 +136,7 @@ pub(in crate::state) enum Part {
     ImportsEnd(ImportsEnd),
     ClockStops(ClockStopPart),
     RefundsBegin(LogIndex),
+    Restores(RestoresPart),
     Marks(Packed, Vec<(Packed, Marks)>),
     Pending(Packed, Vec<(Packed, Arc<Pending>)>),
 }
@@ -159,6 +162,7 @@ impl Part {
             HALT => Self::Halt(codec::decode(rest)?),
             CLOCK_STOPS => Self::ClockStops(codec::decode(rest)?),
             REFUNDS_BEGIN => Self::RefundsBegin(codec::decode(rest)?),
+            RESTORES => Self::Restores(codec::decode(rest)?),
             IMPORTS_END => Self::ImportsEnd(codec::decode(rest)?),
             RETIRED => Self::Retired(codec::decode(rest)?),
             SHORT => Self::Short(codec::decode(rest)?),

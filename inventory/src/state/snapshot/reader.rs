@@ -107,7 +107,7 @@ impl SnapshotReader {
             state.ledger.index_parts(keys.shards) && state.ledger.parts().sum().wrapping_add(removed.return_keys) == keys.sum
         });
         let placed = run(state.jobs(&shards)) == [true; 3] && !removed.has_duplicate;
-        if state.sums() != end {
+        if state.sums() != end || !state.restores.is_whole() {
             return Err(SnapshotError::Damaged("records are missing or changed"));
         }
         if !placed || !has_parts || !state.imports.is_indexed() || state.ledger.buyer_cursor() >= state.ledger.buyers().shards() {
@@ -271,6 +271,7 @@ impl Inventory {
             Part::Halt(part) => self.fill_halt(part),
             Part::ClockStops(part) => self.level >= Level::OUTAGES && self.pauses.fill_clock_stops(part),
             Part::RefundsBegin(begin) => self.level >= Level::REFUND_RECORDS && self.refunds_begin.replace(begin).is_none(),
+            Part::Restores(part) => self.level >= Level::CATCH_UPS && Arc::make_mut(&mut self.restores).fill(part),
             Part::Remedy(part) => self.level >= part.level() && self.remedies.fill(part),
             Part::Short(skus) => self.level >= Level::SHORTFALLS && skus.into_iter().all(|sku| self.skus.mark_short(sku)),
             Part::Retired(skus) => skus.into_iter().all(|sku| self.skus.mark_retired(sku)),

@@ -49,6 +49,7 @@ enum PendingPart {
     Remedies,
     Imports(usize),
     ImportsEnd,
+    Restores(Option<Packed>),
     End,
 }
 
@@ -123,6 +124,7 @@ impl Inventory {
         pending.extend([PendingPart::Halts, PendingPart::ClockStops, PendingPart::Remedies]);
         pending.extend((0..self.imports.pages()).map(PendingPart::Imports));
         pending.extend((!self.imports.is_empty()).then_some(PendingPart::ImportsEnd));
+        pending.extend(self.restores.part_keys().map(PendingPart::Restores));
         pending.push(PendingPart::End);
         pending
     }
@@ -171,6 +173,7 @@ impl Inventory {
             PendingPart::Remedies => self.remedies.parts().for_each(|part| parts.remedy(&part)),
             PendingPart::Imports(at) => parts.imports(self.imports.page(at)),
             PendingPart::ImportsEnd => parts.imports_end(&self.imports.end()),
+            PendingPart::Restores(page) => parts.restores(&self.restores.part(page)),
             PendingPart::End => parts.end(&self.sums()),
         }
     }

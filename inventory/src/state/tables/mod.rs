@@ -7,6 +7,7 @@
 //! | `sku_table` | all SKUs |
 //! | `gradual_map`, `shard`, `dense` | a hash map that grows one shard at a time |
 //! | `slots`, `erased` | when orders were last cancelled; the erased orders |
+//! | `restores` | the catch-ups after restores, and the old ids of the orders that came back |
 //! | `timeline` | the approximate age of log entries |
 //! | `pages`, `deadlines` | records in order of acceptance; deadlines in buckets |
 
@@ -16,6 +17,7 @@ pub(super) mod erased;
 pub(super) mod gradual_map;
 pub(super) mod pages;
 pub(super) mod records;
+pub(super) mod restores;
 pub(super) mod session;
 pub(super) mod shard;
 pub(super) mod sku_table;

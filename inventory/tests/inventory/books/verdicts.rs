@@ -18,6 +18,7 @@ fn expired() -> Books {
         ends_in_call_off: false,
         is_called_off: false,
         predates_records: false,
+        may_have_lost: false,
         is_entered_elsewhere: false,
         level: Level::NEWEST,
         hashes: hashes(),
@@ -49,4 +50,18 @@ fn a_payment_whose_money_has_left_buys_nothing_and_gets_no_second_record() {
     assert_eq!(books.admit(notice), Admission::Barred(Finding::Settled));
     assert!(matches!(books.verdict(notice, Heard::Barred(Finding::Settled)).due, Due::Known(0)));
     assert_eq!(books.admit(Notice { payment: Some("other"), ..notice }), Admission::Own);
+}
+
+#[test]
+pub(super) fn after_a_restore_only_a_refusal_that_history_has_needs_no_person() {
+    let (notice, refused) = (Notice { payment: Some("p"), ..Notice::default() }, Heard::Refused(Status::Expired));
+    for (was_lost, finding) in [(true, Finding::Restored), (false, Finding::RefusedBefore)] {
+        let mut books = Books { may_have_lost: was_lost, ..expired() };
+        let Due::Write(record) = books.verdict(notice, refused).due else { panic!("no record") };
+        assert_eq!(record.doubt, was_lost.then_some(Doubt::Restored), "a person");
+        (books.records, books.may_have_lost) = (vec![record], true);
+        assert_eq!(books.admit(notice), Admission::Barred(Finding::RefusedBefore));
+        let again = books.verdict(notice, Heard::Barred(Finding::RefusedBefore));
+        assert_eq!((again.finding, again.due), (Some(finding), Due::Known(0)));
+    }
 }

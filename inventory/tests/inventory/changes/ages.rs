@@ -146,18 +146,16 @@ fn retired_goods_can_be_exchanged_but_not_bought_again() {
 fn a_restore_revives_a_replaced_order_and_the_shop_repeats_the_change() {
     let (mut venue, hall) = Venue::hall(&[4], &[]);
     let old = venue.buy(seated("ann", hall, &[0])).unwrap();
-    let mut backup = through_bytes(venue.state());
+    let backup = through_bytes(venue.state());
     let change = venue.replacement(old, seated("ann", hall, &[1]));
     venue.attempt(change.clone()).unwrap();
     venue.buy(seated("bob", hall, &[3])).unwrap();
-    backup.restore(venue.state().last_index(), &[FirstMember { node: NodeId(1), disk: DiskId(9), weight: 1, votes: true }], None);
     venue.world.state = backup;
-    venue.world.open(1, 1);
+    venue.world.restore(false);
     venue.successors.clear();
-    assert_eq!((venue.status(old), venue.attempt(change.clone())), (Status::Confirmed, Err(Refusal::Closed { sku: hall })));
+    assert_eq!((venue.status(old), venue.picture(hall, 0)), (Status::Confirmed, "S...".into()));
     venue.block(hall, &[3], true).unwrap();
     venue.close(hall);
-    venue.set_sale(hall, true);
     venue.buy(house("bob", hall, &[3])).unwrap();
     venue.attempt(change).unwrap();
     assert_eq!((venue.buy(seated("cas", hall, &[0])), venue.picture(hall, 0)), (Err(Refusal::Closed { sku: hall }), ".S.S".into()));

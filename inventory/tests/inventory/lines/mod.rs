@@ -300,18 +300,6 @@ fn an_id_opens_only_the_place_of_its_buyer() {
 }
 
 #[test]
-fn a_restored_line_serves_nobody_until_its_sale_is_opened() {
-    let mut world = World::with_line(Params::default(), 1, SettingsPatch::default(), ARRIVAL);
-    world.crowd(SKU, "ann", 2, 1);
-    world.state.restore(LogIndex(100), &[FirstMember { node: NodeId(1), disk: DiskId(9), weight: 1, votes: true }], None);
-    world.restart();
-    for (index, command, served) in [(101, Command::Tick, 1), (102, Command::SetSale { sku: SKU, open: true }, 2)] {
-        world.state.apply(LogIndex(index), &Entry::Command(Stamp(3_600_000), command));
-        assert_eq!(world.board().served, served);
-    }
-}
-
-#[test]
 fn when_time_is_set_back_a_line_keeps_its_pace_and_a_draw_its_date() {
     const YEAR: u64 = 365 * 86_400_000;
     let mut world = World::with_line(Params::default(), 9, SettingsPatch::default(), LineTerms { per_second: Some(1), ..ARRIVAL });

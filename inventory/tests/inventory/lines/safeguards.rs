@@ -170,7 +170,7 @@ fn the_record_of_a_long_line_goes_through_snapshots_and_a_restore() {
     for ticket in [0, 511, 512, 1_099] {
         world.request(1, signed(Request::Release(world.step(world.offer(ticket), true)), Party::Buyer));
     }
-    world.state.restore(LogIndex(100_000), &[FirstMember { node: NodeId(1), disk: DiskId(9), weight: 1, votes: true }], None);
+    world.restore(true);
     world.restart();
     let with = |fate| (0..1_600).filter(|ticket| world.mark(*ticket).fate == Some(fate)).collect::<Vec<_>>();
     assert_eq!((with(Fate::Returned), with(Fate::Removed), with(Fate::Held).len()), (vec![0, 511, 512, 1_099], vec![1_599], 1_100));

@@ -74,7 +74,7 @@ fn what_buyers_do_counts_nothing_but_the_same_by_staff_does() {
 }
 
 #[test]
-fn the_counts_begin_with_the_raise_and_show_a_restore() {
+fn the_counts_begin_with_the_raise_and_outlast_a_restore() {
     let (mut venue, ..) = frozen(Level::L13_JOURNALS);
     venue.set_limit(SHOE, 4);
     assert_eq!(changes(&venue), None);
@@ -82,9 +82,8 @@ fn the_counts_begin_with_the_raise_and_show_a_restore() {
     venue.restart();
     venue.set_limit(SHOE, 3);
     assert_eq!(changes(&venue), Some(vec![(Limits, 1)]));
-    let mut restored = venue.state().clone();
-    restored.restore(LogIndex(1_000), &[], None);
-    assert_eq!(restored.board(SHOE).unwrap().changes, Some([(Limits, 1), (Halts, 1)].into()));
+    venue.world.restore(true);
+    assert_eq!(changes(&venue), Some(vec![(Limits, 1)]));
 }
 
 #[test]

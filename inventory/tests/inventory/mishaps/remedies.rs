@@ -20,8 +20,7 @@ fn cancel(venue: &mut Venue, order: OrderRef) -> LogIndex {
 }
 
 fn restore(venue: &mut Venue) {
-    let at = LogIndex(venue.state().last_index().0 + 1_000);
-    venue.world.state.restore(at, &[FirstMember { node: NodeId(1), disk: DiskId(9), weight: 1, votes: true }], None);
+    venue.world.restore(true);
     venue.restart();
 }
 
@@ -79,7 +78,7 @@ fn opening_ends_a_later_close_and_then_the_halt() {
 }
 
 #[test]
-fn a_close_of_a_lower_level_or_of_a_restore_counts_as_later_too() {
+fn a_close_of_a_lower_level_counts_as_later_too_and_a_restore_closes_nothing() {
     let (mut venue, [shoe, small, large]) = super::shoes(1);
     venue.open_line(shoe, LineOrder::Arrival, None);
     venue.set_sale(large, false);
@@ -92,7 +91,7 @@ fn a_close_of_a_lower_level_or_of_a_restore_counts_as_later_too() {
     let later = |venue: &Venue| [shoe, small, large].map(|sku| venue.state().is_closed_since_halt(sku));
     assert_eq!(later(&venue), [false, true, false]);
     restore(&mut venue);
-    assert_eq!(later(&venue), [true, true, false]);
+    assert_eq!(later(&venue), [false, true, false]);
 }
 
 #[test]

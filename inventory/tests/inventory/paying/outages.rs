@@ -52,7 +52,7 @@ pub(super) fn a_failover_a_restore_and_a_test_clock_are_no_outage() {
     assert_eq!((venue.left(order), venue.state().last_outage()), (Some(34_000), None));
     let at = LogIndex(venue.state().last_index().0 + 1);
     let mut restored = venue.state().clone();
-    restored.restore(LogIndex(at.0 + 9), &[FirstMember { node: NodeId(1), disk: DiskId(9), weight: 1, votes: true }], None);
+    crate::world::restore(&mut restored, LogIndex(at.0 + 9), false);
     restored.apply(LogIndex(at.0 + 10), &Entry::Command(restored.clock() + Millis(HOUR), Command::Tick));
     assert_eq!((restored.sku(cap).unwrap().held, restored.last_outage()), (0, None), "a restore");
 }
@@ -64,7 +64,7 @@ fn a_restore_keeps_what_an_outage_has_added_but_not_its_report() {
     venue.pass(2 * MINUTE);
     assert!(venue.state().last_outage().is_some());
     let (mut restored, at) = (venue.state().clone(), LogIndex(venue.state().last_index().0 + 9));
-    restored.restore(at, &[FirstMember { node: NodeId(1), disk: DiskId(9), weight: 1, votes: true }], None);
+    crate::world::restore(&mut restored, at, false);
     restored.apply(LogIndex(at.0 + 1), &Entry::Command(restored.clock() + Millis(2 * MINUTE), Command::Tick));
     assert_eq!((restored.sku(cap).unwrap().held, restored.last_outage()), (1, None));
 }

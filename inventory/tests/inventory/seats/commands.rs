@@ -126,12 +126,12 @@ fn retiring_and_removing_free_the_map_and_keep_the_names() {
 }
 
 #[test]
-fn a_restore_stops_every_sku_with_a_plan() {
+fn a_restore_keeps_the_seats_and_stops_no_sku() {
     let (mut venue, hall) = Venue::with(&[4], &[]);
     let shirt = venue.create("shirt", 9, &[]).unwrap();
     venue.hold(&[(hall, 1)], &[chosen(hall, &[0])]).unwrap();
-    venue.world.state.restore(LogIndex(100), &[FirstMember { node: NodeId(1), disk: DiskId(7), weight: 1, votes: true }], None);
+    venue.world.restore(true);
     venue.restart();
-    assert_eq!([hall, shirt].map(|sku| venue.state().sku(sku).unwrap().stopped.is_some()), [true, false]);
+    assert_eq!([hall, shirt].map(|sku| venue.state().sku(sku).unwrap().stopped.is_some()), [false, false]);
     assert_eq!(venue.picture(hall, 0), "h...");
 }

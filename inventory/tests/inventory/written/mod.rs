@@ -5,6 +5,7 @@
 
 mod access;
 mod books;
+mod catch_up;
 mod chains;
 mod changes;
 mod gaps;

@@ -170,8 +170,11 @@ fn a_restored_state_keeps_its_slots_and_cancels_by_a_read_of_its_own() {
     let slow = world.read_for_cancel(order, None);
     world.cancel_at_any_age(order, Some(("r", 1)));
     let (mut state, step) = (through_bytes(&world.state), world.step(order, true));
-    state.restore(LogIndex(1 << 32), &[FirstMember { node: NodeId(1), disk: DiskId(7), weight: 1, votes: true }], None);
-    let fresh = Request::Cancel(step).with(OrderOption::Forgotten { read_at: state.last_index(), status: Status::Confirmed }.into());
+    crate::world::restore(&mut state, LogIndex(1 << 32), false);
+    let payments = OrderOption::Payments(ChainPayments::default().into());
+    let read = OrderOption::Forgotten { read_at: state.last_index(), status: Status::Confirmed };
+    let (slow, fresh) =
+        (crate::changes::adding(slow, payments.clone()), Request::Cancel(step).with([read, payments].into_iter().collect()));
     let open = Command::OpenSession(OpenSession { node: NodeId(1), incarnation: Incarnation(1), attempt: Attempt(1) });
     let batch = Command::Batch(Batch { session: SessionId((1 << 32) + 1), seq: Seq(1), requests: vec![slow, fresh] });
     let [_, applied] =

@@ -36,6 +36,7 @@ fn treatment(state: &ClusterState, cause: Cause) -> (Check, String) {
         Cause::NoLeader => (Check::Nodes, "`systemctl start holdfast@ID` for each voter that is down".into()),
         Cause::Clocks => (Check::Clocks, "`timedatectl set-ntp true` there, or a sale may open and holds may end at a wrong time".into()),
         Cause::Disk => (Check::Disk, "enlarge the disk, or remove other files: `df -h DIR` shows the room for a data directory".into()),
+        Cause::CatchingUp => (Check::Nodes, "`holdfast catch-up end` lets it sell again: docs/operating/restore.md".into()),
         _ => (Check::Nodes, "see docs/operating/failures.md, until `holdfast status --check` passes".into()),
     }
 }

@@ -1,4 +1,4 @@
-//! `holdfast sku close` and `sku open`, of one SKU or of thousands, as after a restore.
+//! `holdfast sku close` and `sku open`, of one SKU or of thousands.
 
 use std::cell::Cell;
 use std::future::ready;

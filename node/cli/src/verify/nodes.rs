@@ -349,6 +349,8 @@ mod tests {
             level: 0,
             disk: Disk { used_bytes: 0, free_bytes: 0 },
             space: holdfast_api::Space::default(),
+            catch_up: None,
+            restored_from: Vec::new(),
         };
         let router = Router::new()
             .route("/v1/cluster", get(async move || Json(status)))

@@ -4,7 +4,7 @@ use std::fs::{File, TryLockError};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use holdfast_api::EventId;
+use holdfast_api::{ClusterStatus, EventId};
 use holdfast_node_process::bounded_file;
 use holdfast_node_process::limits::MAX_SMALL_FILE_BYTES;
 use serde::{Deserialize, Serialize};
@@ -16,8 +16,7 @@ use crate::whole_file::WholeFile;
 #[derive(Debug)]
 pub(super) struct Cursor {
     path: PathBuf,
-    saved: Saved,
-    next: watch::Sender<EventId>,
+    saved: watch::Sender<Saved>,
     _lock: Lock,
 }
 
@@ -63,6 +62,17 @@ impl Saved {
         serde_json::from_slice(bytes).map_err(|_| not_a_cursor())
     }
 
+    /// The first event that the receiver may not have accepted yet.
+    pub(super) fn next(&self) -> EventId {
+        EventId { index: self.index, position: self.position }
+    }
+
+    /// Whether the position is valid in this cluster. A restored cluster has the history of its predecessor up to the backup, and gives all
+    /// its own events higher positions.
+    pub fn fits(&self, cluster: &ClusterStatus) -> bool {
+        self.cluster == cluster.cluster_id || cluster.restored_from.contains(&self.cluster)
+    }
+
     fn check(&self, cluster: &str) -> io::Result<()> {
         if self.cluster == cluster {
             return Ok(());
@@ -92,8 +102,7 @@ impl Cursor {
         saved.refunds = refunds;
         // Write a new cursor at once. Otherwise, after a crash before the first save, the next start would not know where to begin.
         saved.write(path)?;
-        let next = watch::Sender::new(EventId { index: saved.index, position: saved.position });
-        Ok(Self { path: path.to_owned(), saved, next, _lock: lock })
+        Ok(Self { path: path.to_owned(), saved: watch::Sender::new(saved), _lock: lock })
     }
 
     /// The cursor in this file, if there is one.
@@ -103,26 +112,41 @@ impl Cursor {
 
     /// Fails if the cursor was saved for a cluster other than `cluster`.
     pub(super) fn check(&self, cluster: &str) -> io::Result<()> {
-        self.saved.check(cluster)
+        self.saved.borrow().check(cluster)
     }
 
-    /// The saved position: the first event that the receiver may not have accepted yet.
+    /// Moves on to `cluster` if that was restored from the cursor's cluster. Returns whether it has.
+    pub(super) fn follow_restore(&mut self, cluster: &ClusterStatus) -> io::Result<bool> {
+        let saved = self.saved.borrow().clone();
+        let is_restored = saved.cluster != cluster.cluster_id && saved.fits(cluster);
+        if is_restored {
+            tracing::info!(from = saved.cluster, to = cluster.cluster_id, "the cluster was restored: going on at the same position");
+            self.write(Saved { cluster: cluster.cluster_id.clone(), ..saved })?;
+        }
+        Ok(is_restored)
+    }
+
+    /// The saved position.
     pub(super) fn next(&self) -> EventId {
-        *self.next.borrow()
+        self.saved.borrow().next()
     }
 
-    /// Watches the saved position.
-    pub(super) fn watch(&self) -> watch::Receiver<EventId> {
-        self.next.subscribe()
+    /// Watches what is saved.
+    pub(super) fn watch(&self) -> watch::Receiver<Saved> {
+        self.saved.subscribe()
     }
 
     pub(super) fn save(&mut self, next: EventId) -> io::Result<()> {
-        if next != self.next() {
-            let saved = Saved { index: next.index, position: next.position, ..self.saved.clone() };
-            saved.write(&self.path).map_err(|error| io::Error::other(format!("cannot write {}: {error}", self.path.display())))?;
-            self.saved = saved;
-            self.next.send_replace(next);
+        if next == self.next() {
+            return Ok(());
         }
+        let saved = Saved { index: next.index, position: next.position, ..self.saved.borrow().clone() };
+        self.write(saved)
+    }
+
+    fn write(&mut self, saved: Saved) -> io::Result<()> {
+        saved.write(&self.path).map_err(|error| io::Error::other(format!("cannot write {}: {error}", self.path.display())))?;
+        self.saved.send_replace(saved);
         Ok(())
     }
 }

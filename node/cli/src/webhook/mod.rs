@@ -161,7 +161,7 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     if only.is_empty() && !args.refunds && found.as_ref().is_some_and(|found| !found.refunds) {
         return Err(Failure::usage(start::REFUNDS_ARE_NEW));
     }
-    let (file, cluster) = (args.cursor.with_added_extension("members"), found.map(|found| found.cluster));
+    let (file, cluster) = (args.cursor.with_added_extension("members"), found.as_ref().map(|found| found.cluster.clone()));
     let members = MemberAddresses::start(args.endpoints.config(), file, cluster, |text| tracing::warn!("{text}")).await?;
     let (client, later_clients) = (members.client(), members.clone().later_clients());
     let cluster = client.cluster().await?;
@@ -175,11 +175,13 @@ pub(crate) async fn run(args: WebhookArgs) -> Result<(), Failure> {
     } else {
         Some(first_index(&client, "--from").await?)
     };
-    let cursor = Cursor::open(&args.cursor, &cluster.cluster_id, first, refunds).map_err(about(&args.cursor))?;
+    let own = found.as_ref().filter(|found| found.fits(&cluster)).map_or(&cluster.cluster_id, |found| &found.cluster);
+    let mut cursor = Cursor::open(&args.cursor, own, first, refunds).map_err(about(&args.cursor))?;
+    cursor.follow_restore(&cluster)?;
     let aside = args.set_aside.as_deref().map(|file| open_aside(file, &args)).transpose()?;
     tracing::info!(receiver = url.host(), proxy = through, next = %cursor.next(), "following the feed");
     let name = args.name.clone().unwrap_or_else(|| monitor::default_name(Some(&args.cursor)));
-    let (reports, saved) = (Reports { name, cluster: cluster.cluster_id, within: args.within, sales, refunds }, cursor.watch());
+    let (reports, saved) = (Reports { name, within: args.within, sales, refunds }, cursor.watch());
     let ended = tokio::select! {
         ended = Box::pin(Relay::new(courier, cursor, Wanted { only, imported: args.imported, sales, refunds }, aside).run(client, later_clients)) => ended,
         never = Box::pin(reports.run(&members, saved)) => never,

@@ -95,8 +95,10 @@ impl Receiver {
 
     async fn exchange(&self, event: &FeedEvent) -> Result<Answer, Box<dyn Error + Send + Sync>> {
         let body = payload(event).to_string();
+        // The receiver may have had a repeated event before the restore, and then knows it by its first id.
+        let repeats = if let FeedEvent::Change(change) = event { change.repeats.clone() } else { None };
         // Sign with the current time, not the event's, because receivers refuse old signatures.
-        let (id, seconds) = (event.id().to_string(), SystemTime::UNIX_EPOCH.elapsed()?.as_secs());
+        let (id, seconds) = (repeats.unwrap_or_else(|| event.id().to_string()), SystemTime::UNIX_EPOCH.elapsed()?.as_secs());
         let mut request = Request::post(&self.url)
             .header(CONTENT_TYPE, "application/json")
             .header(USER_AGENT, concat!("holdfast/", env!("CARGO_PKG_VERSION")))

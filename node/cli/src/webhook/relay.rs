@@ -52,13 +52,18 @@ impl Relay {
     /// Runs until it is stopped or fails. Either way it waits for the requests in flight and saves the cursor. Each of
     /// `later_clients` takes the feed over from the one before, by [`EventStream::move_to`].
     pub(super) async fn run(mut self, mut client: Client, later_clients: impl Stream<Item = (Client, usize)>) -> Result<(), Failure> {
-        let feed = client.events(&EventQuery { from: Some(self.cursor.next().index), buyer: None }).with_imported();
-        let feed = if self.wanted.sales { feed.with_sales() } else { feed };
-        let mut feed = if self.wanted.refunds { feed.with_refunds() } else { feed };
+        let mut feed = self.feed(&client);
         let mut later_clients = pin!(later_clients);
         let outcome = loop {
             let (later, sound) = tokio::select! {
-                outcome = self.follow(&client, &mut feed) => break outcome,
+                outcome = self.follow(&client, &mut feed) => {
+                    if outcome.is_ok() || !self.follows_restore(&client).await {
+                        break outcome;
+                    }
+                    // The event that has shown the new cluster was not taken.
+                    feed = self.feed(&client);
+                    continue;
+                }
                 Some(later) = later_clients.next() => later,
             };
             feed.move_to(&later, sound);
@@ -73,6 +78,18 @@ impl Relay {
         self.cursor.save(self.window.cursor())?;
         tracing::info!(next = %self.cursor.next(), "stopped");
         outcome
+    }
+
+    /// The feed from the oldest event that is not accepted yet. The window skips those that it has.
+    fn feed(&self, client: &Client) -> EventStream {
+        let feed = client.events(&EventQuery { from: Some(self.window.cursor().index), buyer: None }).with_imported();
+        let feed = if self.wanted.sales { feed.with_sales() } else { feed };
+        if self.wanted.refunds { feed.with_refunds() } else { feed }
+    }
+
+    /// Whether a restored cluster has taken over the addresses, and the cursor has moved on to it.
+    async fn follows_restore(&mut self, client: &Client) -> bool {
+        client.cluster().await.is_ok_and(|cluster| self.cursor.follow_restore(&cluster).unwrap_or(false))
     }
 
     /// Cancel safe.

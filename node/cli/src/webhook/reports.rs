@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use holdfast_api::{EventId, WebhookReport};
+use holdfast_api::WebhookReport;
 use tokio::sync::watch;
 
+use super::cursor::Saved;
 use super::limits::{REPORT_EVERY, REPORTS_WITHIN};
 use crate::failure::Failure;
 use crate::member::addresses::MemberAddresses;
@@ -13,7 +14,6 @@ use crate::monitor::millis;
 /// Sends the periodic reports that keep this sender's monitor in the cluster up to date.
 pub(super) struct Reports {
     pub(super) name: String,
-    pub(super) cluster: String,
     pub(super) within: Duration,
     pub(super) sales: bool,
     pub(super) refunds: bool,
@@ -21,11 +21,11 @@ pub(super) struct Reports {
 
 impl Reports {
     /// Periodically reports the saved cursor, at which a restarted sender would resume. Deliveries continue if a report fails.
-    pub(super) async fn run(&self, members: &MemberAddresses, saved: watch::Receiver<EventId>) -> ! {
+    pub(super) async fn run(&self, members: &MemberAddresses, saved: watch::Receiver<Saved>) -> ! {
         let mut has_failed = false;
         loop {
-            let next = saved.borrow().to_string();
-            let mut report = WebhookReport::new(self.name.clone(), self.cluster.clone(), next, millis(self.within));
+            let cursor = saved.borrow().clone();
+            let mut report = WebhookReport::new(self.name.clone(), cursor.cluster.clone(), cursor.next().to_string(), millis(self.within));
             (report.sales, report.refunds) = (self.sales, self.refunds);
             let error = members.client().report_webhook(&report).await.err();
             if let (false, Some(error)) = (std::mem::replace(&mut has_failed, error.is_some()), error) {

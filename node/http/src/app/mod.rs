@@ -24,6 +24,7 @@ use holdfast_api::ProblemType;
 use holdfast_api::limits::{MAX_PLAN_BYTES, MAX_UPLOAD_BODY_BYTES};
 use holdfast_inventory::{Epoch, Hashes, Level, LogIndex, OrderRef, PlaceRef, Secret, Stamp, seal, seal_place, unseal, unseal_place};
 use holdfast_node_listen::request_id;
+use holdfast_raft::SharedRestores;
 use tokio::sync::{Mutex, Semaphore};
 
 use self::builds::Builds;
@@ -122,7 +123,7 @@ pub(crate) struct App<P> {
 
 /// Encodes and decodes the public ids of orders and places. It also caches the other values that are fixed when the cluster is
 /// bootstrapped.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(crate) struct IdCodec {
     /// Hashes idempotency keys, buyers and request content with the cluster's secret.
     pub(crate) hashes: Hashes,
@@ -130,12 +131,13 @@ pub(crate) struct IdCodec {
     secret: Secret,
     epoch: Epoch,
     bounds: OrderBounds,
+    restores: SharedRestores,
 }
 
 impl IdCodec {
     /// The public id of an order.
     pub(crate) fn order_id(&self, order: OrderRef) -> String {
-        seal(&self.secret, self.epoch, order)
+        seal(&self.secret, self.epoch, self.restores.public(order))
     }
 
     /// The public id of a place in a waiting line. It includes a hash of the buyer, because after a restore from a backup the same ticket
@@ -155,7 +157,7 @@ impl IdCodec {
     pub(crate) fn parse_order_id(&self, id: &str) -> Result<OrderRef, Reply> {
         let malformed = || Reply::malformed_at("path", "This is not an order id of this cluster. Copy the whole id from the order.");
         let (epoch, order) = unseal(&self.secret, id).ok_or_else(malformed)?;
-        if epoch == self.epoch { Ok(order) } else { Err(Reply::unknown_order()) }
+        if epoch == self.epoch { Ok(self.restores.current(order)) } else { Err(Reply::unknown_order()) }
     }
 }
 
@@ -214,6 +216,7 @@ impl<P: Port> App<P> {
             secret: *inventory.secret(),
             epoch: inventory.epoch(),
             bounds: inventory.params().into(),
+            restores: self.port.restores().clone(),
         }))
     }
 

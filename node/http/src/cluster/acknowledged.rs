@@ -6,7 +6,7 @@
 use std::io;
 
 use holdfast_api::Time;
-use holdfast_inventory::{Event, EventKind, Inventory, LogIndex, NodeId, OrderLine, OrderRef, Stamp, Status, seal};
+use holdfast_inventory::{Event, EventKind, Inventory, LogIndex, NodeId, OrderLine, OrderRef, Stamp, Status};
 use holdfast_node_export::{Cell, csv};
 use holdfast_storage::OrderLog;
 
@@ -48,7 +48,7 @@ impl Acknowledged<'_> {
             };
             let name = |line: &OrderLine| self.state.sku_or_removed(line.sku).map_or("?", |sku| sku.name.as_str());
             let lines: Vec<String> = lines.iter().map(|line| format!("{} × {}", line.units, name(line))).collect();
-            let id = seal(self.state.secret(), self.state.epoch(), order);
+            let id = self.state.order_id(order);
             let mut row = vec![Cell::text(id), Cell::Number(index.0), Cell::Time(Time(stamp.0)), Cell::text(status.word())];
             row.extend([Cell::text(buyer), Cell::text(lines.join(", "))]);
             row.extend(self.notes(order, &events[at..]).map(Cell::text));

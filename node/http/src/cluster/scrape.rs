@@ -67,6 +67,7 @@ fn scrape<P: Port>(caller: &Caller<P>, view: &ClusterView, process: ProcessUse) 
         skus,
         stranded: if is_leader { stranded(caller, &silent) } else { 0 },
         expiry_lag,
+        is_catching_up: caller.port.restores().is_catching_up(),
         unwritten_bytes: caller.port.orders().unwritten_bytes() as u64,
         longest_pause: age(first_pause),
         call_offs: call_off::progress::unfinished(caller).iter().map(|call_off| call_off.state).collect(),

@@ -259,6 +259,9 @@ impl<P: Port> FastOrders<P> {
             return Parsed::NotFast;
         }
         let Ok(caller) = self.gate.admit(call, authorization) else { return Parsed::NotFast };
+        if caller.port.restores().is_catching_up() {
+            return Parsed::NotFast;
+        }
         match read(&caller) {
             Some(call) => Parsed::Complete(Box::new(FastRequest { caller, call, reroutes }), end),
             None => Parsed::NotFast,

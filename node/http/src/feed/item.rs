@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::response::sse::Event as Frame;
 use holdfast_api::{ChangeEvent, EventId, FeedChange, FeedEvent, GapEvent, HistoryGap, Time, hex};
 use holdfast_inventory::history::{Ending, Origin, StockMove};
-use holdfast_inventory::{self as core, EventKind, LogIndex, OrderLines, OrderOptions, OrderRef, SkuId, Stamp, Status};
+use holdfast_inventory::{self as core, EventKind, LogIndex, OrderLines, OrderOption, OrderOptions, OrderRef, SkuId, Stamp, Status};
 use holdfast_storage::{Annotations, LogPosition, StoredRefund};
 
 use super::history::after;
@@ -43,11 +43,13 @@ pub(super) struct Content {
     retired: Vec<SkuId>,
     /// The refund of a cancelled order that has replaced another. Its own `payment` is at most that of a difference.
     refund: Option<StoredRefund>,
+    /// The option by which a catch-up has marked this event. `options` may have that of an earlier one.
+    marked: OrderOptions,
 }
 
 impl Content {
     fn new(order: Arc<core::Order>, options: OrderOptions) -> Self {
-        Self { order, options, retired: Vec::new(), refund: None }
+        Self { order, options, retired: Vec::new(), refund: None, marked: OrderOptions::NONE }
     }
 }
 
@@ -73,6 +75,8 @@ impl FeedItem {
     /// Whether the feed marks the item as `imported`.
     pub(super) fn is_imported(&self) -> bool {
         match &self.kind {
+            // The shop itself has said that it refunded these units.
+            ItemKind::Order(content, Status::Confirmed, OrderUpdate::Reduced(_)) if content.marked.repeats() == Some(None) => true,
             ItemKind::Order(content, status, _) => match Ending::of(*status, &content.options) {
                 Some(Ending::TakenBack) => true,
                 Some(Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_) | Ending::Cancelled | Ending::Replaced(_)) => false,
@@ -120,12 +124,14 @@ pub(super) fn reported<P: Port>(
     lacks: &MissingHistory,
     annotations: &mut Annotations,
 ) -> io::Result<Reported> {
+    let amended = if let EventKind::Amended { options, .. } = &kind { options.repeats() } else { None };
     let mut of_order = |order: OrderRef, known, status, update| {
         let content = content(app, order, known, (log_position, next), lacks, annotations);
         if let Some(dropped) = app.dropped_with(order.index) {
             return Ok(Reported::Event(ItemKind::Gap(dropped, Some((order, status)))));
         }
         if let Some(mut content) = content? {
+            content.marked.extend(amended.map(OrderOption::Repeats));
             content.retired = retired(app, &content.order, &update);
             let is_exchanged = content.options.replaces().is_some() && content.options.replaced_by().is_none();
             if status == Status::Cancelled
@@ -245,6 +251,7 @@ fn content<P: Port>(
     let added = next.map_or_else(|| behind(log_position), |next| Ok(Some(next.annotation())))?;
     Ok(before.zip(added).map(|(mut content, added)| {
         content.options.extend(added.iter().cloned());
+        content.marked.extend(added.repeats().map(OrderOption::Repeats));
         content
     }))
 }
@@ -291,6 +298,9 @@ pub(super) fn to_api<P: Port>(app: &App<P>, event: &FeedItem) -> Option<ChangeEv
     let mut shown = ChangeEvent::new(EventId { index: index.0, position }, Time(event.at.0), change);
     shown.retired = matches!(event.kind, ItemKind::Stock { is_retired: true, .. });
     shown.imported = event.is_imported();
+    if let ItemKind::Order(content, ..) = &event.kind {
+        shown.repeats = content.marked.repeats().flatten().map(|was| EventId { index: was.index.0, position: was.position }.to_string());
+    }
     Some(shown)
 }
 

@@ -88,6 +88,11 @@ impl<P: Port> Gate<P> {
     /// Lets a request in, or refuses and counts it.
     pub(crate) fn enter(self: &Arc<Self>, call: &'static Call, headers: &HeaderMap) -> Result<Caller<P>, Reply> {
         let mut caller = self.admit(call, authorization(headers)).map_err(|refusal| self.deny(call, refusal))?;
+        if self.app.port.restores().is_catching_up() && call.waits_for_catch_up() {
+            let reply = Reply::catching_up();
+            self.app.count_refused(call, &reply);
+            return Err(reply);
+        }
         caller.begin().map(|()| caller)
     }
 

@@ -69,6 +69,11 @@ impl<P: Port> Caller<P> {
         Self { gate: Arc::clone(gate), who, permit: None }
     }
 
+    /// The caller of work that this one has asked for, but that has other authors.
+    pub(crate) fn unnamed(&self) -> Self {
+        self.gate.own_caller()
+    }
+
     /// Starts serving the request. Records it if mode `keys` would have refused it, and counts it towards its buyer's concurrency limit
     /// until `self` is dropped.
     pub(crate) fn begin(&mut self) -> Result<(), Reply> {

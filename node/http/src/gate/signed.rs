@@ -60,6 +60,7 @@ impl<P: Port> Gate<P> {
             paths::ORDERS_CONFIRMS if Permission::Sell.allows(&identity) => self.limits().max_confirms_bytes(),
             paths::PLANS if Permission::Manage.allows(&identity) => self.limits().max_plan_bytes(),
             paths::ITEMS_PREVIEW | paths::PLAN_PREVIEW if Permission::Manage.allows(&identity) => self.limits().max_upload_bytes(),
+            paths::CATCH_UP_PAYMENTS | paths::CATCH_UP_STEPS if Permission::Operate.allows(&identity) => self.limits().max_batch_body_bytes,
             _ => self.limits().max_body_bytes,
         };
         let bytes = read_as_sent(body, most).await?;

@@ -57,6 +57,11 @@ impl<P: Port> Caller<P> {
             UpkeepRefusal::UnknownPlan => seat_problems::unknown_plan(),
             UpkeepRefusal::PlanInUse { sku } => seat_problems::plan_in_use(&self.names.of(sku, || self.port.inventory()), true),
             UpkeepRefusal::PlanHasNames { sku } => seat_problems::plan_in_use(&self.names.of(sku, || self.port.inventory()), false),
+            UpkeepRefusal::NotCatchingUp => Reply::new(ProblemKind::CatchUpState, "The cluster is not catching up after a restore."),
+            UpkeepRefusal::LaterEntriesPending => {
+                let detail = "The backup has entries after the restored point. Repeat them first: `holdfast catch-up run BACKUP --apply`.";
+                Reply::new(ProblemKind::CatchUpState, detail)
+            }
             UpkeepRefusal::Level | UpkeepRefusal::OutOfBounds | UpkeepRefusal::OrderRemembered | UpkeepRefusal::BadPlan => {
                 tracing::error!(%refusal, "the state refused a command that this node had checked");
                 Reply::internal()

@@ -195,6 +195,8 @@ metrics! {
         "After when that work is overdue. 0 if it has failed. The kinds are `backup-log`, `backup-base`, `backup-check`, `offsite` and `webhook`.";
     LEVEL = "holdfast_level", Gauge, "",
         "The level of the cluster, as this node has applied it.";
+    CATCHING_UP = "holdfast_catching_up", Gauge, "",
+        "1 while a restored cluster sells nothing, until `holdfast catch-up end`.";
     TIME_ERROR = "holdfast_time_error_seconds", Gauge, "",
         "Largest possible error of this node's estimate of cluster time.";
     CLOCK_OFFSET = "holdfast_clock_offset_seconds", Gauge, "member",

@@ -55,6 +55,8 @@ pub struct Scrape {
     pub last_backup_ms: u64,
     /// The cluster's level. See [`c::LEVEL`].
     pub level: u16,
+    /// See [`c::CATCHING_UP`].
+    pub is_catching_up: bool,
     /// The number of places in all waiting lines. See [`c::PLACES`].
     pub places: u64,
     /// The number of seating plans in memory. See [`c::PLANS`].
@@ -278,6 +280,7 @@ impl Scrape {
         }
         single(page, &c::LAST_BACKUP, self.last_backup_ms / 1_000);
         single(page, &c::LEVEL, self.level);
+        single(page, &c::CATCHING_UP, u8::from(self.is_catching_up));
     }
 
     fn render_skus(&self, page: &mut String) {

@@ -72,7 +72,7 @@ fn use_of(history: &StoredOrderHistory, payment: &str) -> Option<&'static str> {
 }
 
 /// An import that was taken back has given its payment up.
-fn is_take_back(options: &OrderOptions) -> bool {
+pub(super) fn is_take_back(options: &OrderOptions) -> bool {
     match Ending::of(Status::Cancelled, options) {
         Some(Ending::TakenBack) => true,
         Some(Ending::Cancelled | Ending::Replaced(_) | Ending::Expired | Ending::Released | Ending::ReplacedUnpaid(_)) | None => false,

@@ -75,9 +75,9 @@ pub async fn run_call_offs<P: Port>(gate: Arc<Gate<P>>) {
 }
 
 /// Whether the call-offs are up to this node. They are the leader's work. But a drained leader can submit no step, so the first member
-/// that sells then takes its place.
+/// that sells then takes its place. A catch-up first brings back the orders, and the cancels that have happened.
 fn is_worker(port: &impl Port) -> bool {
-    let Some(leader) = port.leader() else { return false };
+    let Some(leader) = port.leader().filter(|_| !port.restores().is_catching_up()) else { return false };
     let inventory = port.inventory();
     let records = inventory.member_records();
     let sells = |node: &NodeId| records.may_sell(*node) && inventory.session_of(*node).is_some_and(|session| session.open);

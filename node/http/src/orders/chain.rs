@@ -100,6 +100,7 @@ pub(super) fn link<P: Port>(app: &App<P>, found: &Found) -> Link {
     let remembered = app.port.inventory().remembered(at);
     Link {
         at,
+        public: app.port.restores().public(at),
         status: found.status,
         lines: found.order.lines.clone(),
         accepted: found.accepted_lines().into(),

@@ -217,8 +217,9 @@ impl<'a> Confirm<'a> {
                 Tried::UnknownOrder => {
                     let (level, paid) = (caller.port.inventory().level(), self.body.paid.as_ref());
                     let paid = paid.map(|paid| Arc::new(Amounts { amount: paid.amount, ..Amounts::default() }));
+                    let is_lost = caller.port.inventory().restores().is_lost(self.order);
                     let Verdict { finding, due } =
-                        Verdict::of_unknown(&caller.id_codec()?.hashes, level, self.order, self.notice(paid.as_ref()));
+                        Verdict::of_unknown(&caller.id_codec()?.hashes, level, self.order, self.notice(paid.as_ref()), is_lost);
                     let refund =
                         if let Due::OnlyHere(record) = due { Some(Box::new(refunds::only_here(caller, record, None)?)) } else { None };
                     return Err(Judged { finding, refund }.added_to(find::unknown(caller)));

@@ -40,6 +40,9 @@ pub(super) fn read<P: Port>(
     let pointed = |reply: Reply| reply.with(|problem| problem.pointer = Some("/entered/payment".to_owned()));
     options.extend(payment::options(asked.payment.as_deref()).map_err(pointed)?.iter().cloned());
     options.set(Entered { passes: passes(&asked.pass), placed_at, import: import.transpose()?, adds_units: asked.add_units }.into());
+    // An order that a restore has lost keeps its id, which its payment names.
+    let own = asked.imported.as_ref().and_then(|it| caller.id_codec().ok()?.parse_order_id(&it.id).ok());
+    options.extend(own.filter(|order| caller.port.inventory().restores().is_lost(*order)).map(OrderOption::Was));
     options.extend(asked.settle_place.then_some(OrderOption::SettlesPlace));
     if let Some(asked) = asked.paid_with {
         options.set(OrderOption::PaidWith(method(asked)?));

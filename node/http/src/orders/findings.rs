@@ -30,7 +30,7 @@ fn mismatch(found: &Found, body: &StepBody) -> Reply {
 /// Says in the refusal of a confirm whether to refund, and why.
 pub(super) fn added_to(refusal: Reply, finding: Finding) -> Reply {
     refusal.with(|problem| {
-        problem.refund_required = Some(finding.requires_refund());
+        problem.refund_required = (finding != Finding::Restored).then(|| finding.requires_refund());
         if let Some(sentence) = sentence(finding) {
             problem.detail = sentence.into();
         }
@@ -41,6 +41,8 @@ pub(super) fn added_to(refusal: Reply, finding: Finding) -> Reply {
 fn sentence(finding: Finding) -> Option<&'static str> {
     Some(match finding {
         Finding::Expired | Finding::Mismatch | Finding::Second => return None,
+        Finding::RefusedBefore => "This payment was refused before. Refund it, unless you have done so.",
+        Finding::Restored => "The payment has bought nothing here, but may have before the cluster was restored. Let a person look at it.",
         Finding::UnknownOrder => "This order does not exist. Refund the buyer if you took a payment.",
         Finding::SecondOfReplaced => "Another payment confirmed the order, which was replaced since. Refund this one.",
         Finding::Released => "The order was released. Refund the buyer if you took a payment.",

@@ -134,7 +134,12 @@ fn amounts<P: Port>(caller: &Caller<P>, found: &Found, paid: &Paid) -> Result<Or
 }
 
 /// Returns false if the order has changed since the read.
-async fn submit<P: Port>(caller: &Caller<P>, reading: &Reading, deadline: Deadline, mut options: OrderOptions) -> Result<bool, Reply> {
+pub(super) async fn submit<P: Port>(
+    caller: &Caller<P>,
+    reading: &Reading,
+    deadline: Deadline,
+    mut options: OrderOptions,
+) -> Result<bool, Reply> {
     let found = &reading.chain.own;
     let instead = |refusal| refusal::refused(caller, &Answer::Refused { refusal, index: found.index, stamp: found.stamp });
     if found.order.is_erased() {

@@ -97,7 +97,7 @@ async fn respond<P: Port>(
     let mut response = if page.orders.len() + page.unknown.len() <= MAX_INLINE_ORDERS && !asked.facts {
         answer(caller, &asked, &page, &[])?
     } else {
-        let (app, id_codec) = (Arc::clone(caller), *caller.id_codec()?);
+        let (app, id_codec) = (Arc::clone(caller), caller.id_codec()?.clone());
         blocking(turn, move || {
             let of = |row: &Row| {
                 facts::of(

@@ -22,6 +22,7 @@
 //! | `read`, `history`, `imports` | the handlers that read an order, its events, and the ids of imported orders |
 //! | `list`, `search`, `facts` | lists of orders and of refunds |
 //! | `call_off` | the leader cancels the orders of a call-off |
+//! | `catch_up` | a restored cluster brings back what its backup lacks |
 //! | `erase`, `take_back` | erase a buyer; undo the import of an order |
 //! | `reply`, `order_json`, `refusal` | write the response with one order, or with the Desk's refusal |
 //! | `results`, `postponed` | write the response to a batch |
@@ -36,6 +37,7 @@ mod batch_pieces;
 mod buyer_orders;
 mod buyer_request;
 pub(crate) mod call_off;
+mod catch_up;
 mod chain;
 mod confirm;
 mod confirms;
@@ -84,9 +86,10 @@ pub(crate) use find::{awaits_options, behind, blocking, find as find_order, is_l
 pub(crate) use reply::to_api;
 
 use holdfast_api::{
-    BatchResults, CancelOrder, ConfirmOrder, Confirms, EraseBuyer, Erasure, ExtendOrder, HonourOrder, ImportLookup, KnownImports, NewOrder,
-    NewOrders, OrderHistory, OrderInfo, OrderPage, OrderSearch, ProblemKind as K, ProblemType as P, RefundPage, RefundQuery, RefundRecords,
-    RefundSearch, ReleaseOrder, TakeBack, TakenBack,
+    BatchResults, CancelOrder, CatchUpEnded, CatchUpResults, ConfirmOrder, Confirms, EndCatchUp, EraseBuyer, Erasure, ExtendOrder,
+    HonourOrder, ImportLookup, KnownImports, LaterSteps, NewOrder, NewOrders, OrderHistory, OrderInfo, OrderPage, OrderSearch,
+    ProblemKind as K, ProblemType as P, RefundPage, RefundQuery, RefundRecords, RefundSearch, ReleaseOrder, ShopPayments, TakeBack,
+    TakenBack,
 };
 
 use crate::gate::endpoints;
@@ -106,7 +109,7 @@ endpoints! {
         ],
         newer_problems: &[
             K::NotGoods, K::PresaleFull, K::SeatTaken, K::NotTogether, K::UnknownSeat, K::UnknownStop, K::NoPlan, K::OrderReplaced, K::OrderErased,
-            K::NoWriteOff, K::OrderStale, K::ChainTooLong, K::OrderDropped,
+            K::NoWriteOff, K::OrderStale, K::ChainTooLong, K::OrderDropped, K::CatchingUp,
         ],
         counter: Some(|metrics| &metrics.orders),
     }
@@ -196,6 +199,20 @@ endpoints! {
     /// Erases a buyer from all orders and lines, for good. The units stay sold.
     ERASE_BUYER = "eraseBuyer" POST ERASURES => erase::erase {
         body: takes::<EraseBuyer>(), answer: json::<Erasure>(), problems: &[P::Capacity], newer_problems: &[K::BuyerActive],
+    }
+    /// After a restore: brings back the shop's payments and refunds since the backup. Each counts once.
+    CATCH_UP_PAYMENTS = "catchUpPayments" POST CATCH_UP_PAYMENTS => catch_up::take_payments {
+        body: takes::<ShopPayments>(), answer: json::<CatchUpResults>(), problems: &[P::Refilling, P::Capacity],
+        newer_problems: &[K::CatchUpState],
+    }
+    /// After a restore to a point: repeats steps that the backup has after that point. Each counts once.
+    CATCH_UP_STEPS = "catchUpSteps" POST CATCH_UP_STEPS => catch_up::take_steps {
+        body: takes::<LaterSteps>(), answer: json::<CatchUpResults>(), problems: &[P::Refilling, P::Capacity],
+        newer_problems: &[K::CatchUpState],
+    }
+    /// Ends the catch-up after a restore, so that the cluster sells again.
+    END_CATCH_UP = "endCatchUp" POST CATCH_UP_END => catch_up::end {
+        body: Body::Optional(Schema::of::<EndCatchUp>()), answer: json::<CatchUpEnded>(), newer_problems: &[K::CatchUpState],
     }
 }
 

@@ -274,6 +274,8 @@ fn put_options(out: &mut impl BufMut, view: &OrderView<'_>, names: &Names<'_>) {
             | OrderOption::SettlesPlace
             | OrderOption::InPresale(_)
             | OrderOption::Stay
+            | OrderOption::Repeats(_)
+            | OrderOption::Was(_)
             | OrderOption::ForCallOff(_)
             | OrderOption::CartBegan(_)
             | OrderOption::Audited(_) => {}

@@ -18,8 +18,8 @@ use crate::request::{body, order_body};
 
 /// A partial return as it was requested: its idempotency key and order lines.
 pub(crate) struct Returned {
-    key: String,
-    lines: Vec<NewLine<'static>>,
+    pub(super) key: String,
+    pub(super) lines: Vec<NewLine<'static>>,
 }
 
 /// The lines of a partial return, with their names resolved to the order's SKU ids and seat numbers.

@@ -83,6 +83,9 @@ impl Prepared {
     /// Checks that the caller may place the order. Marks a box office sale as such, and adds its author for the audit log.
     pub(super) fn authorize<P: Port>(&mut self, caller: &Caller<P>) -> Result<(), Reply> {
         let terms = self.content.terms();
+        if caller.port.restores().is_catching_up() && !terms.options.is_import() {
+            return Err(Reply::catching_up());
+        }
         caller.may_place(text(&self.content.buyer), terms.confirm, terms.hold_ttl().is_some())?;
         // Whether a hold is an offer shows only when `replace.rs` has read it.
         if terms.options.is_change() && (terms.confirm || terms.any_age || !terms.options.value().is_empty()) {

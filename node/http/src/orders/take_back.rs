@@ -26,6 +26,7 @@ use crate::limits::MAX_ANY_AGE_TRIES;
 use crate::port::Port;
 use crate::reply::problem::of_unavailable;
 use crate::reply::{Reply, json_answer, status_word};
+use crate::request::deadline::Deadline;
 use crate::request::params::PathParam;
 use crate::request::{body, json};
 
@@ -41,6 +42,18 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam, request: HttpRequest) 
     let api::TakeBack { dry_run, cancelled_too, .. } = json::parse(&bytes)?;
     let order = reply::named(caller, id.text()?)?;
     caller.port.linearize().await.map_err(of_unavailable)?;
+    let author: OrderOptions = caller.author().map(OrderOption::Audited).into_iter().collect();
+    undo(caller, order, deadline, (dry_run, cancelled_too), &author).await
+}
+
+/// The request gets the options in `more` too.
+pub(super) async fn undo<P: Port>(
+    caller: &Caller<P>,
+    order: OrderRef,
+    deadline: Deadline,
+    (dry_run, cancelled_too): (bool, bool),
+    more: &OrderOptions,
+) -> Result<TakenBack, Reply> {
     for _ in 0..MAX_ANY_AGE_TRIES {
         let (found, forgotten) = any_age::read(caller, order).await?;
         let (import, is_done) = import_of(caller, &found, cancelled_too)?;
@@ -56,7 +69,7 @@ async fn run<P: Port>(caller: &Caller<P>, id: &PathParam, request: HttpRequest) 
         }
         let mut options: OrderOptions = [forgotten, OrderOption::TakeBack(back.into())].into_iter().collect();
         options.set_seats(&found.seats);
-        options.extend(caller.author().map(OrderOption::Audited));
+        options.extend(more.iter().cloned());
         let step = found.transition(deadline);
         let submitted = BuyerRequest::new(caller.signed(Request::Cancel(step).with(options)), &caller.id_codec()?.hashes);
         match caller.port.submit(submitted).await.answer {

@@ -67,6 +67,12 @@ impl Reply {
         Self { is_not_selling: true, ..Self::new(ProblemType::Stale, detail) }
     }
 
+    /// The problem for a request that must wait until a restored cluster has caught up.
+    pub(crate) fn catching_up() -> Self {
+        let detail = "The cluster was restored from a backup, and is catching up. The request had no effect. Repeat it later.";
+        Self::new(ProblemKind::CatchingUp, detail)
+    }
+
     /// A malformed request; `pointer` is the faulty part: see [`Problem::pointer`].
     pub(crate) fn malformed_at(pointer: impl Into<String>, detail: impl Into<String>) -> Self {
         Self::new(ProblemType::Malformed, detail.into()).with(|problem| problem.pointer = Some(pointer.into()))
@@ -225,6 +231,10 @@ pub(crate) fn no_such_sku(name: &str) -> String {
 
 /// The shortest wait before a retry after this type of problem, in milliseconds. Jitter at most doubles it. `None` if no wait is advised.
 fn least_wait_ms(kind: ProblemKind) -> Option<u64> {
+    // A catch-up takes minutes, so clients should not spend their retries on it.
+    if kind == ProblemKind::CatchingUp {
+        return Some(15_000);
+    }
     match kind.released()? {
         ProblemType::Refilling => Some(100),
         ProblemType::KeyInProgress | ProblemType::OneAtATime => Some(200),

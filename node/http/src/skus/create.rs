@@ -4,7 +4,7 @@ use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::NewSku;
 use holdfast_api::limits::MAX_STOCK;
-use holdfast_inventory::{Command, CreateSku, SkuName};
+use holdfast_inventory::{Command, CreateSku, SkuName, UpkeepRefusal};
 use http::StatusCode;
 
 use super::{command, in_sale, joining, reply, seating, settings};
@@ -27,6 +27,11 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
     let name = normal(&body.sku).and_then(|name| SkuName::of_text(&name));
     let name = name.map_err(|error| Reply::malformed_at("/sku", format!("The SKU's name {error}.")))?;
     let stock = stock(caller, &body)?;
+    // The SKUs that the backup creates later must get the numbers that its orders name.
+    let has_pending = caller.port.inventory().restores().has_pending();
+    if has_pending {
+        return Err(caller.upkeep_refused(UpkeepRefusal::LaterEntriesPending));
+    }
     let (default_hold_ttl, max_hold_ttl) = {
         let inventory = caller.port.inventory();
         (inventory.params().default_hold_ttl, inventory.params().max_hold_ttl)

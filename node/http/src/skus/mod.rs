@@ -44,7 +44,7 @@ endpoints! {
     /// Creates a SKU: goods, or a sale over other SKUs.
     CREATE_SKU = "createSku" POST SKUS => create::create {
         may: Permission::Manage, body: takes::<NewSku>(), status: 201, answer: json::<SkuInfo>(), sends: &[STAMP, ETAG, LOCATION],
-        problems: &[P::SkuExists, P::UnknownSku, P::Stale, P::Capacity], newer_problems: &[K::SaleRule, K::UnknownPlan],
+        problems: &[P::SkuExists, P::UnknownSku, P::Stale, P::Capacity], newer_problems: &[K::SaleRule, K::UnknownPlan, K::CatchUpState],
     }
     /// Lists SKUs in the order of their creation.
     LIST_SKUS = "listSkus" GET SKUS => read::list {

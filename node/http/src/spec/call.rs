@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use holdfast_api::{ProblemKind, ProblemType as P};
+use holdfast_api::{ProblemKind, ProblemType as P, paths};
 use holdfast_node_access::Mode;
 use utoipa::openapi::path::{Parameter, ParameterIn};
 use utoipa::openapi::{RefOr, schema};
@@ -200,6 +200,13 @@ impl Call {
         self.may != Permission::Anyone || self.guard == Guard::NamesCaller
     }
 
+    /// Whether a cluster that is catching up refuses the call, because it changes an order or a place. A new order is judged by its body.
+    pub(crate) fn waits_for_catch_up(&self) -> bool {
+        use Permission::{Cancel, Enter, Order, Release, Sell};
+        self.method != "GET"
+            && (matches!(self.may, Sell | Order | Release | Cancel | Enter) || [paths::DRAW, paths::TAKE_BACK].contains(&self.path))
+    }
+
     /// The schema of the request's body, if it may have one.
     pub(crate) fn request(&self) -> Option<Schema> {
         match self.body {
@@ -230,6 +237,7 @@ impl Call {
         let is_possible = |kind: &P| {
             [self.problems, with_body, with_log, with_key, with_token, with_version, always].iter().any(|some| some.contains(kind))
         };
-        P::ALL.into_iter().filter(is_possible).map(ProblemKind::from).chain(self.newer_problems.iter().copied()).collect()
+        let newer = self.newer_problems.iter().copied().chain(self.waits_for_catch_up().then_some(ProblemKind::CatchingUp));
+        P::ALL.into_iter().filter(is_possible).map(ProblemKind::from).chain(newer).collect()
     }
 }

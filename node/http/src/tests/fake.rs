@@ -1,6 +1,7 @@
 //! A fake node without Raft, which applies every request at once. Tests can script its answers, and check whether a request has reached it.
 
 mod port;
+mod restored;
 
 use std::collections::VecDeque;
 use std::future::Future;
@@ -14,8 +15,8 @@ use holdfast_inventory::{
     DiskId, Entry, Event, FirstMember, Incarnation, Inventory, Level, LogIndex, MemberCommand, MemberDone, MemberRecords, NodeId,
     OpenSession, OrderOption, OrderRef, Outcome, Params, Request, Secret, Seq, SessionId, SettingsPatch, SkuName, Stamp, Transition,
 };
-use holdfast_raft::MemberError;
 use holdfast_raft::backup::LogSource;
+use holdfast_raft::{MemberError, SharedRestores};
 use holdfast_storage::{DataDir, OpenMode, OrderLog};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -28,6 +29,7 @@ const BATCH: usize = 2_048;
 
 pub(crate) struct Fake {
     inventory: RwLock<Inventory>,
+    restores: SharedRestores,
     orders: OrderLog,
     /// The Raft log that backups read. It stays empty.
     log_source: LogSource,
@@ -36,6 +38,7 @@ pub(crate) struct Fake {
     seq: AtomicU64,
     session: SessionId,
     _dir: tempfile::TempDir,
+    entries: Mutex<Vec<Entry<'static>>>,
     /// The events of all applied entries, including those that did not reach the order log because `publishes` was off.
     history: Mutex<Vec<(LogIndex, Stamp, Vec<Event>)>>,
     /// If set, each applied entry is written to the order log and announced on `applied`. Tests clear it to simulate a lagging node.
@@ -94,13 +97,25 @@ impl Fake {
 
     /// A bootstrapped node of `level`, with an open session and the SKU `tee`.
     pub(crate) fn at(level: Level, stock: u64) -> Self {
+        let fake = Self::empty(level);
+        fake.apply(&Entry::Members(vec![NODE].into()));
+        fake.command(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([7; 16]) }));
+        fake.command(Command::OpenSession(OpenSession { node: NODE, incarnation: Incarnation(1), attempt: Attempt(1) }));
+        let records = vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }];
+        fake.command(Command::RaiseWithMembers { to: level, records });
+        fake.create("tee", stock, SettingsPatch { per_buyer_limit: Some(Some(2)), ..SettingsPatch::default() });
+        fake
+    }
+
+    fn empty(level: Level) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let data = DataDir::open(dir.path(), OpenMode::Create).unwrap();
         data.start(NODE).unwrap();
         data.raise_level(level).unwrap();
         let orders = data.orders().unwrap();
-        let fake = Self {
+        Self {
             inventory: RwLock::new(Inventory::new()),
+            restores: SharedRestores::default(),
             orders,
             log_source: LogSource::new(data.log().unwrap(), holdfast_raft::Trail::default()),
             applied: watch::Sender::new(LogIndex(0)),
@@ -108,6 +123,7 @@ impl Fake {
             seq: AtomicU64::new(0),
             session: SessionId(3),
             _dir: dir,
+            entries: Mutex::default(),
             history: Mutex::default(),
             publishes: AtomicBool::new(true),
             publishes_at_wait: AtomicUsize::new(0),
@@ -132,14 +148,7 @@ impl Fake {
             leader: Mutex::new(Some(NODE)),
             now: AtomicU64::new(START),
             stopping: CancellationToken::new(),
-        };
-        fake.apply(&Entry::Members(vec![NODE].into()));
-        fake.command(Command::Bootstrap(Bootstrap { params: Params::default(), secret: Secret([7; 16]) }));
-        fake.command(Command::OpenSession(OpenSession { node: NODE, incarnation: Incarnation(1), attempt: Attempt(1) }));
-        let records = vec![FirstMember { node: NODE, disk: DiskId(1), weight: 1, votes: true }];
-        fake.command(Command::RaiseWithMembers { to: level, records });
-        fake.create("tee", stock, SettingsPatch { per_buyer_limit: Some(Some(2)), ..SettingsPatch::default() });
-        fake
+        }
     }
 
     /// From now on all permits are taken, and the queue of callers without a key is full.
@@ -176,10 +185,12 @@ impl Fake {
         self.apply(&Entry::Command(Stamp(self.now.load(Ordering::Relaxed)), command))
     }
 
-    fn apply(&self, entry: &Entry<'_>) -> Applied {
+    fn apply(&self, entry: &Entry<'static>) -> Applied {
         let mut inventory = self.inventory.write().unwrap();
         let next = LogIndex(inventory.last_index().0 + 1);
         let applied = inventory.apply(next, entry);
+        self.entries.lock().unwrap().push(entry.clone());
+        self.restores.follow(&inventory);
         self.policy.send_if_modified(|version| std::mem::replace(version, inventory.policy().version) != inventory.policy().version);
         self.history.lock().unwrap().push((applied.index, applied.stamp, applied.events.clone()));
         self.orders.erase(inventory.erased());

@@ -12,6 +12,7 @@ mod box_office;
 mod buying;
 mod call_offs;
 mod capacities;
+mod catch_up;
 mod chains;
 mod commands;
 mod cors;

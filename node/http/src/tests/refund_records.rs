@@ -24,7 +24,7 @@ pub(super) async fn listed(shop: &Shop, query: &str) -> Vec<Value> {
     page.body["refunds"].as_array().unwrap_or_else(|| panic!("{page:?}")).iter().rev().cloned().collect()
 }
 
-async fn events(shop: &Shop, query: &str) -> Vec<Value> {
+pub(super) async fn events(shop: &Shop, query: &str) -> Vec<Value> {
     let body = shop.raw(get(&format!("/v1/events?from=1&follow=false{query}"))).await.into_body().collect().await.unwrap().to_bytes();
     let data =
         std::str::from_utf8(&body).unwrap().lines().filter_map(|line| serde_json::from_str::<Value>(line.strip_prefix("data:")?).ok());

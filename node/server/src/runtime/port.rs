@@ -11,7 +11,7 @@ use holdfast_node_http::port::{Answered, ClusterView, HealthReply, Port, Readine
 use holdfast_node_http::throttle::Meter;
 use holdfast_node_process::locks::read;
 use holdfast_raft::backup::LogSource;
-use holdfast_raft::{MemberError, RecordList};
+use holdfast_raft::{MemberError, RecordList, SharedRestores};
 use holdfast_storage::OrderLog;
 use tokio::sync::{oneshot, watch};
 use tokio::time::timeout;
@@ -100,6 +100,10 @@ impl Port for Serving {
 
     fn inventory(&self) -> RwLockReadGuard<'_, Inventory> {
         read(self.raft.inventory())
+    }
+
+    fn restores(&self) -> &SharedRestores {
+        self.raft.restores()
     }
 
     fn orders(&self) -> &OrderLog {

@@ -125,7 +125,7 @@ impl Shop {
     /// and the reason why the backup ends too early, if it does.
     fn recovers(&self, until: Option<Stamp>) -> (u64, Option<Shortfall>) {
         let Recovered { backup, shortfall, .. } =
-            self.folder().recover(until.map(Until::Time), |_, _| {}).unwrap_or_else(|error| panic!("nothing is recovered: {error}"));
+            self.folder().recover(until.map(Until::Time), |_, _, _| {}).unwrap_or_else(|error| panic!("nothing is recovered: {error}"));
         let index = backup.manifest.index.0;
         assert_eq!([backup.state.digest(), backup.manifest.digest], [self.state(index).digest(); 2]);
         (index, shortfall)
@@ -135,10 +135,10 @@ impl Shop {
     /// that order log, and the temporary directory of the node.
     fn restored_orders(&self, until: Option<Stamp>) -> (u64, TempDir) {
         let (root, Recovered { backup, base, .. }) =
-            (tempdir().unwrap(), self.folder().recover(until.map(Until::Time), |_, _| {}).unwrap());
-        let (level, new) = (backup.state.level(), new_cluster(&root, &[1], second(100)));
+            (tempdir().unwrap(), self.folder().recover(until.map(Until::Time), |_, _, _| {}).unwrap());
+        let new = new_cluster(&root, &[1], second(100));
         backup.restore(fs::File::open(base).unwrap(), &new).unwrap();
-        assert_eq!(new.founders[0].data.peek().unwrap().unwrap().level, level);
+        assert_eq!(new.founders[0].data.peek().unwrap().unwrap().level, Level::NEWEST);
         (replay(&new.founders[0].data).unwrap().history.ledger().unwrap().orders.values().sum(), root)
     }
 }
@@ -161,7 +161,7 @@ fn a_restore_has_exactly_the_orders_up_to_the_wanted_time() {
         assert_eq!(shop.restored_orders(Some(second(index))).0, index - 6);
     }
     assert_eq!(shop.recovers(Some(second(14))), (14, Some(Shortfall::EndsBefore(Until::Time(second(14))))));
-    assert!(matches!(shop.folder().recover(Some(Until::Time(second(8))), |_, _| {}), Err(BackupError::NoBaseBefore)));
+    assert!(matches!(shop.folder().recover(Some(Until::Time(second(8))), |_, _, _| {}), Err(BackupError::NoBaseBefore)));
 }
 
 #[test]
@@ -181,7 +181,7 @@ fn a_recovery_stops_at_a_missing_or_damaged_file() {
     flip(&folder.log(span(11, 13)));
     assert_eq!(shop.recovers(None), (12, gap));
     fs::copy(folder.log(span(13, 14)), folder.log(span(11, 13))).unwrap();
-    assert!(folder.recover(None, |_, _| {}).unwrap().refused[0].to_string().contains("renamed"));
+    assert!(folder.recover(None, |_, _, _| {}).unwrap().refused[0].to_string().contains("renamed"));
 }
 
 #[test]
@@ -194,7 +194,7 @@ fn the_older_base_stands_in_for_a_damaged_one() {
     }
     assert_eq!(shop.recovers(None), (9, Some(Shortfall::Gap(LogIndex(12)))));
     flip(&shop.folder().base(LogIndex(9)));
-    assert!(shop.folder().recover(None, |_, _| {}).err().unwrap().to_string().contains("damaged"));
+    assert!(shop.folder().recover(None, |_, _, _| {}).err().unwrap().to_string().contains("damaged"));
 }
 
 #[test]
@@ -203,7 +203,10 @@ fn a_file_of_another_cluster_is_refused() {
     with_log.log(ClusterId(8), 13, 14);
     with_base.base(ClusterId(8), 14);
     for shop in [with_log, with_base] {
-        assert!(matches!(shop.folder().recover(None, |_, _| {}), Err(BackupError::TwoClusters(_))), "another cluster's file is accepted");
+        assert!(
+            matches!(shop.folder().recover(None, |_, _, _| {}), Err(BackupError::TwoClusters(_))),
+            "another cluster's file is accepted"
+        );
     }
 }
 
@@ -220,7 +223,7 @@ fn entries_that_give_another_digest_are_refused_also_if_only_some_are_wanted() {
     }
     fs::write(shop.folder().log(span(11, 14)), shop.log_bytes(CLUSTER, 11, other.state(14))).unwrap();
     for until in [None, Some(second(13))] {
-        assert!(shop.folder().recover(until.map(Until::Time), |_, _| {}).err().unwrap().to_string().contains("digest"));
+        assert!(shop.folder().recover(until.map(Until::Time), |_, _, _| {}).err().unwrap().to_string().contains("digest"));
     }
     assert_eq!(shop.recovers(Some(second(12))), (12, None));
 }

@@ -54,7 +54,7 @@ fn a_restore_stops_just_before_an_act_and_hands_over_what_it_leaves_out() {
     shop.log(CLUSTER, 14, 19);
     let recover = |index| {
         let mut later = Vec::new();
-        let recovered = shop.folder().recover(Some(Until::Index(LogIndex(index))), |applied, state| {
+        let recovered = shop.folder().recover(Some(Until::Index(LogIndex(index))), |_, applied, state| {
             assert_eq!(state.digest(), shop.state(applied.index.0).digest());
             later.push(applied.index.0);
         });

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use holdfast_inventory::catch_up::Restoring;
 use holdfast_inventory::{
     Attempt, Batch, Command, DiskId, Entry, EventKind, FirstMember, Incarnation, LogIndex, NodeId, OpenSession, OrderLines, OrderRef,
     Request, Seq, SessionId, Status,
@@ -31,13 +32,12 @@ impl World {
         // So that no request is too late.
         state.set_time_back(self.head.clock() - BEGIN);
         let mut index = self.head.last_index().0 + SKIPPED;
-        state.restore(LogIndex(index), &[FirstMember { node, disk: DiskId(u128::MAX), weight: 1, votes: true }], None);
+        state.restore(&Restoring::new(LogIndex(index), &[FirstMember { node, disk: DiskId(u128::MAX), weight: 1, votes: true }]));
         let mut state = node::copy(&state)?;
         let is_kept =
             state.erased() == self.head.erased() && state.params() == self.head.params() && state.more_params() == self.head.more_params();
         hold!(SnapshotIsReplay, is_kept, "a restored cluster has {:?} and {:?}", state.params(), state.erased());
-        let selling = state.skus().find(|sku| sku.has_plan() && sku.stopped.is_none());
-        hold!(OneOwner, selling.is_none(), "a restored cluster sells the seats of {selling:?}");
+        hold!(OneOwner, state.restores().is_catching_up(), "a restored cluster sells at {index} without a catch-up");
         let (session, stamp) = (SessionId(index + 1), state.clock());
         let open = Command::OpenSession(OpenSession { node, incarnation: Incarnation(1), attempt: Attempt(1) });
         let requests = (0..self.history.attempts.len()).map(|attempt| self.history.ask(attempt).request);

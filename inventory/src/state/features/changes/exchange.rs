@@ -12,13 +12,14 @@
 
 use crate::order::units_of;
 use crate::state::ledger::requests::basket::{Basket, refuse_by_hours, validate_limit, validate_units};
-use crate::state::selling::{Caller, Exception};
+use crate::state::selling::{Caller, Exception, Reason};
 
 use crate::state::sales::presales;
 use crate::state::{Inventory, Sku};
 use crate::{Level, OrderLine, OrderOptions, Passes, Refusal, Seated, SkuId, Stamp};
 
 /// The units that an order supplies itself, from the replaced order and from house seats. `old` includes the implied lines.
+#[allow(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(in crate::state) struct Credit {
     old: Vec<OrderLine>,
     is_same_buyer: bool,
@@ -35,6 +36,7 @@ pub(in crate::state) struct Credit {
     is_offer: bool,
     /// Whether that is the line of a presale, whose rules then apply even after it has ended.
     keeps_presale: bool,
+    is_brought_back: bool,
 }
 
 impl Credit {
@@ -82,6 +84,7 @@ impl Inventory {
             entered: options.entered().map(|_| all.into_owned()),
             is_offer: false,
             keeps_presale: false,
+            is_brought_back: options.is_brought_back(),
         }
     }
 
@@ -109,7 +112,7 @@ impl Inventory {
             Exception::OverridesLine => passes.has(Passes::LINE),
         };
         let caller = credit.caller(is_exchange);
-        let stop = self.stop(sku, caller, clock, is_met);
+        let stop = self.stop(sku, caller, clock, is_met).filter(|reason| !credit.is_brought_back || *reason == Reason::CalledOff);
         let stop = stop.filter(|reason| credit.entered.as_ref().is_none_or(|all| !self.passes_by_goods(sku, *reason, all)));
         let by_line = refuse_by_hours(sku, stop, clock, named.is_some())?;
         if units > old && !passes.has(Passes::HOURS | Passes::PRESALE) {

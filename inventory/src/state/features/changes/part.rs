@@ -75,6 +75,7 @@ impl Inventory {
                 Status::Cancelled
             }
         };
+        cx.annotate_repeated(part.step.order, options);
         self.record_return(cx, options.author(), status, part.step.order, &part.lines);
         self.record_cancelled(cx, at, Cancelled { lines: &part.lines, seats: &back, left: &left, key: Some(key) }, options);
         self.write_off(cx, part.step.order, off, options);

@@ -1,5 +1,5 @@
-//! An `Order` that replaces another, takes house seats, or is entered by staff. The buyer always has exactly one of the old and the new
-//! order, because all checks run before the state changes:
+//! An `Order` that replaces another, takes house seats, is entered by staff, or comes back after a restore. The buyer always has exactly
+//! one of the old and the new order, because all checks run before the state changes:
 //!
 //! 1. The id of an import, and the idempotency key. A retry gets the order that it created, although the old order has ended by then.
 //! 2. The old order, checked as for a release or a cancel. A hold replaces a confirmed order only if it says so (`pending.rs`), and a
@@ -86,6 +86,12 @@ impl Inventory {
         if let Some(order) = import.and_then(|id| self.imported(id)) {
             return Outcome::Replayed { order };
         }
+        match options.was() {
+            Some(was) if self.restores.has(was) => return Outcome::Replayed { order: self.restores.current(was) },
+            Some(was) if !self.restores.is_lost(was) => return Outcome::Refused(Refusal::UnknownOrder),
+            Some(_) if self.restores.is_full() => return Outcome::Refused(Refusal::Capacity { of_buyer: false }),
+            Some(_) | None => {}
+        }
         // Both together would exceed the events that a change may write.
         let is_too_much = options.replaces().is_some() && options.entered().is_some_and(|entered| entered.adds_units);
         if let Err(outcome) = self.validate_request(cx.clock, request, (are_options_valid && !is_too_much, options.passes()), hashes) {
@@ -134,8 +140,12 @@ impl Inventory {
             }
             self.write_off(cx, found.at.order(), write_off, options);
             self.record_exchange(cx, found.at, options);
-        } else if options.entered().is_some() {
+        } else if options.entered().is_some() || options.has(&OrderOption::SettlesPlace) {
             self.settle_places(cx, order, &request.buyer, &request.lines, options);
+        }
+        // Unlike an entered order, one that comes back may be unpaid when it is linked to a place.
+        if new.hold.is_some() && options.is_brought_back() {
+            self.note_phase_of_offer(order, &request.lines, Phase::Held);
         }
         Outcome::Accepted { order, status }
     }
@@ -168,7 +178,9 @@ impl Inventory {
         let freed = [(old_seats, if running.is_some() { Use::Held } else { Use::Confirmed }), (&house[..], Use::Blocked)];
         let (all, seats) = self.validate_seats_with(cx, freed, request, options, by_lines)?;
         let until = running.map(|held| self.deadline(held).until);
-        let hold = if let Some(offer) = offer {
+        let hold = if options.is_brought_back() {
+            options.hold_ttl().filter(|ttl| *ttl > Millis(0))
+        } else if let Some(offer) = offer {
             self.validate_turn(offer, &all, seats.as_deref().unwrap_or_default())?;
             until.map(|until| until - cx.clock)
         } else {
@@ -204,7 +216,9 @@ impl Inventory {
             (Phase::Held, _) if options.pending().is_some() || self.ledger.pending().get(found.at).is_some() => {
                 return Err(self.wrong_state(&found));
             }
-            (Phase::Held, Some(held)) if held.order.node == BY_THE_LINE => self.validate_within_offer(&held.order, request, options)?,
+            (Phase::Held, Some(held)) if held.order.node == BY_THE_LINE && !options.is_brought_back() => {
+                self.validate_within_offer(&held.order, request, options)?;
+            }
             (Phase::Held, Some(held)) if !needs_paid && *held.order.buyer != *former.buyer => return Err(Refusal::OrderChanged),
             (Phase::Held, Some(_)) if !needs_paid => {}
             (Phase::Confirmed, _) if needs_paid && self.erased.contains(order) => return Err(Refusal::Erased),

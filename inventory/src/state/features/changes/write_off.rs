@@ -10,7 +10,7 @@ use crate::planted::planted;
 use crate::state::Inventory;
 use crate::state::entry::EntryContext;
 use crate::state::ledger::requests::transition::transitioned;
-use crate::{OrderLine, OrderOptions, OrderRef, Outcome, Refusal, Seat, SeatList, Seated, Status, Transition, WRITTEN_OFF, seal};
+use crate::{OrderLine, OrderOptions, OrderRef, Outcome, Refusal, Seat, SeatList, Seated, Status, Transition, WRITTEN_OFF};
 
 /// The units and the seats to keep off sale. Each unit is in exactly one of the two lists.
 #[derive(Default)]
@@ -125,7 +125,7 @@ impl Inventory {
         if units.is_empty() && seats.is_empty() {
             return;
         }
-        let id = seal(self.secret(), self.epoch, order);
+        let id = self.order_id(order);
         for &OrderLine { sku, units } in &units {
             self.move_stock(cx, sku, -i64::from(units), WRITTEN_OFF, Some(&id));
         }

@@ -24,8 +24,12 @@ impl Inventory {
     ) -> Result<Outcome, Refusal> {
         let found = self.find_as_read(cx, step, options)?;
         let is_forgotten = self.ledger.orders().get(found.at).is_none();
-        let payment = Hashes::new(*self.secret()).payment(options.payment().ok_or(Refusal::Erased)?);
-        let was_refused = self.kept_payment(found.at, &found.record) == Some(payment);
+        // A catch-up also repeats late confirms that named no payment.
+        let payment = options.payment().map(|id| Hashes::new(*self.secret()).payment(id));
+        if payment.is_none() && options.repeats().is_none() {
+            return Err(Refusal::Erased);
+        }
+        let was_refused = payment.is_some() && self.kept_payment(found.at, &found.record) == payment;
         planted!(HonourRefused => let was_refused = false);
         match found.record.phase {
             Phase::Expired if self.erased.contains(step.order) => return Err(Refusal::Erased),
@@ -44,7 +48,9 @@ impl Inventory {
             self.remember_again(cx, &found);
         }
         self.carry_out_late(cx, proposer, &found, decision);
-        self.keep_payment(found.at, payment);
+        if let Some(payment) = payment {
+            self.keep_payment(found.at, payment);
+        }
         self.note_cancel(cx, found.at);
         self.note_buyer_read(cx, options);
         cx.annotate(step.order, options);

@@ -42,13 +42,14 @@ impl Inventory {
         let (units, blocked) = self.stock_to_take_back(back, is_confirmed.then_some((order.lines, seats)))?;
 
         // Validation is done: change the state.
+        let noted: OrderOptions = [OrderOption::TakenBack].into_iter().chain(options.repeats().map(OrderOption::Repeats)).collect();
         if is_confirmed {
             self.return_confirmed(cx, found.at, order, seats);
-            cx.annotate(step.order, &OrderOption::TakenBack.into());
+            cx.annotate(step.order, &noted);
             self.note_return_of_offer(step.order, order.lines, options.author());
         } else {
             self.note_cancel(cx, found.at);
-            cx.record(EventKind::Amended { order: step.order, status: Status::Cancelled, options: OrderOption::TakenBack.into() });
+            cx.record(EventKind::Amended { order: step.order, status: Status::Cancelled, options: noted });
         }
         self.unsettle_places(cx, step.order, order.lines);
         let who = options.audited().cloned().unwrap_or_else(Who::anyone);

@@ -33,8 +33,11 @@ impl Inventory {
         if self.level < Level::ENTERED_SETTLES_PLACE {
             return;
         }
-        let (is_import, is_noted, any_goods) =
-            (options.is_import(), self.level >= Level::ENTERED_LOWERS_PLACE, options.has(&OrderOption::SettlesPlace));
+        let (is_import, is_noted, any_goods) = (
+            options.is_import() || options.is_brought_back(),
+            self.level >= Level::ENTERED_LOWERS_PLACE,
+            options.has(&OrderOption::SettlesPlace),
+        );
         let is_whole = any_goods || is_import && !is_noted;
         for &OrderLine { sku: goods, units } in lines {
             let Some((line, ticket, claim)) = self.first_waiting_place(self.top(goods), buyer) else { continue };

@@ -44,6 +44,9 @@ impl Inventory {
                 self.schedule(id, cx.clock, &mut searches);
             }
         }
+        if self.restores.is_catching_up() {
+            return;
+        }
         let may_scan = |cx: &EntryContext| cx.scanned + MAX_PLAN_WORDS <= MAX_SCAN_WORDS;
         for looks_left in (0..MAX_LOOKS).rev() {
             let Some(id) = self.lines.line_in_turn(cx.clock).filter(|_| may_scan(cx)) else { return };

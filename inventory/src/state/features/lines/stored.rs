@@ -240,15 +240,6 @@ impl Inventory {
         })
     }
 
-    /// Stops the sale of every SKU with a line that has not ended. Use it only in a restore, because no log entry records the change.
-    pub(in crate::state) fn stop_lines(&mut self) {
-        for (id, _) in self.lines.by_id.iter().filter(|(_, line)| !line.head.ended) {
-            if let Some(sku) = self.skus.get_mut(id.sku) {
-                sku.stopped.get_or_insert(self.clock);
-            }
-        }
-    }
-
     /// After the cluster clock was set back by `by`, moves the next turn that each line's rate limit allows back too, and recomputes when
     /// each line has work to do. Use it only in a restore.
     pub(in crate::state) fn set_lines_back(&mut self, by: Millis) {

@@ -52,7 +52,7 @@ impl Inventory {
         }
     }
 
-    /// For what touches no SKU: the raise to level 14, and a restore.
+    /// For the raise to level 14, which touches no SKU.
     pub(in crate::state) fn watch_all_draws(&mut self) {
         for id in self.lines.by_id.keys().copied().collect::<Vec<_>>() {
             self.watch_draw(id);

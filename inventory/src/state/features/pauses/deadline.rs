@@ -6,6 +6,7 @@ use super::Pause;
 use crate::planted::planted;
 use crate::state::holds::Deadline;
 use crate::state::tables::records::HeldOrder;
+use crate::state::tables::restores::CatchUpTime;
 use crate::state::{Inventory, Sku};
 use crate::{BY_THE_LINE, MAX_OUTAGE_BONUS, Millis, Order, OrderLine, SkuId, Stamp};
 
@@ -16,6 +17,7 @@ enum Stop {
     Known,
     /// The running pause of this SKU.
     Running(SkuId),
+    /// An outage, or the time from a backup until the end of its catch-up.
     Outage,
 }
 
@@ -23,7 +25,8 @@ impl Inventory {
     #[inline]
     pub(in crate::state) fn deadline(&self, held: &HeldOrder) -> Deadline {
         let pauses = &self.pauses;
-        if pauses.by_sku.is_empty() && pauses.postponed.is_empty() && pauses.outages.after(held.order.at.index).is_empty() {
+        let has_outage = !pauses.outages.after(held.order.at.index).is_empty() || self.restores.may_have_lost(held.order.at);
+        if pauses.by_sku.is_empty() && pauses.postponed.is_empty() && !has_outage {
             return Deadline { until: held.until, earliest: held.until, paused_by: None };
         }
         self.deadline_with(held.until, &held.order, &held.order.lines)
@@ -40,6 +43,10 @@ impl Inventory {
         let outages = self.pauses.outages.after(order.at.index);
         let mut stops = self.stops_of(order, lines);
         stops.extend(outages.iter().map(|outage| (outage.stop, Stop::Outage)));
+        for CatchUpTime { began, ended } in self.restores.catch_ups_of(order.at) {
+            planted!(CatchUpTakesHolds => continue);
+            stops.push((Pause { began: *began, ended: ended.map_or(self.clock, |ended| ended.stamp) }, Stop::Outage));
+        }
         stops.sort_unstable_by_key(|(stop, _)| (stop.began.index, stop.began.stamp));
 
         let mut bonus_left = MAX_OUTAGE_BONUS;

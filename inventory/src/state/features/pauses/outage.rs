@@ -83,7 +83,8 @@ impl Inventory {
     /// Called for each command, when the clock has advanced from `before`.
     #[inline]
     pub(in crate::state) fn note_gap(&mut self, cx: &EntryContext, before: Stamp, command: &Command<'_>) {
-        if cx.clock - before > OUTAGE_GAP && self.level >= Level::OUTAGES && before > self.pauses.outages.excused_until {
+        let is_excused = || before <= self.pauses.outages.excused_until || self.restores.is_catching_up();
+        if cx.clock - before > OUTAGE_GAP && self.level >= Level::OUTAGES && !is_excused() {
             self.note_outage(Pause { began: EntryAt { index: cx.index, stamp: before }, ended: cx.clock });
         }
         if let Command::SkipTime { until } = command {

@@ -76,8 +76,8 @@ impl Inventory {
         }
     }
 
-    /// Finds the closes during a pause that no command has noted: those of a lower level, and those of a restore.
-    pub(in crate::state) fn note_closes_in_pauses(&mut self) {
+    /// Finds the closes during a pause that no command has noted, because it had a lower level.
+    fn note_closes_in_pauses(&mut self) {
         let closed = self.paused_skus().filter(|(sku, since)| self.level >= Level::OPEN_KEEPS_HALT && sku.stopped >= Some(*since));
         for sku in closed.map(|(sku, _)| sku.id).collect::<Vec<_>>() {
             self.remedies.set_closed_later(sku, true);

@@ -19,7 +19,7 @@ impl Inventory {
             return Err(Refusal::UnknownSku { sku: unknown.sku });
         }
         let parties = self.parties(lines, options.seat_preferences())?;
-        if options.entered().is_some() {
+        if options.entered().is_some() || options.is_brought_back() {
             return Ok(parties.into_iter().filter_map(|party| self.blocked_of(party)).collect());
         }
         if let Some(line) = lines.first().filter(|_| parties.is_empty()) {

@@ -76,15 +76,6 @@ impl Inventory {
         }
     }
 
-    /// Stops the sale of every SKU with a seat map. Use it only in a restore, because no log entry records the change.
-    pub(in crate::state) fn stop_maps(&mut self) {
-        for id in self.maps.by_sku.keys() {
-            if let Some(sku) = self.skus.get_mut(*id) {
-                sku.stopped.get_or_insert(self.clock);
-            }
-        }
-    }
-
     /// Loads a snapshot part into the state. Returns false if the part is invalid or out of order.
     pub(in crate::state) fn fill_seats(&mut self, part: SeatPart) -> bool {
         match part {

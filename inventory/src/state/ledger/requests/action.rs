@@ -12,7 +12,7 @@ pub(super) enum Action<'a> {
     Order(NewOrder<'a>),
     /// An ordinary order with an entry in the audit log.
     BoxOfficeSale(NewOrder<'a>),
-    /// An order that replaces another, takes house seats, or is entered by staff.
+    /// An order that replaces another, takes house seats, is entered by staff, or comes back after a restore.
     Change(NewOrder<'a>),
     Confirm(&'a Transition<'a>),
     /// Confirms a hold that replaces a paid order.

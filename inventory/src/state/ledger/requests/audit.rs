@@ -2,7 +2,7 @@
 
 use crate::state::entry::EntryContext;
 use crate::state::{Inventory, hooks};
-use crate::{AuditAction, AuditEntry, AuditResult, Author, EventKind, OrderLine, OrderOptions, OrderRef, Status, Who, seal};
+use crate::{AuditAction, AuditEntry, AuditResult, Author, EventKind, OrderLine, OrderOptions, OrderRef, Status, Who};
 
 impl Inventory {
     /// Records who returned these units of an order, which then has `status`. A return by an operator gets an audit entry.
@@ -55,7 +55,7 @@ impl Inventory {
         (lines, note): (&[OrderLine], &str),
     ) {
         let units: Vec<String> = lines.iter().map(|line| format!("{}:{}", self.name_of(line.sku), line.units)).collect();
-        let action = AuditAction::new(what, &seal(self.secret(), self.epoch, order), &[note, &units.join(", ")].concat());
+        let action = AuditAction::new(what, &self.order_id(order), &[note, &units.join(", ")].concat());
         cx.record(EventKind::Acted(Box::new(AuditEntry { who: who.clone(), action, result: AuditResult::Done })));
     }
 }

@@ -56,6 +56,7 @@ impl Inventory {
         options: &OrderOptions,
     ) -> Outcome {
         self.return_confirmed(cx, at, order, options.seats());
+        cx.annotate_repeated(at.order(), options);
         self.record_return(cx, options.author(), Status::Cancelled, at.order(), order.lines);
         self.record_cancelled(cx, at, Cancelled { lines: order.lines, seats: options.seats(), left: &[], key: None }, options);
         transitioned(at.order(), Status::Cancelled, true)

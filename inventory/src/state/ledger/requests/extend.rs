@@ -11,9 +11,10 @@ use super::transition::{Found, transitioned};
 use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::holds::Deadline;
+use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{HeldOrder, Hold, Phase};
 use crate::state::{Inventory, hooks};
-use crate::{OrderOptions, Outcome, Refusal, Transition};
+use crate::{OrderOptions, Outcome, Refusal, Seats, Stamp, Transition};
 
 impl Inventory {
     pub(super) fn extend(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
@@ -54,13 +55,25 @@ impl Inventory {
     }
 
     fn extend_hold(&mut self, cx: &mut EntryContext, step: &Transition<'_>, found: &Found, extended: HeldOrder) -> Outcome {
-        let order = extended.order.clone();
         let status = self.status_of_hold(&extended);
+        self.put_off(cx, found.at, extended, found.seats.clone());
+        transitioned(step.order, status, true)
+    }
+
+    /// Gives a hold this own deadline, unless it has a later one. Returns whether the order has changed.
+    pub(in crate::state) fn hold_until(&mut self, cx: &mut EntryContext, at: Packed, until: Stamp) -> bool {
+        let Some(held) = self.ledger.held.get(at).filter(|held| held.until < until) else { return false };
+        let (extended, seats) = (HeldOrder { until, ..HeldOrder::clone(held) }, self.ledger.held_seats.get(at).cloned());
+        self.put_off(cx, at, extended, seats);
+        true
+    }
+
+    fn put_off(&mut self, cx: &mut EntryContext, at: Packed, extended: HeldOrder, seats: Option<Seats>) {
+        let order = extended.order.clone();
         // Change the state. The old deadline stays in `hold_deadlines`. When it is due, `expire_holds` skips it, because the order now has
         // a later one.
-        self.ledger.hold_deadlines.push(extended.until, found.at);
-        self.ledger.held.update(found.at, |held| *held = Hold::new(extended));
-        self.record_change(cx, found.at, Some(order), found.seats.clone());
-        transitioned(step.order, status, true)
+        self.ledger.hold_deadlines.push(extended.until, at);
+        self.ledger.held.update(at, |held| *held = Hold::new(extended));
+        self.record_change(cx, at, Some(order), seats);
     }
 }

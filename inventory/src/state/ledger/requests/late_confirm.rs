@@ -69,7 +69,10 @@ impl Inventory {
         }
         let checked = hooks::validate_seats(self, order.lines, seats, Use::Free);
         planted!(LateConfirmTakesSold if matches!(checked, Err(Refusal::Seats { .. })) => let checked = Ok(()));
+        // A catch-up names the seats that the late confirm had got.
+        let names_seats = !options.seat_preferences().is_empty();
         let reseated = match checked {
+            _ if names_seats && content.is_some() => content,
             Err(Refusal::Seats { .. }) if content.is_some() && self.may_reseat(found, options) => content,
             checked => checked.map(|()| None)?,
         };
@@ -77,6 +80,7 @@ impl Inventory {
         let late = Late { presale: self.ledger.presales.get(found.at).copied(), all: &all, passes: options.honour().unwrap_or_default() };
         let all = self.validate_basket(Basket { session: Some(proposer.session), buyer }, Hours::Late(&late), order.lines)?;
         let (all, seats) = match reseated {
+            Some(_) if names_seats => hooks::pick_seats(self, cx, order.lines, options, Ok(all))?,
             Some(_) => hooks::pick_seats(self, cx, order.lines, &self.like(order.lines, seats), Ok(all))?,
             None => (all, shared(seats)),
         };

@@ -92,6 +92,9 @@ impl Inventory {
             if let Some(name) = options.presale().filter(|_| decision.hold.is_some() && self.level >= Level::HOLDS_KEEP_PRESALE) {
                 self.ledger.presales.push(packed(order), Hashes::new(*self.secret()).presale(name));
             }
+            if let Some(was) = options.was() {
+                Arc::make_mut(&mut self.restores).note_back(was, Some(order));
+            }
             let names_seats = options.seat_preferences().iter().any(|preference| !preference.seats.is_empty());
             if names_seats && decision.hold.is_some() && self.level >= Level::RESEATING {
                 self.set_mark(packed(order), Marks::NAMED_SEATS, true);
@@ -264,8 +267,10 @@ impl Inventory {
         let mut record =
             OrderRecord { since: cx.clock, content, key_until_minute: u32::MAX, phase, keyed: true, replaced: false, payment: None };
         let status = if let Some(ttl) = decision.hold {
-            let held = HeldOrder::new(order, cx.clock + ttl, decision.extended, decision.options);
-            let status = Status::Held { until: held.until, extended: held.extended };
+            // During a catch-up the clocks of all holds stand at the time of the backup.
+            let held =
+                HeldOrder::new(order, self.restores.catching_up_since().unwrap_or(cx.clock) + ttl, decision.extended, decision.options);
+            let status = Status::Held { until: cx.clock + ttl, extended: held.extended };
             self.ledger.hold_deadlines.push(held.until, at);
             self.ledger.held.push(at, Hold::new(held));
             if let Some(seats) = &decision.seats {

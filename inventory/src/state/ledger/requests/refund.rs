@@ -78,10 +78,14 @@ impl Inventory {
         // A cancel has the id that its first payment would have if it were refused. After a restore, either may happen in place of the other.
         let first = payments.paid.last().map(|paid| (paid.order, hashes.payment(&paid.payment)));
         let first = first.or_else(|| Some((order, self.kept_payment(at, self.ledger.orders.get(at)?)?)));
+        let public = |order| {
+            planted!(CatchUpRenamesRefund => return order);
+            self.restores.public(order)
+        };
         let id = match first {
-            _ if !left.is_empty() => hashes.refund_of_part(order, lines, left),
-            Some((paid_for, payment)) => hashes.refund_of_payment(paid_for, Some(payment)),
-            None => hashes.refund_of_part(order, &[], &[]),
+            _ if !left.is_empty() => hashes.refund_of_part(public(order), lines, left),
+            Some((paid_for, payment)) => hashes.refund_of_payment(public(paid_for), Some(payment)),
+            None => hashes.refund_of_part(public(order), &[], &[]),
         };
         let reason = match left {
             _ if lines.iter().any(|line| self.is_under_call_off(line.sku)) => RefundReason::CallOff,

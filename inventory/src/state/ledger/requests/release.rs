@@ -15,6 +15,7 @@ impl Inventory {
         match found.record.phase {
             Phase::Held => {
                 self.end_hold(cx, found.at, Phase::Released);
+                cx.annotate_repeated(step.order, options);
                 self.record_return(
                     cx,
                     options.author(),

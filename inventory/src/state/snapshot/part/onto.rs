@@ -60,6 +60,10 @@ impl PartsOnto<'_> {
         self.by_serde(REFUNDS_BEGIN, &begin);
     }
 
+    pub(in crate::state) fn restores(&mut self, part: &RestoresPart) {
+        self.by_serde(RESTORES, part);
+    }
+
     pub(in crate::state) fn remedy(&mut self, part: &RemedyPart) {
         self.by_serde(REMEDY, part);
     }

@@ -27,6 +27,7 @@ impl Model {
             OperatorCommand::DecideCallOff { .. } | OperatorCommand::NoteCallOffStuck { .. } => {
                 unreachable!("call-offs have a model of their own")
             }
+            OperatorCommand::CatchUp(_) => unreachable!("catch-ups have a model of their own"),
             OperatorCommand::SetMonitors(_) | OperatorCommand::RemoveMonitors(_) => unreachable!("no rule reads the monitors"),
             OperatorCommand::SetStock(_)
             | OperatorCommand::Open { .. }

@@ -7,7 +7,7 @@
 //! * The program gets a named address only while it answers the task. So an address that is out of reach, as behind a proxy, delays no call.
 //! * The sender stays with its node until another is better. A node that has just returned may be behind, or fail again.
 //! * If another cluster answers at a given address, the program gets only the given ones, and reports that. Following the old members would
-//!   hide a restore.
+//!   hide a restore. If that cluster was restored from the program's own, its members take the place of the old ones.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -150,13 +150,14 @@ impl Task {
     }
 
     fn is_own(&self, status: &ClusterStatus) -> bool {
-        self.named.as_ref().is_none_or(|named| named.cluster == status.cluster_id)
+        self.named.as_ref().is_none_or(|named| named.cluster == status.cluster_id || status.restored_from.contains(&named.cluster))
     }
 
     /// Takes the members from the most advanced node. One without a leader may be cut off, and know only nodes that have left.
     fn learn(&mut self) {
         let statuses = self.addresses.iter().filter_map(|address| address.status.as_ref());
         let current = statuses.filter(|status| self.is_own(status) && status.leader.is_some());
+        // A restored cluster begins above every index of its predecessor.
         let Some(newest) = current.max_by_key(|status| status.applied) else { return };
         let named = Named { cluster: newest.cluster_id.clone(), admin: newest.members.iter().map(|member| member.admin.clone()).collect() };
         if self.saved.as_ref() != Some(&named) || !self.file.exists() {

@@ -136,7 +136,7 @@ pub(super) struct Header {
     pub(super) headings: Vec<String>,
     /// The number of columns, up to the last one with a heading.
     pub(super) width: usize,
-    /// Whether `holdfast order export` or a restore has written the file.
+    /// Whether `holdfast order export` or the restore of an older release has written the file.
     pub(super) is_own: bool,
     pub(super) is_payment_named: bool,
     /// The column `Id` of Shopify's export, by which release 0.6.0 has imported its orders.

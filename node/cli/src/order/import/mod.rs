@@ -166,7 +166,7 @@ impl ImportArgs {
     }
 
     /// Why the import failed, as a phrase that follows the file's name, or `None` on success. Holdfast's own export (`is_own`) may have no
-    /// orders, because a restore may write an empty file.
+    /// orders.
     fn fault(&self, report: &Report<'_>, is_own: bool) -> Option<String> {
         let usable = report.has_usable();
         match (report.count(Action::Wrong), report.count(Action::Refused)) {

@@ -81,6 +81,7 @@ impl Reading {
             }),
             is_called_off: chain.own.order.lines.iter().any(|line| inventory.is_under_call_off(line.sku)),
             predates_records: unheld.is_some_and(|event| Some(event.log_position.0) <= inventory.refunds_begin()),
+            may_have_lost: inventory.restores().may_have_lost(chain.own.order.at),
             is_entered_elsewhere: false,
             level: inventory.level(),
             hashes,

@@ -91,7 +91,7 @@ pub(in crate::orders) async fn of_exchange<P: Port>(caller: &Caller<P>, old: Ord
     if !keeps_books || !caller.port.await_applied(applied).await {
         return None;
     }
-    let (app, id) = (Arc::clone(caller), caller.id_codec().ok()?.hashes.refund_of_exchange(old));
+    let (app, id) = (Arc::clone(caller), caller.id_codec().ok()?.hashes.refund_of_exchange(caller.port.restores().public(old)));
     let read = move || {
         let last = app.port.orders().last_refund_of(old, |refund| !refund.is_whole)?;
         last.filter(|stored| stored.refund.id == id).map(|stored| shown::read(&app, stored)).transpose()

@@ -121,5 +121,9 @@ fn advice(doubt: Doubt) -> &'static str {
         Doubt::Unvalued => "An exchange has left unknown what these goods were worth. Work out what is due, and what is refunded already.",
         Doubt::Exchanged => "The order was exchanged for fewer units. Refund the difference, unless your shop has done so.",
         Doubt::Earlier => "This payment may belong to the earlier records, which had none. Refund from it what is not refunded yet.",
+        Doubt::Restored => {
+            "The cluster was restored from a backup, and this payment may have bought its goods in the lost time. Look it up in your shop: \
+             refund it only if the buyer has got nothing."
+        }
     }
 }

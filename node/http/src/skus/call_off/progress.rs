@@ -2,7 +2,7 @@
 
 use holdfast_api::alarms::limits::ALARM_CALL_OFF_STALL;
 use holdfast_api::{CallOffInfo, CallOffState};
-use holdfast_inventory::{CallOffUnits, Inventory, Obstacle, SkuId, Stamp, Stuck, seal};
+use holdfast_inventory::{CallOffUnits, Inventory, Obstacle, SkuId, Stamp, Stuck};
 
 use super::choice;
 use crate::app::App;
@@ -32,8 +32,9 @@ pub(crate) fn state(inventory: &Inventory, sku: SkuId, now: Stamp) -> Option<Cal
 }
 
 fn state_of(inventory: &Inventory, units: &CallOffUnits, now: Stamp) -> CallOffState {
-    // No leader can work during an outage.
+    // No leader can work during an outage or a catch-up.
     let active_at = inventory.call_offs_active_at().max(inventory.last_outage().map(|outage| outage.ended));
+    let active_at = active_at.filter(|_| !inventory.restores().is_catching_up());
     let has_stalled = active_at.is_some_and(|at| u128::from(now.0.saturating_sub(at.0)) >= ALARM_CALL_OFF_STALL.as_millis());
     match units {
         CallOffUnits { undecided: 1.., .. } => CallOffState::Undecided,
@@ -59,7 +60,7 @@ fn summary(inventory: &Inventory, sku: SkuId, now: Stamp) -> CallOffInfo {
         CallOffState::Stuck => {
             let stuck = given_up(inventory, sku).filter(|_| units.running == 0);
             let orders = stuck.iter().flat_map(|(_, stuck)| &stuck.orders);
-            info.stuck_orders = orders.map(|order| seal(inventory.secret(), inventory.epoch(), *order)).collect();
+            info.stuck_orders = orders.map(|order| inventory.order_id(*order)).collect();
             let why = stuck.map_or_else(stalled, |(by, stuck)| way_out(&name_of(inventory, by), stuck.obstacle));
             format!("the call-off of {name} is stuck (units left: {left}): {why}")
         }

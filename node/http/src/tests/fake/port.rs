@@ -10,7 +10,7 @@ use holdfast_inventory::{
     Millis, NodeId, RecordChange, Stamp, Standing, Who,
 };
 use holdfast_raft::backup::LogSource;
-use holdfast_raft::{Cleanliness, MemberError, RecordList, RecordStatus};
+use holdfast_raft::{Cleanliness, MemberError, RecordList, RecordStatus, SharedRestores};
 use holdfast_storage::OrderLog;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -67,6 +67,10 @@ impl Port for Arc<Fake> {
 
     fn inventory(&self) -> RwLockReadGuard<'_, Inventory> {
         self.inventory.read().unwrap()
+    }
+
+    fn restores(&self) -> &SharedRestores {
+        &self.restores
     }
 
     fn orders(&self) -> &OrderLog {

@@ -1,0 +1,100 @@
+//! Which of a backup's later steps are repeated. Only operators' changes can be left out, and with a call-off its cancels.
+
+use std::num::ParseIntError;
+
+use holdfast_api::Time;
+use holdfast_inventory::LogIndex;
+use holdfast_inventory::catch_up::{Change, Later, Step};
+use serde::Serialize;
+
+use crate::failure::Failure;
+
+/// One value of `--without`. None stands for the word `none`.
+pub(super) type Without = Option<u64>;
+
+pub(super) fn read_without(text: &str) -> Result<Without, ParseIntError> {
+    if text == "none" { Ok(None) } else { text.parse().map(Some) }
+}
+
+/// The steps to repeat, and what the operator sees of them.
+#[derive(Default, Serialize)]
+pub(super) struct Choice {
+    #[serde(skip)]
+    pub(super) chosen: Vec<Step>,
+    pub(super) steps: Counts,
+    pub(super) acts: Vec<Act>,
+    /// The cancels of paid units that are left out with their call-off.
+    pub(super) cancels_left_out: u64,
+}
+
+#[derive(Default, Serialize)]
+pub(super) struct Counts {
+    pub(super) orders: u64,
+    pub(super) payments: u64,
+    /// Expiries, releases, cancels and partial returns.
+    pub(super) returns: u64,
+    pub(super) refusals: u64,
+    pub(super) changes: u64,
+}
+
+/// An operator's change.
+#[derive(Serialize)]
+pub(super) struct Act {
+    pub(super) index: u64,
+    pub(super) at: Time,
+    pub(super) who: Option<String>,
+    pub(super) act: String,
+    pub(super) left_out: bool,
+}
+
+impl Choice {
+    /// Without any `asked` value, leaves out the change that directly follows the restored `point`: the restore has stopped before it.
+    pub(super) fn new(later: Later, point: u64, asked: &[Without]) -> Result<Self, Failure> {
+        let mut without: Vec<LogIndex> = asked.iter().flatten().copied().map(LogIndex).collect();
+        if asked.is_empty() {
+            without.extend(later.acts.first().filter(|act| act.at.index.0 == point + 1 && act.may_be_left_out).map(|act| act.at.index));
+        }
+        for index in &without {
+            match later.acts.iter().find(|act| act.at.index == *index) {
+                None => {
+                    return Err(Failure::Usage(format!("--without {index}: the backup has no later change of an operator at that index")));
+                }
+                Some(act) if !act.may_be_left_out => {
+                    return Err(Failure::Usage(format!("--without {index}: later steps need `{}`. Remove the SKU afterwards", act.action)));
+                }
+                Some(_) => {}
+            }
+        }
+        let is_left_out = |index: LogIndex, cause: Option<LogIndex>| without.iter().any(|out| *out == index || Some(*out) == cause);
+        let acts = later.acts.iter().map(|act| Act {
+            index: act.at.index.0,
+            at: Time(act.at.stamp.0),
+            who: act.who.as_ref().map(ToString::to_string),
+            act: act.action.to_string(),
+            left_out: is_left_out(act.at.index, act.call_off),
+        });
+        let mut choice = Self { acts: acts.collect(), ..Self::default() };
+        for step in later.steps {
+            if is_left_out(step.entry, step.call_off) {
+                choice.cancels_left_out += u64::from(!matches!(step.change, Change::Operate(_)));
+            } else {
+                choice.steps.count(&step.change);
+                choice.chosen.push(step);
+            }
+        }
+        Ok(choice)
+    }
+}
+
+impl Counts {
+    fn count(&mut self, change: &Change) {
+        *match change {
+            Change::Extend { .. } => return,
+            Change::Begin(_) => &mut self.orders,
+            Change::Pay { .. } => &mut self.payments,
+            Change::Expire(_) | Change::Return(_) | Change::TakeBack(_) => &mut self.returns,
+            Change::Record(_) => &mut self.refusals,
+            Change::Operate(_) => &mut self.changes,
+        } += 1;
+    }
+}

@@ -1,0 +1,212 @@
+//! The shop's file of payments and refunds. It is read whole before anything is sent, and one wrong row refuses it.
+//!
+//! The rows of one payment become one item. Ids sort by the time of their orders, so the items are sent in that sequence: the holds that
+//! the backup has come first, and an order comes before the one that has replaced it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use holdfast_api::{ShopLine, ShopPayment, ShopReturn};
+
+use crate::failure::Failure;
+use crate::seats;
+use crate::sheet::Row;
+use crate::sheet::cells::{shown, unguarded};
+use crate::sheet::header::{Mismatch, folded};
+use crate::sheet::table::{Table, TableError};
+
+/// The first [`REQUIRED`] of them must be there.
+const COLUMNS: [&str; 13] =
+    ["type", "order", "payment", "buyer", "sku", "quantity", "seats", "from", "to", "amount", "refund", "reference", "replaces"];
+const REQUIRED: usize = 3;
+
+struct Header {
+    line: u64,
+    /// The folded heading of each column.
+    headings: Vec<String>,
+}
+
+/// The payments of the file, in the sequence in which they are sent.
+pub(super) fn read(path: &Path) -> Result<Vec<ShopPayment>, Failure> {
+    read_table(path).map_err(|error| Failure::Failed(format!("{} was refused, and nothing was changed: {error}", path.display())))
+}
+
+fn read_table(path: &Path) -> Result<Vec<ShopPayment>, TableError> {
+    let mut table = Table::open(path, None, None)?;
+    let header = table.find_header("payments", |row| Header::of(&row))?;
+    let mut payments = BTreeMap::<(String, String), (u64, ShopPayment)>::new();
+    table.each_row(|row| {
+        if row.line <= header.line {
+            return Ok(());
+        }
+        let cell = |name: &str| unguarded(row.cell(header.headings.iter().position(|heading| heading == name))).to_owned();
+        let (_, payment) = payments.entry((cell("order"), cell("payment"))).or_insert_with(|| (row.line, ShopPayment::default()));
+        let is_too_long = row.is_too_wide || (0..row.cells.len()).any(|column| row.is_cut(column));
+        let has_more = row.cells.iter().skip(header.headings.len()).any(|cell| !cell.is_empty());
+        let added = if is_too_long || has_more { Err("it has too many cells, or a cell is too long".into()) } else { add(payment, &cell) };
+        added.map_err(|fault| TableError::Line { line: row.line, fault })
+    })?;
+    let mut payments: Vec<(u64, ShopPayment)> = payments.into_values().collect();
+    payments.sort_by(|(line, one), (other_line, other)| (&one.order, one.refunded, line).cmp(&(&other.order, other.refunded, other_line)));
+    Ok(with_resold_last(payments.into_iter().map(|(_, payment)| payment).collect()))
+}
+
+/// If a newer order has a seat of an older one, the file lacks the refund or the exchange that has freed it. The seat belongs to the newer
+/// order, so the older payment goes last, where it fails and reaches a person.
+fn with_resold_last(payments: Vec<ShopPayment>) -> Vec<ShopPayment> {
+    let seats_of = |payment: &ShopPayment| {
+        let is_returned = |seat: &String| payment.returns.iter().flat_map(|it| &it.lines).any(|line| line.seats.contains(seat));
+        let mut seats = Vec::new();
+        for line in payment.lines.iter().filter(|_| !payment.refunded) {
+            let kept = line.seats.iter().filter(|seat| !is_returned(seat));
+            seats.extend(kept.map(|seat| (line.sku.clone(), line.from.clone(), line.to.clone(), seat.clone())));
+        }
+        seats
+    };
+    let replaced: BTreeSet<String> = payments.iter().filter_map(|payment| payment.replaces.clone()).collect();
+    let mut owners = BTreeMap::new();
+    for payment in &payments {
+        owners.extend(seats_of(payment).into_iter().map(|seat| (seat, payment.order.clone())));
+    }
+    let is_resold =
+        |payment: &ShopPayment| !replaced.contains(&payment.order) && seats_of(payment).iter().any(|seat| owners[seat] != payment.order);
+    let (resold, rest): (Vec<_>, Vec<_>) = payments.into_iter().partition(is_resold);
+    [rest, resold].concat()
+}
+
+impl Header {
+    fn of(row: &Row<'_>) -> Result<Self, Mismatch> {
+        let headings: Vec<String> = row.cells.iter().map(|heading| folded(heading)).collect();
+        let is_known = |heading: &String| COLUMNS.contains(&heading.as_str());
+        let closeness = (headings.iter().filter(|heading| is_known(heading)).count(), headings.len());
+        let lacking = COLUMNS[..REQUIRED].iter().find(|name| !headings.iter().any(|heading| heading == *name));
+        let odd = (0..headings.len()).find(|at| !is_known(&headings[*at]) || headings[..*at].contains(&headings[*at]));
+        let reason = match (lacking, odd) {
+            (Some(name), _) => format!("the header lacks the column {name}"),
+            (None, Some(at)) => {
+                format!("the column {} is unknown or repeated. The columns are {}", shown(&row.cells[at]), COLUMNS.join(", "))
+            }
+            (None, None) => return Ok(Self { line: row.line, headings }),
+        };
+        Err(Mismatch { closeness, reason })
+    }
+}
+
+/// Adds a row to its payment. `cell` gives the text of a column.
+fn add(payment: &mut ShopPayment, cell: &dyn Fn(&str) -> String) -> Result<(), String> {
+    let text = |name: &str| Some(cell(name)).filter(|text| !text.is_empty());
+    (payment.order, payment.payment) = text("order").zip(text("payment")).ok_or("it needs an order and a payment")?;
+    for (name, field) in [("buyer", &mut payment.buyer), ("reference", &mut payment.reference), ("replaces", &mut payment.replaces)] {
+        if let Some(new) = text(name)
+            && *field.get_or_insert_with(|| new.clone()) != new
+        {
+            return Err(format!("its {name} differs from that in an earlier row of this payment"));
+        }
+    }
+    let amount = text("amount").map(|amount| amount.parse::<u64>()).transpose();
+    let amount = amount.map_err(|_| "the amount must be a whole number, such as cents")?;
+    match (cell("type").to_lowercase().as_str(), line_of(&text)?) {
+        ("payment", Some(mut line)) => {
+            line.amount = amount;
+            add_line(&mut payment.lines, line)?;
+        }
+        ("payment", None) => payment.fee = amount.or(payment.fee),
+        ("refund", Some(line)) => {
+            let id = text("refund").ok_or("a refund of some units needs its id in the column refund, so that it counts only once")?;
+            let at = payment.returns.iter().position(|known| known.refund == id).unwrap_or_else(|| {
+                payment.returns.push(ShopReturn::default());
+                payment.returns.len() - 1
+            });
+            payment.returns[at].refund = id;
+            add_line(&mut payment.returns[at].lines, line)?;
+        }
+        ("refund", None) if amount.is_some() => {
+            return Err("a refund with an amount needs its sku and quantity. Leave both out only if the whole payment was refunded".into());
+        }
+        ("refund", None) => payment.refunded = true,
+        (other, _) => return Err(format!("the type {} is neither payment nor refund", shown(other))),
+    }
+    Ok(())
+}
+
+fn line_of(text: &dyn Fn(&str) -> Option<String>) -> Result<Option<ShopLine>, String> {
+    let Some(sku) = text("sku") else {
+        return if text("quantity").or(text("seats")).is_some() { Err("it has units, but no sku".into()) } else { Ok(None) };
+    };
+    let names = text("seats").map(|names| seats::read_names(&names)).transpose().map_err(|error| format!("seats: {error}"))?;
+    let mut line = ShopLine::default();
+    (line.sku, line.seats, line.from, line.to) = (sku, seats::all(names.as_slice()), text("from"), text("to"));
+    line.quantity =
+        text("quantity").and_then(|units| units.parse().ok()).filter(|units| *units > 0).ok_or("the quantity must be 1 or more")?;
+    Ok(Some(line))
+}
+
+/// A row that two joined exports both have must not count twice.
+fn add_line(lines: &mut Vec<ShopLine>, line: ShopLine) -> Result<(), String> {
+    if lines.iter().any(|earlier| earlier.sku == line.sku) {
+        return Err(format!("an earlier row has the SKU {} of this payment or refund: write its units in one row", shown(&line.sku)));
+    }
+    lines.push(line);
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn read_text(text: &str) -> Result<serde_json::Value, String> {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("shop.csv");
+        std::fs::write(&path, text).unwrap();
+        read(&path).map(|payments| json!(payments)).map_err(|failure| failure.detail())
+    }
+
+    #[test]
+    fn the_rows_of_a_payment_become_one_item_and_a_refunded_payment_comes_last_in_its_order() {
+        let text = "Type,Order,Payment,Buyer,SKU,Quantity,Seats,Amount,Refund\n\
+                    refund,b,p1,,,,,,\n\
+                    payment,b,p2,bob,gala,2,\"A-1,A-2\",9000,\n\
+                    payment,b,p2,,,,,250,\n\
+                    refund,b,p2,,gala,1,A-2,,rf-1\n\
+                    payment,a,p3,,,,,,\n";
+        let paid = json!({
+            "order": "b", "payment": "p2", "buyer": "bob", "fee": 250,
+            "lines": [{ "sku": "gala", "quantity": 2, "seats": ["A-1", "A-2"], "amount": 9000 }],
+            "returns": [{ "refund": "rf-1", "lines": [{ "sku": "gala", "quantity": 1, "seats": ["A-2"] }] }],
+        });
+        let (bare, refunded) = (json!({ "order": "a", "payment": "p3" }), json!({ "order": "b", "payment": "p1", "refunded": true }));
+        assert_eq!(read_text(text), Ok(json!([bare, paid, refunded])));
+        assert_eq!(read_text("type,order,payment\n"), Ok(json!([])));
+    }
+
+    #[test]
+    fn a_seat_goes_to_the_newest_order_that_has_paid_for_it() {
+        let sent = |replaces: &str| {
+            let text =
+                format!("type,order,payment,sku,quantity,seats,replaces\npayment,a,p1,gala,1,A-1,\npayment,b,p2,gala,1,A-1,{replaces}\n");
+            read_text(&text).unwrap()[0]["order"].clone()
+        };
+        assert_eq!([sent(""), sent("a")], ["b", "a"]);
+    }
+
+    #[test]
+    fn a_row_that_could_be_misread_refuses_the_file() {
+        for (rows, fault) in [
+            ("refund,a,p,,,500,", "line 2: a refund with an amount"),
+            ("refund,a,p,tee,1,,", "needs its id"),
+            ("refund,a,p,,1,,", "no sku"),
+            ("payment,a,p,tee,1,5.00,", "whole number"),
+            ("payment,a,p,tee,0,,", "1 or more"),
+            ("payment,a,,tee,1,,", "needs an order and a payment"),
+            ("chargeback,a,p,,,,", "neither payment nor refund"),
+            ("payment,a,p,tee,1,,,more", "too many cells"),
+            ("payment,a,p,tee,1,,\npayment,a,p,tee,1,,", "line 3: an earlier row"),
+        ] {
+            let error = read_text(&format!("type,order,payment,sku,quantity,amount,refund\n{rows}\n")).unwrap_err();
+            assert!(error.contains(fault), "{rows}: {error}");
+        }
+        assert!(read_text("type,order,payment,status\n").unwrap_err().contains("is unknown"));
+    }
+}

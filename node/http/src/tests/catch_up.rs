@@ -1,0 +1,145 @@
+//! A restored cluster catches up from its backup and from the shop's payments.
+
+use holdfast_api::LaterSteps;
+use holdfast_inventory::catch_up::Step;
+use holdfast_inventory::{LogIndex, codec};
+use serde_json::{Value, json as value};
+
+use super::chains::pay;
+use super::paying::{MINUTE, hold, post, shop};
+use super::refund_records::{events, listed};
+use super::sales::{basket, fields, rows};
+use super::{Reply, Shop, json};
+use crate::HttpLimits;
+use crate::port::Port as _;
+
+fn last_index(shop: &Shop) -> LogIndex {
+    shop.node.inventory().last_index()
+}
+
+fn restored(lost: &Shop, point: LogIndex, has_later: bool) -> (Shop, Vec<Step>) {
+    let (node, steps) = lost.node.restored(point, has_later);
+    (Shop::of(node, HttpLimits::default(), None), steps)
+}
+
+async fn send(shop: &Shop, what: &str, body: &Value) -> Reply {
+    shop.admin(json("POST", &format!("/v1/catch-up/{what}"), &[], &body.to_string())).await
+}
+
+/// The results, without repetitions in a row.
+async fn results(shop: &Shop, what: &str, body: &Value) -> Vec<String> {
+    let reply = send(shop, what, body).await;
+    let all = reply.body["results"].as_array().unwrap_or_else(|| panic!("{reply:?}"));
+    let mut results: Vec<String> = all.iter().map(|it| it["detail"].as_str().or(it["result"].as_str()).unwrap().to_owned()).collect();
+    results.dedup();
+    results
+}
+
+async fn shown(shop: &Shop, id: &str, names: &str) -> Value {
+    fields(&shop.get(&format!("/v1/orders/{id}")).await.body, names)
+}
+
+async fn books(shop: &Shop, orders: &[&str]) -> Vec<Value> {
+    let mut books = vec![fields(&shop.get("/v1/skus/cap").await.body, "stock held confirmed")];
+    for id in orders {
+        books.push(shown(shop, id, "id buyer status lines payment paid replaces replaced_by").await);
+    }
+    books.push(rows(&listed(shop, "").await.into(), "id order reason payments amount check"));
+    books
+}
+
+/// The ids by which a reader knows the payments and returns.
+async fn known_events(shop: &Shop) -> Vec<String> {
+    let mut all = events(shop, "").await;
+    all.retain(|event| event["type"] == "order-confirmed" || event["type"] == "order-reduced");
+    let id = |event: &Value| event["repeats"].as_str().map_or_else(|| format!("{}-{}", event["index"], event["position"]), str::to_owned);
+    all.iter().map(id).collect()
+}
+
+#[tokio::test]
+async fn the_steps_of_a_backup_bring_back_orders_money_and_events_once() {
+    let lost = shop();
+    let (ann, bob) = (hold(&lost, "ann", 3).await, hold(&lost, "bob", 1).await);
+    let point = last_index(&lost);
+    let paid = value!({ "amount": 900, "lines": [{ "sku": "cap", "quantity": 3, "amount": 900 }] });
+    post(&lost, &ann, "confirm", &value!({ "payment": "p-ann", "paid": paid })).await;
+    post(&lost, &ann, "cancel", &value!({ "lines": [{ "sku": "cap", "quantity": 1 }], "restock": false })).await;
+    pay(&lost, &ann, "second").await;
+    let cy = hold(&lost, "cy", 2).await;
+    lost.node.pass(2 * MINUTE);
+    assert_eq!(post(&lost, &cy, "honour", &value!({ "payment": "p-cy" })).await.status, 200);
+    let mut exchange = basket("cy", &[("cap", 1)]);
+    (exchange["replaces"], exchange["confirm"]) = (value!(cy), value!(true));
+    let less = lost.buy("less", &exchange.to_string()).await.body["id"].as_str().unwrap().to_owned();
+    let eve = hold(&lost, "eve", 1).await;
+    assert_eq!(listed(&lost, "").await.len(), 3);
+
+    let (shop, steps) = restored(&lost, point, true);
+    for refused in [pay(&shop, &bob, "p-bob").await, shop.buy("k", &basket("di", &[("cap", 1)]).to_string()).await] {
+        assert_eq!((refused.problem(), &refused.body["refund_required"]), ("catching-up", &Value::Null));
+    }
+    for (what, body) in [("end", value!({})), ("payments", value!({ "payments": [] }))] {
+        assert_eq!(send(&shop, what, &body).await.problem(), "catch-up-state");
+    }
+    let digest = shop.get("/v1/cluster").await.body["catch_up"]["pending"][0]["digest"].as_str().unwrap().to_owned();
+    let body = |steps: &[Step], last| value!(LaterSteps::new(digest.clone(), &codec::encode(&steps), last));
+    assert_eq!(results(&shop, "steps", &body(&steps[..3], false)).await, ["done"]);
+    shop.node.reload();
+    shop.node.pass(60 * MINUTE);
+    // The exchange makes its record by itself.
+    assert_eq!(results(&shop, "steps", &body(&steps, false)).await, ["known", "done", "known", "done"]);
+    assert_eq!(results(&shop, "steps", &body(&steps, true)).await, ["known"]);
+    for ended in [true, false] {
+        assert_eq!(send(&shop, "end", &value!({})).await.body["ended"], ended);
+    }
+
+    let orders = [&ann, &bob, &cy, &less, &eve].map(String::as_str);
+    assert_eq!(books(&shop, &orders).await, books(&lost, &orders).await);
+    assert_eq!(known_events(&shop).await, known_events(&lost).await);
+    let second = pay(&shop, &ann, "second").await.body;
+    assert_eq!((&second["refund_required"], &second["refund"]["check"]), (&value!(true), &Value::Null));
+    assert_eq!(pay(&shop, &eve, "p-eve").await.body["id"], eve);
+}
+
+#[tokio::test]
+async fn the_shops_payments_get_their_goods_and_its_refunds_are_not_due_again() {
+    let lost = shop();
+    let [ann, bob, cy, di] =
+        [hold(&lost, "ann", 3).await, hold(&lost, "bob", 2).await, hold(&lost, "cy", 2).await, hold(&lost, "di", 1).await];
+    pay(&lost, &bob, "p-bob").await;
+    let point = last_index(&lost);
+    for id in [&ann, &cy, &di] {
+        post(&lost, id, "release", &value!({})).await;
+    }
+    let (eve, fay) = (hold(&lost, "eve", 6).await, hold(&lost, "fay", 1).await);
+
+    let (shop, _) = restored(&lost, point, false);
+    let caps = |quantity: u32| value!([{ "sku": "cap", "quantity": quantity }]);
+    let payments = value!({ "payments": [
+        { "order": bob, "payment": "p-bob", "returns": [{ "refund": "r1", "lines": caps(1) }] },
+        { "order": cy, "payment": "p-cy", "lines": caps(1) },
+        { "order": di, "payment": "p-di", "refunded": true },
+        { "order": eve, "payment": "p-eve", "buyer": "eve", "lines": caps(6) },
+    ] });
+    for result in ["done", "known"] {
+        assert_eq!(results(&shop, "payments", &payments).await, [result]);
+    }
+    let bare = results(&shop, "payments", &value!({ "payments": [{ "order": fay, "payment": "p-fay" }] })).await;
+    assert!(bare[0].contains("needs buyer"), "{bare:?}");
+    send(&shop, "end", &value!({})).await;
+
+    for (id, status, units) in
+        [(&ann, "expired", 3), (&bob, "confirmed", 1), (&cy, "confirmed", 1), (&di, "released", 1), (&eve, "confirmed", 6)]
+    {
+        assert_eq!(shown(&shop, id, "id status lines").await, value!([id, status, caps(units)]));
+    }
+    assert_eq!(listed(&shop, "").await.iter().map(|record| &record["settled"]).collect::<Vec<_>>(), [true, true]);
+    assert!(events(&shop, "").await.iter().any(|event| event["type"] == "order-reduced" && event["imported"] == true));
+    assert_eq!(pay(&shop, &eve, "p-eve").await.status, 200);
+    assert_eq!(pay(&shop, &di, "p-di").await.body["refund_required"], false);
+    for id in [&ann, &fay] {
+        let refusal = pay(&shop, id, "unknown").await.body;
+        assert!(refusal["refund"]["check"].is_string() && refusal["refund_required"].is_null(), "{refusal}");
+    }
+    assert_eq!(send(&shop, "payments", &payments).await.problem(), "catch-up-state");
+}
