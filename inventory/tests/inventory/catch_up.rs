@@ -63,7 +63,9 @@ impl Venue {
             Change::Extend { order, left } => {
                 return drop(self.catch_up(CatchUpCommand::Extend { order: restores.current(*order), event, left: *left }));
             }
-            Change::Expire(order) => return drop(self.catch_up(CatchUpCommand::Expire { order: restores.current(*order), event: Some(event) })),
+            Change::Expire(order) => {
+                return drop(self.catch_up(CatchUpCommand::Expire { order: restores.current(*order), event: Some(event) }));
+            }
             Change::Operate(change) => return drop(self.catch_up(CatchUpCommand::Repeat { event, change: change.clone() })),
             Change::Record(refund) => self.recording(refund.with_orders(|order| restores.current(order))),
             Change::TakeBack(_) => unreachable!("nothing is imported"),
@@ -76,7 +78,8 @@ impl Venue {
             return self.step(order, if returned.is_cancel { Request::Cancel } else { Request::Release });
         };
         let part = |step| Box::new(Part { step, caller: "".into(), key: event.to_string().into(), lines });
-        let request = self.step(order, |step| if returned.is_cancel { Request::CancelPart(part(step)) } else { Request::ReleasePart(part(step)) });
+        let request =
+            self.step(order, |step| if returned.is_cancel { Request::CancelPart(part(step)) } else { Request::ReleasePart(part(step)) });
         let mut options = request.options().clone();
         options.set_seat_preferences(seats.iter().map(|seated| SeatPreference { journey: None, ..seated.as_preference() }));
         request.with(options)
