@@ -65,7 +65,9 @@ impl Brake {
                 let place = Arc::clone(&self.places).acquire_owned().await.ok();
                 let is_probe = self.wait().await;
                 let gives_way = is_probe && self.is_newest_next.fetch_not(Ordering::Relaxed);
-                match gives_way.then(|| waiting().pop_last()).flatten() {
+                // The delivery of an event may have been dropped.
+                let newest = || std::iter::from_fn(|| waiting().pop_last()).find(|(_, give)| !give.is_closed());
+                match gives_way.then(newest).flatten() {
                     Some((_, newest)) => drop(newest.send(place)),
                     None => return (place, is_probe),
                 }

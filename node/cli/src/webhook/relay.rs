@@ -60,7 +60,8 @@ impl Relay {
                     if outcome.is_ok() || !self.follows_restore(&client).await {
                         break outcome;
                     }
-                    // The event that has shown the new cluster was not taken.
+                    // What was not delivered may be undone, such as the refunds of a wrong call-off. The rest comes again.
+                    (self.deliveries, self.window) = (JoinSet::new(), Window::new(self.window.cursor()));
                     feed = self.feed(&client);
                     continue;
                 }
@@ -80,7 +81,7 @@ impl Relay {
         outcome
     }
 
-    /// The feed from the oldest event that is not accepted yet. The window skips those that it has.
+    /// The feed from the oldest event that is not accepted yet.
     fn feed(&self, client: &Client) -> EventStream {
         let feed = client.events(&EventQuery { from: Some(self.window.cursor().index), buyer: None }).with_imported();
         let feed = if self.wanted.sales { feed.with_sales() } else { feed };
