@@ -84,7 +84,7 @@ impl Inventory {
         if !options.is_empty() {
             // From level 12 on, history names the presale that admitted the order, because the presale's hours may change later.
             // An offer stays in its presale when that has ended.
-            let admitting = if proposer.node == BY_THE_LINE { before_opening } else { running };
+            let admitting = if proposer.node == BY_THE_LINE && self.level >= Level::LINES_OF_PHASES { before_opening } else { running };
             let runs = |line: &OrderLine| self.skus.get(line.sku).is_some_and(|sku| admitting(sku, options.presale(), cx.clock).is_some());
             let is_presold = self.level >= Level::HISTORY_NAMES_PRESALE && options.presale().is_some() && decision.all.iter().any(runs);
             let is_noted = |option: &&OrderOption| option.is_noted() || is_presold && matches!(option, OrderOption::Presale(_));
