@@ -84,7 +84,7 @@ pub enum SaleRefusal {
     /// The SKU has no presale of the name that a new line gives.
     #[error("it has no such presale")]
     UnknownPresale,
-    /// A presale would be removed although its line has not ended and is not past.
+    /// A presale would be removed although nobody has ended its line.
     #[error("the presale has a line")]
     PresaleHasLine,
     /// The goods of a presale, or the ranking of a line, name a SKU that is not under the sale.

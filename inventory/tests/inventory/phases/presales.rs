@@ -45,6 +45,7 @@ pub(super) fn a_line_keeps_the_limits_of_its_presale_and_can_be_checked_afterwar
     let roll = venue.state().receipts(fans, Ticket(0)).fold(EMPTY_ROLL, |roll, receipt| next_roll(&roll, receipt));
     assert_eq!((after.served, after.is_final, after.roll, after.drawn), (3, true, roll, board.drawn));
     assert!(venue.state().place(loser).unwrap().is_final && venue.state().board(public).unwrap().joined == 0, "no head start");
+    assert_eq!(venue.change(shoe, SkuOption::Presales(Vec::new())), Err(SaleRefusal::PresaleHasLine.into()), "its line would be lost");
 }
 
 #[test]

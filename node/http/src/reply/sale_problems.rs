@@ -204,7 +204,7 @@ pub(crate) fn of_settings(refusal: SaleRefusal, name: &str, name_of: impl Fn(Sku
             broken("unknown-presale", name, format!("{name} has no presale of this name. Set the presale first."))
         }
         SaleRefusal::PresaleHasLine => {
-            let ways = "Give it an earlier closes_at, or end its line first, which deletes every place";
+            let ways = "To stop it, give it an earlier closes_at. To remove it, end its line first, which deletes every place";
             broken("presale-has-line", name, format!("A presale of {name} that would be removed has a line. {ways}."))
         }
         SaleRefusal::NotUnder { sku } => {

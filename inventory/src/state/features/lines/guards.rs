@@ -99,12 +99,14 @@ impl Inventory {
 
     /// Validates new settings of a SKU against the lines of the SKU itself or of its top sale.
     pub(in crate::state) fn validate_settings_by_line(&self, sku: &Sku, settings: &Settings) -> Result<(), SkuRefusal> {
+        // Also after its end: nothing would list the line any more, and a new presale of that name would inherit its places.
+        let is_removed = |name: &str| settings.options.presales().iter().all(|presale| *presale.name != *name);
+        if self.lines.of(sku.id).any(|line| !line.head.ended && line.presale().is_some_and(is_removed)) {
+            return Err(SaleRefusal::PresaleHasLine.into());
+        }
         self.live_lines(self.top(sku.id)).try_for_each(|line| match line.presale() {
             _ if sku.sale().is_some() && sku.is_sale() => Ok(()),
             _ if sku.sale().is_some() => self.validate_offers(&line.head, &sku.settings, &line.head.terms, settings),
-            Some(name) if settings.options.presales().iter().all(|presale| *presale.name != *name) => {
-                Err(SaleRefusal::PresaleHasLine.into())
-            }
             presale => self.validate_together(sku, presale, &line.head.terms, settings),
         })
     }
