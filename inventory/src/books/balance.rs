@@ -59,8 +59,8 @@ impl<'a> Balance<'a> {
         let worth = balance.worth(lines)?;
         match last.map(|last| last.sums.as_deref().filter(|sums| sums.parts.is_some())) {
             Some(Some(sums)) => balance.take_refunded(&sums.refunded),
-            // That record was made before the amounts came. A person has refunded what the buyer has given up until then.
-            Some(None) => drop(balance.take(worth, None)),
+            // That record was made before the first payment's amounts came. A person has refunded from it what the buyer had given up.
+            Some(None) => drop(balance.take(worth, Some(first.at))),
             None => {}
         }
         Ok(balance)

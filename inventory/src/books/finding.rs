@@ -115,9 +115,17 @@ impl Books {
         let is_expected = own.at == account.first().at || own.options.paid().is_some();
         let at = self.records.iter().rposition(|record| !record.is_whole).filter(|_| is_first && is_expected)?;
         let end = &self.records[at];
-        let is_covered = matches!(end.doubt, Some(Doubt::Unpaid | Doubt::FirstUnpaid)) || end.is_settled(own.at);
+        // Earlier records may have given all of an announced payment to a person, so that the last one has no part of it.
+        let is_counted = end.doubt.is_none() && self.has_amounts() && own.options.paid().is_some();
+        let is_covered = is_counted || matches!(end.doubt, Some(Doubt::Unpaid | Doubt::FirstUnpaid)) || end.is_settled(own.at);
         let is_end = matches!(end.reason, RefundReason::Cancel | RefundReason::CallOff);
         (is_end && is_covered && end.payments.iter().all(|paid| paid.order != own.at)).then_some(at)
+    }
+
+    /// Whether the last record for goods has amounts. The records then have every payment whose amount was stated before, and no other.
+    fn has_amounts(&self) -> bool {
+        let last = self.records.iter().rfind(|record| !record.is_whole);
+        last.and_then(|record| record.sums.as_ref()).is_some_and(|sums| sums.parts.is_some())
     }
 
     /// Whether the list of a call-off had no payment for the cancel of this record, and so refunds the first that comes.
@@ -127,7 +135,8 @@ impl Books {
 
     fn finding_by_orders(&self, payment: Option<&str>) -> Finding {
         let own = self.own();
-        if own.status == Status::Cancelled && self.ends_in_call_off && (payment.is_none() || !self.has_any_payment()) {
+        let is_uncounted = self.has_amounts() && own.options.paid().is_none();
+        if own.status == Status::Cancelled && self.ends_in_call_off && (payment.is_none() || !self.has_any_payment() && !is_uncounted) {
             return Finding::InCallOffList;
         }
         let is_other = payment.zip(own.options.payment()).is_some_and(|(named, kept)| named != kept);

@@ -139,7 +139,8 @@ pub enum OrderOption {
     /// The sums of the record that this request writes. The request's fingerprint excludes this option and the next four.
     Sums(Arc<Sums>),
     /// In a cancel or an exchange: the node had applied this index before it read the chain's last record. The request is refused as
-    /// outdated if the order may have got another since.
+    /// outdated if the order may have got another since. An exchange without [`Exchange`](Self::Exchange) has it if the node saw the order
+    /// unpaid, and is then outdated if the order is paid.
     BooksRead(LogIndex),
     /// In the exchange of a paid order: its chain's payments, and the record that is due.
     Exchange(Arc<ExchangeBooks>),

@@ -84,6 +84,26 @@ fn an_expiry_changes_nothing_else_and_no_late_payment_follows() {
 }
 
 #[test]
+fn a_pause_lengthens_it_even_if_it_holds_no_unit() {
+    let (mut venue, [_, small, _]) = shoes(2);
+    let old = venue.buy(paid("ann", &[(small, 2)])).unwrap();
+    let hold = venue.hold_for(old, cart("ann", &[(small, 1)])).unwrap();
+    venue.halt(small, HaltChange::Pause).unwrap();
+    venue.wait(61_000);
+    venue.halt(small, HaltChange::Resume).unwrap();
+    venue.restart();
+    assert_eq!(venue.pay_surcharge(hold, old), Ok(hold));
+}
+
+#[test]
+fn an_exchange_whose_node_saw_the_order_unpaid_is_outdated() {
+    let (mut venue, [_, small, large]) = shoes(2);
+    let old = venue.buy(paid("ann", &[(small, 2)])).unwrap();
+    let without_books = paid("ann", &[(large, 1)]).with(OrderOption::BooksRead(old.index));
+    assert_eq!(venue.replace(old, without_books), Err(Refusal::OrderChanged));
+}
+
+#[test]
 pub(super) fn a_surcharge_is_refused_if_the_paid_order_has_changed() {
     for change in ["a return", "a cancel", "an exchange", "a call-off"] {
         let (mut venue, [_, small, large]) = shoes(4);

@@ -195,6 +195,9 @@ async fn about_old<P: Port>(caller: &Caller<P>, old: OrderRef, new: &OrderReques
         read.shown.push(OrderOption::Pending(old));
     } else if is_exchange {
         read.options.extend(exchange::money(caller, &found, &earlier, &new.lines, &terms.options).await?.iter().cloned());
+    } else if keeps_books && confirms(terms) {
+        // If the order is paid by now, its exchange needs the books.
+        read.options.push(OrderOption::BooksRead(found.index));
     }
     if terms.confirm && !terms.names_restock {
         read.options.extend(house::to_block(caller, &found).await?);

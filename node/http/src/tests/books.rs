@@ -75,11 +75,38 @@ async fn an_exchange_for_less_refunds_the_difference_and_one_without_a_value_nee
     let exchanged = place(&shop, "cheaper", ("cap", 3), cheaper.clone()).await;
     assert_eq!((parts(&exchanged), &exchanged.body["refund"]["reason"]), (value!([["first", 300]]), &value!("exchange")));
     assert_eq!(place(&shop, "cheaper", ("cap", 3), cheaper).await.body["refund"], exchanged.body["refund"]);
+    assert_eq!([listed(&shop, "?sku=cap").await.len(), listed(&shop, "?sku=tee").await.len()], [1, 0]);
     let fewer = place(&shop, "fewer", ("cap", 2), value!({ "replaces": id(&exchanged), "confirm": true })).await;
     assert_eq!(parts(&fewer), value!([["first", 233]]));
     let other = id(&place(&shop, "other", ("tee", 2), value!({ "replaces": id(&fewer), "confirm": true })).await);
     let record = cancel(&shop, &other, "", WHOLE).await.body["refund"].take();
     assert!(record["check"].is_string() && record["amount"].is_null(), "{record}");
+}
+
+#[tokio::test]
+async fn a_surcharge_that_a_person_has_refunded_gets_no_record_when_its_notice_comes_after_the_end() {
+    let shop = shop();
+    let upgrade =
+        value!({ "replaces": three_caps(&shop).await, "confirm": true, "value": priced("tee", 2, 1_400), "paid": { "amount": 400 } });
+    let new = id(&place(&shop, "upgrade", ("tee", 2), upgrade).await);
+    let returned = cancel(&shop, &new, "one", ONE_UNIT).await.body["refund"].take();
+    assert_eq!(rows(&returned["parts"], "payment amount"), value!([[null, 400], ["first", 300]]));
+    assert_eq!(parts(&cancel(&shop, &new, "", WHOLE).await), value!([["first", 800]]));
+    assert_eq!(pay(&shop, &new, "surcharge").await.problem(), "order-state");
+    assert_eq!(rows(&listed(&shop, "").await.into(), "amount"), value!([[700], [800]]));
+}
+
+#[tokio::test]
+async fn a_surcharge_that_the_record_of_a_call_off_lacks_is_due_whole() {
+    let shop = shop();
+    let old =
+        place(&shop, "cash", ("cap", 1), value!({ "confirm": true, "paid": { "amount": 500, "lines": priced("cap", 1, 500) } })).await;
+    let new =
+        id(&place(&shop, "upgrade", ("tee", 1), value!({ "replaces": id(&old), "confirm": true, "value": priced("tee", 1, 700) })).await);
+    assert_eq!(shop.admin(json("POST", "/v1/skus/tee/call-off", &[], "")).await.status, 200);
+    assert_eq!(fields(&cancel(&shop, &new, "", WHOLE).await.body["refund"], "reason amount"), value!(["call_off", 500]));
+    let late = post(&shop, &new, "confirm", &value!({ "payment": "surcharge", "paid": { "amount": 200 } })).await;
+    assert_eq!(parts(&late), value!([["surcharge", 200]]));
 }
 
 #[tokio::test]

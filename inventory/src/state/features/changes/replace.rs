@@ -159,7 +159,7 @@ impl Inventory {
         RequestHashes { key, buyer: hash, fingerprint }: RequestHashes,
     ) -> Result<Change<'a>, Refusal> {
         let old = options.replaces().map(|order| self.validate_old(cx, order, request, options)).transpose()?;
-        if let Some(order) = options.replaces().filter(|_| options.exchange().is_some()) {
+        if let Some(order) = options.replaces().filter(|_| options.exchange().is_some() || options.books_read().is_some()) {
             self.validate_payments(cx, order, options)?;
         }
         self.validate_buyer_read(&request.buyer, options)?;

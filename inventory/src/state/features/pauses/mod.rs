@@ -111,9 +111,9 @@ impl Inventory {
         }
     }
 
-    /// Whether the SKU has holds, and the cluster's oldest hold is from before the pause.
+    /// Whether the SKU may have holds, and the cluster's oldest hold is from before the pause. A pending exchange may hold no unit of it.
     fn is_needed(&self, sku: SkuId, pause: &Pause) -> bool {
-        self.skus.get(sku).is_some_and(|sku| sku.held > 0) && self.has_hold_from_before(pause.began)
+        self.skus.get(sku).is_some_and(|sku| sku.held > 0 || self.ledger.pending().len() > 0) && self.has_hold_from_before(pause.began)
     }
 
     fn has_hold_from_before(&self, entry: EntryAt) -> bool {

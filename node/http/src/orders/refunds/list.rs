@@ -72,11 +72,12 @@ pub(crate) async fn page<P: Port>(caller: &Caller<P>, asked: RefundSearch) -> Re
     let from = (LogIndex(page.first_index.max(asked.from.unwrap_or(0))), 0);
     let to = cursor.map_or((LogIndex(page.next_index), 0), |cursor| (LogIndex(cursor.index), cursor.position));
     let (filter, lacks) = (Filter { range: (from, to), since: asked.since, until: asked.until, sku }, MissingHistory::of(caller));
+    let app = Arc::clone(caller);
     let scan = if let Some(order) = order {
-        let found = Reading::of(caller, order).await?.records.into_iter().rev().filter(|stored| filter.has(caller, stored)).collect();
+        let records = Reading::of(caller, order).await?.records;
+        let found = find::blocking(move || Ok(records.into_iter().rev().filter(|stored| filter.has(&app, stored)).collect())).await?;
         Scan { found, back_to: from.max((order.index, 0)), is_last: true }
     } else {
-        let app = Arc::clone(caller);
         find::blocking(move || scan(&app, filter)).await?
     };
     if lacks.awaited().iter().any(|range| range.meets(scan.back_to, to)) {
@@ -121,8 +122,13 @@ fn scan<P: Port>(app: &App<P>, filter: Filter) -> io::Result<Scan> {
 }
 
 impl Filter {
+    /// Blocks. The record of an exchange may name no units, and then belongs to the goods of its order.
     fn has<P: Port>(self, app: &App<P>, StoredRefund { log_position, stamp, refund }: &StoredRefund) -> bool {
-        let is_under = |sale| refund.lines.iter().any(|line| app.port.inventory().path_at(line.sku, log_position.0).any(|sku| sku == sale));
+        let is_under = |sale| {
+            let order = refund.lines.is_empty().then(|| app.port.orders().order(refund.order).ok().flatten()).flatten();
+            let lines = order.as_ref().map_or(&refund.lines, |stored| &stored.order.lines);
+            lines.iter().any(|line| app.port.inventory().path_at(line.sku, log_position.0).any(|sku| sku == sale))
+        };
         (self.range.0..self.range.1).contains(log_position)
             && self.since.is_none_or(|since| since.0 <= stamp.0)
             && self.until.is_none_or(|until| stamp.0 < until.0)
