@@ -73,7 +73,7 @@ impl Backup {
     pub fn restore(mut self, file: impl Read, new: &NewCluster) -> Result<Restored, BackupError> {
         let taken = (!new.reset_time && !self.is_ahead_of(new.now)).then_some(self.manifest.clock);
         let index = leap::first_index(self.manifest.index, taken, new.now).ok_or(BackupError::IndexTooHigh)?;
-        let roster = self.found(new)?;
+        let roster = Self::found(new)?;
         let histories = new.founders.iter().map(|founder| founder.data.orders()).collect::<Result<Vec<_>, _>>()?;
         let erased = self.state.erased_with(&new.erasures);
         self.copy_history(file, &histories, &erased, LogIndex(index.0 - 1))?;
@@ -116,7 +116,7 @@ impl Backup {
     }
 
     /// Gives each directory its disk id, the level, and the id of the new cluster.
-    fn found(&self, new: &NewCluster) -> Result<Roster, BackupError> {
+    fn found(new: &NewCluster) -> Result<Roster, BackupError> {
         let identities = new.founders.iter().map(|founder| founder.data.start(founder.node)).collect::<Result<Vec<_>, _>>()?;
         let roster = roster_of(&new.name, &identities.iter().map(|identity| (identity.node.0, identity.disk.0)).collect());
         for (founder, mut identity) in new.founders.iter().zip(identities) {

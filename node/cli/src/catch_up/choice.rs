@@ -43,7 +43,8 @@ pub(super) struct Act {
     pub(super) index: u64,
     pub(super) at: Time,
     pub(super) who: Option<String>,
-    pub(super) act: String,
+    #[serde(rename = "act")]
+    pub(super) what: String,
     pub(super) left_out: bool,
 }
 
@@ -70,7 +71,7 @@ impl Choice {
             index: act.at.index.0,
             at: Time(act.at.stamp.0),
             who: act.who.as_ref().map(ToString::to_string),
-            act: act.action.to_string(),
+            what: act.action.to_string(),
             left_out: is_left_out(act.at.index, act.call_off),
         });
         let mut choice = Self { acts: acts.collect(), ..Self::default() };

@@ -166,7 +166,7 @@ impl Report {
         }
         let rows = acts.iter().map(|act| {
             let fate = if act.left_out { "LEAVE OUT" } else { "repeat" };
-            [act.index.to_string(), act.at.to_string(), output::or_dash(act.who.as_ref()), fate.to_owned(), act.act.clone()]
+            [act.index.to_string(), act.at.to_string(), output::or_dash(act.who.as_ref()), fate.to_owned(), act.what.clone()]
         });
         output::line("")?;
         output::table(["INDEX", "TIME", "WHO", "DO", "CHANGE"], &rows.collect::<Vec<_>>())

@@ -27,8 +27,8 @@ pub(crate) async fn remove<P: Port>(caller: Caller<P>, name: PathParam, query: Q
 
 async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<LineQuery>, request: Request) -> Result<Removals, Reply> {
     let (_, bytes) = body::receive(request, MAX_NAMES_BODY_BYTES).await?;
-    let RemoveBuyers { buyers, undo, dry_run, .. } = checked(&bytes)?;
     let query = query.get()?;
+    let RemoveBuyers { buyers, undo, dry_run, .. } = checked(&bytes)?;
     let line = with_line(caller, name.text()?, query.presale.as_deref()).await?;
     // Catch up first: a buyer may just have joined at another node.
     caller.port.linearize().await.map_err(of_unavailable)?;

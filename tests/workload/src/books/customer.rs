@@ -182,8 +182,8 @@ impl<'a> Customer<'a> {
         let paid = account.quote(order)?.paid(order.replaces.is_some());
         let tabs = 1 + u32::from(account.returns != Returns::Disputed && self.actor.one_in(4));
         for _ in 0..tabs {
-            let (id, stated) = (format!("pay-{}-of-{}", account.payments.len(), order.id), states.then(|| paid.clone()));
-            account.payments.push(Payment { id, order: order.id.clone(), amount: paid.amount, paid: stated, ..Payment::default() });
+            let (id, sent) = (format!("pay-{}-of-{}", account.payments.len(), order.id), states.then(|| paid.clone()));
+            account.payments.push(Payment { id, order: order.id.clone(), amount: paid.amount, paid: sent, ..Payment::default() });
         }
         Ok(())
     }

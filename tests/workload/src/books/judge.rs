@@ -33,7 +33,7 @@ pub(super) fn judge(account: &Account, orders: &Orders<'_>, records: &[RefundRec
                 kept.insert(&payment.id, payment.amount);
             }
             (None, [record]) if record.check.is_none() && !payment.is_accepted => {
-                seen.push(check_refused(account, orders, payment, record)?)
+                seen.push(check_refused(account, orders, payment, record)?);
             }
             // A forgotten order cannot keep a payment, so her books prove nothing.
             (None, [] | [_]) if account.may_be_forgotten => return Ok(Vec::new()),

@@ -103,7 +103,7 @@ async fn with_room<P: Port>(caller: &Caller<P>, item: &ShopPayment) -> Brought {
     let old = replaced(caller, item).await?;
     if !is_lost(caller, order) && options.seat_preferences().is_empty() {
         let found = acts::read(caller, order).await?;
-        lines = found.order.lines.clone();
+        lines.clone_from(&found.order.lines);
         options.set_seat_preferences(found.seats.iter().map(Seated::as_preference));
     }
     for line in &mut lines {
