@@ -549,6 +549,21 @@ tests:
               summary: "A sale has been paused for an hour."
               manual: "docs/operating/alerts.md#holdfastsalepaused"
       - {eval_time: 64m, alertname: HoldfastSalePaused, exp_alerts: []}
+  # A catch-up is ended after 20 minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'holdfast_catching_up{job="holdfast",node="1"}', values: '1x19 0x5'}
+      - {series: 'up{job="holdfast",node="1"}', values: '1x25'}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: HoldfastNotSelling, exp_alerts: []}
+      - eval_time: 16m
+        alertname: HoldfastNotSelling
+        exp_alerts:
+          - exp_labels: {severity: page, job: holdfast}
+            exp_annotations:
+              summary: "Buyers are not served: HoldfastCatchingUp."
+              manual: "docs/operating/alerts.md#holdfastnotselling"
+      - {eval_time: 23m, alertname: HoldfastNotSelling, exp_alerts: []}
   # A running call-off is no trouble. It is stuck from the tenth minute on.
   - interval: 1m
     input_series:

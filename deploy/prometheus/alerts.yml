@@ -118,11 +118,20 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the {{ $labels.calls }} fail with 5xx."
           manual: docs/operating/alerts.md#holdfastrequestsfail
 
+      - alert: HoldfastCatchingUp
+        # An operator is at work on it at first. This is for a catch-up that nobody has ended.
+        expr: max by (job, cluster) (holdfast_catching_up) == 1
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: "The cluster is catching up after a restore, and sells nothing."
+          manual: docs/operating/alerts.md#holdfastcatchingup
+
       # The alerts that mean that buyers are not served. Each counts for a minute after its end, so that a new cause is no new page.
       - record: holdfast:stops_sales
         expr: >-
           group by (job, cluster, cause) (label_replace(last_over_time(ALERTS{alertstate="firing",
-            alertname=~"Holdfast(MajorityLost|NoLeader|NothingSells|NothingCommits|OrdersStopped|CapacityFull|RequestsFail)"
+            alertname=~"Holdfast(MajorityLost|NoLeader|NothingSells|NothingCommits|OrdersStopped|CapacityFull|RequestsFail|CatchingUp)"
           }[1m]), "cause", "$1", "alertname", "(.*)"))
 
       # The causes in which nothing commits, so that no backup or sender can report. During the others, confirms and cancels go on.

@@ -109,13 +109,16 @@ def a_hand_over_names_who_was_elected(stage: Stage) -> None:
     expect(page.locator("#done")).to_contain_text("Node 7 was elected instead")
 
 
-def no_node_is_said_to_sell_while_the_disks_stop_orders(stage: Stage) -> None:
+def no_node_is_said_to_sell_while_the_disks_or_a_catch_up_stop_orders(stage: Stage) -> None:
     page = console(stage, "cluster")
     overview = page.evaluate("fetch('/v1/overview').then((answer) => answer.json())")
     overview["cluster"]["space"]["orders_stopped"] = True
     page.route("**/v1/overview?*", lambda route: route.fulfill(json=overview))
     expect(page.locator("#state")).to_contain_text("No new orders")
     expect(page.get_by_text("refuses new orders", exact=True)).to_have_count(3)
+    overview["cluster"]["catch_up"] = {"next": "run <this>"}
+    expect(page.locator("#state")).to_have_text("Catching up after a restore")
+    expect(page.locator("#catch-up")).to_contain_text("sells nothing: run <this>")
 
 
 def rates_are_differences_and_a_restart_makes_no_spike(stage: Stage) -> None:
@@ -225,7 +228,7 @@ if __name__ == "__main__":
         running.play(
             a_sale_goes_on_while_its_leader_is_killed,
             a_hand_over_names_who_was_elected,
-            no_node_is_said_to_sell_while_the_disks_stop_orders,
+            no_node_is_said_to_sell_while_the_disks_or_a_catch_up_stop_orders,
             rates_are_differences_and_a_restart_makes_no_spike,
             a_title_is_text_and_a_repeated_adjustment_counts_once,
             a_form_on_another_port_does_not_stop_a_sale,

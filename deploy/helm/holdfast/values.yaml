@@ -70,7 +70,7 @@ securityContext: {}
 
 # Let OpenShift choose user and groups. Otherwise they are 10001.
 openShift: false
-# The Service NAME takes no new connections. For a restore.
+# The Service NAME takes no new connections, which keeps all buyers away.
 closed: false
 # How long a deleted pod goes on selling, until the Service and your load balancer have dropped it.
 preStopSeconds: 10

@@ -53,7 +53,7 @@ function state(member, { cluster, nodes, health }) {
   if (member.drained) return ["drained", "warn"];
   if (member.session !== null && unready(member, health)) return ["not ready", "bad"];
   if (!sells(member, health)) return ["catches up", "warn"];
-  if (cluster.space.orders_stopped) return ["refuses new orders", "bad"];
+  if (cluster.catch_up || cluster.space.orders_stopped) return ["refuses new orders", "bad"];
   return [member.id === cluster.leader ? "sells and leads" : "sells", "good"];
 }
 

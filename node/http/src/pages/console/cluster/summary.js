@@ -16,8 +16,10 @@ export function drawTitle(title = viewTitle) {
   document.title = [dataset.tone === "bad" && textContent, title, "Holdfast"].filter(Boolean).join(" · ");
 }
 
-/** @param {string} text @param {string} tone @param {boolean} isLost */
-function draw(text, tone, isLost) {
+/** @param {string} text @param {string} tone @param {boolean} isLost @param {string} [next] step of a catch-up */
+function draw(text, tone, isLost, next) {
+  say(find("#catch-up"), next ? `The cluster is catching up after a restore, and sells nothing: ${next}` : "");
+  find("#catch-up").hidden = !next;
   say(find("#state"), text);
   find("#state").dataset.tone = tone;
   find("#lost").hidden = !isLost;
@@ -31,7 +33,8 @@ export function drawState(instead) {
   const { cluster, alarms, health } = live.overview;
   const sellers = cluster.members.filter((member) => sells(member, health));
   const selling = `${sellers.length} of ${counted(cluster.members.length, "node")} selling`;
-  if (cluster.leader === null) draw(`Node ${cluster.node} cannot sell, and its numbers may be old`, "bad", false);
+  if (cluster.catch_up) draw("Catching up after a restore", "bad", false, cluster.catch_up.next);
+  else if (cluster.leader === null) draw(`Node ${cluster.node} cannot sell, and its numbers may be old`, "bad", false);
   else if (cluster.space.orders_stopped) draw("No new orders: the disks are nearly full", "bad", false);
   else if (alarms.length > 0) draw(`${selling}, ${counted(alarms.length, "alarm")}`, "bad", false);
   else draw(`${selling}, no alarms`, "good", false);
