@@ -11,7 +11,7 @@ import { CallOffs } from "./call-offs.js";
 import { held } from "./hold.js";
 import { ALERT_AFTER_TRIES, BACKOFF_STEP_MS, CALL_OFF_POLL_MS, MAX_BACKOFF_MS, MAX_SENT_AT_ONCE, POLL_MS } from "./limits.js";
 import { HoldfastLink, PLACED } from "./link.js";
-import { isPaused, isRefusal } from "./place.js";
+import { doubtOf, isPaused, isRefusal } from "./place.js";
 import { Refunds } from "./refund.js";
 import { Sales } from "./sales.js";
 import { release } from "./settle.js";
@@ -99,12 +99,12 @@ export class Outbox implements OnApplicationBootstrap, OnModuleDestroy {
   async #failed({ id, status, isReported }: HoldfastLink, order: Order, tries: number, error: unknown): Promise<void> {
     const failure = `Order ${order.code} is ${status}, and try ${tries} failed: ${error}`;
     const isRefused = status === "changing" && isRefusal(error) && !isPaused(error);
-    if ((tries < ALERT_AFTER_TRIES && !isRefused) || isReported) return Logger.warn(failure, LOG);
-    const advice = isRefused
-      ? "Holdfast refuses a change of this order, so it cannot ship. Change it back, or cancel it."
-      : isPaused(error)
-        ? "This order waits until its sale is resumed in Holdfast."
-        : "The Holdfast plugin keeps failing, and will try again.";
+    const doubt = doubtOf(error);
+    if ((tries < ALERT_AFTER_TRIES && !isRefused && !doubt) || isReported) return Logger.warn(failure, LOG);
+    let advice = "The Holdfast plugin keeps failing, and will try again.";
+    if (isRefused) advice = "Holdfast refuses a change of this order, so it cannot ship. Change it back, or cancel it.";
+    if (isPaused(error)) advice = "This order waits until its sale is resumed in Holdfast.";
+    if (doubt) advice = `${doubt} The order cannot ship, and nothing was refunded. Honour it in Holdfast, or cancel and refund it.`;
     await this.staff.alert(await this.#context(order), order, `${advice} ${failure}`);
     await this.#links.update({ id }, { isReported: true });
   }

@@ -51,6 +51,11 @@ export function isDropped(error: unknown): boolean {
   return error instanceof RefusedError && error.code === "order-dropped";
 }
 
+/** What a person must check, if Holdfast cannot tell whether a refused payment is to be refunded, as after a restore. */
+export function doubtOf(error: unknown): string | undefined {
+  return (error instanceof RefusedError && error.refund?.check) || undefined;
+}
+
 export function digest(value: unknown): string {
   return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, 32);
 }

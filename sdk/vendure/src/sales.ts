@@ -10,7 +10,7 @@ import { linesOf } from "./goods.js";
 import { type Cart, type Hold, hold } from "./hold.js";
 import { MAX_SKUS } from "./limits.js";
 import { due, HoldfastLink, shipsAlike } from "./link.js";
-import { isDropped, isPaused, isRefusal } from "./place.js";
+import { doubtOf, isDropped, isPaused, isRefusal } from "./place.js";
 import { confirm, exchange, newest, reduce, release } from "./settle.js";
 import { Staff } from "./staff.js";
 import { Stock } from "./stock.js";
@@ -71,7 +71,9 @@ export class Sales {
         if (!(await this.#set(link, { status: "late" }))) return false;
       } catch (error) {
         // An earlier try may have confirmed the dropped order. So the row stays `paid`, which is never refunded.
-        if (!isDropped(error)) throw error;
+        // A doubt lasts until staff honour the order in Holdfast, or cancel it here.
+        const isSettled = doubtOf(error) && linesOf(link.goods).length === 0;
+        if (!isDropped(error) && !isSettled) throw error;
       }
     }
     // If staff have cancelled Holdfast's units meanwhile, the buyer misses nothing.

@@ -2,11 +2,11 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type CreateOrder, type Orders, OutcomeUnknownError } from "holdfast-sdk";
+import { type CreateOrder, type Orders, OutcomeUnknownError, type RefundRecord } from "holdfast-sdk";
 import { Gate } from "../src/gate.js";
 import { linesOf } from "../src/goods.js";
 import { type Cart, hold, prolong } from "../src/hold.js";
-import { LONGEST, place } from "../src/place.js";
+import { doubtOf, LONGEST, place } from "../src/place.js";
 import { confirm, exchange, newest, reduce } from "../src/settle.js";
 import { fakeOrders, refusal } from "./fake.js";
 
@@ -89,7 +89,9 @@ test("only refund_required calls for a refund", async () => {
   const after = (error: Error) => confirm({ ...fakeOrders().calls, confirm: () => Promise.reject(error) }, "o0", "A", {});
   assert.equal(await after(refusal("hold-expired", { refund_required: true })), false);
   assert.equal(await after(refusal("order-state", { refund_required: false })), true);
-  for (const error of [refusal("unauthorized"), new OutcomeUnknownError("lost")]) await assert.rejects(after(error), error);
+  const doubtful = refusal("hold-expired", { refund: { check: "It may have bought its goods." } as RefundRecord });
+  for (const error of [refusal("unauthorized"), new OutcomeUnknownError("lost"), doubtful]) await assert.rejects(after(error), error);
+  assert.deepEqual([doubtful, refusal("unauthorized")].map(doubtOf), ["It may have bought its goods.", undefined]);
 });
 
 test("a payment buys only a hold that has its units", async (t) => {
