@@ -69,7 +69,7 @@ kinds! {
     F28 => "mode keys, with tokens; keys created and revoked meanwhile",
     F29 => "only TLS; the certificate renewed meanwhile",
     F30 => "sales by line meanwhile",
-    F31 => "backups meanwhile, also a continuous one, checked and restored",
+    F31 => "backups meanwhile, also a continuous one, checked, restored and caught up",
     F32 => "lasting slowness of all links and disks, and the leader killed",
     F33 => "two payments for each of some orders meanwhile",
     F34 => "presales meanwhile, with entitled and other buyers",

@@ -152,6 +152,15 @@ pub const FOLLOWED_BASE_EVERY: &str = "20s";
 /// Backups of a round that are restored.
 pub const RESTORED: usize = 2;
 
+/// The most log entries that a catch-up repeats.
+pub const CAUGHT_UP_ENTRIES: u64 = 3_000;
+
+/// How often a catch-up is killed.
+pub const CATCH_UP_KILLS: usize = 2;
+
+/// How long it runs before a kill.
+pub const CATCH_UP_RUNS_MS: Range<u64> = 0..3_000;
+
 /// The longest round trip between nodes that the default settings must bear.
 pub const SLOWEST_ROUND_TRIP_MS: u64 = 150;
 

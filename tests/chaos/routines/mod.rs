@@ -5,6 +5,7 @@
 //! the round. Only then does it count as fired.
 
 pub(super) mod backups;
+mod catching_up;
 mod certificates;
 mod follower;
 mod restored_seats;

@@ -1,4 +1,4 @@
-//! A restored cluster has the seats and blocks of its backup, and sells none before an operator opens their SKU.
+//! A restored cluster has the seats and blocks of its backup, and sells no seat twice after its catch-up.
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -14,14 +14,13 @@ use crate::cluster::Cluster;
 use crate::http::{self, Answer, Call, Connection};
 use crate::limits::READY_WITHIN;
 
-/// Reads the maps of a restored cluster, and opens the hall for one order. `None` if no SKU has a plan. Call it before the end of the feed.
-pub(super) async fn reopen(restored: &Cluster) -> Result<Option<SeatBook>> {
+/// Reads the maps of a restored cluster. `None` if no SKU has a plan.
+pub(super) async fn look(restored: &Cluster) -> Result<Option<SeatBook>> {
     let (mut admin, mut book) = (Connection::to(restored.admin(2)), SeatBook::default());
     let skus = read::<SkuPage>(http::read(&mut admin, "/v1/skus?limit=1000").await?)?.skus;
     let seated: Vec<_> = skus.iter().filter_map(|sku| Some((sku, sku.seating.as_ref()?))).collect();
     for (info, seating) in &seated {
         let sku = &*info.sku;
-        ensure!(info.stopped, "a SKU with a plan is not stopped: {info:?}");
         // The feed of seats lacks these: their plans are removed, and with them the names of their seats.
         if sku.starts_with(SEASON) {
             continue;
@@ -34,18 +33,21 @@ pub(super) async fn reopen(restored: &Cluster) -> Result<Option<SeatBook>> {
         let map = ask(restored.api(2), &Call::get(format!("/v1/skus/{sku}/map?blocked=true&consistency=linearizable"))).await?;
         book.looked(read(map.expect(200)?)?);
     }
-    if seated.iter().any(|(info, _)| info.sku == HALL) {
-        let (key, lines) = ("latecomer", [NewLine::new(HALL, 1)]);
-        let order = Call::post("/v1/orders", &json!({ "buyer": key, "lines": lines })).header("idempotency-key", key);
-        let early = ask(restored.api(1), &order).await?;
-        ensure!(early.problem().as_deref() == Some("closed"), "a stopped hall answers {early:?}");
-        ask(restored.admin(1), &Call::post(format!("/v1/skus/{HALL}/open"), &json!({}))).await?.expect(200)?;
-        let answer = ask(restored.api(1), &order).await?;
-        ensure!(answer.status < 300 || answer.problem().as_deref() == Some("sold-out"), "an opened hall answers {answer:?}");
-        book.ask(key, key, &lines);
-        book.answered(key, oracle::Answer { status: answer.status, replayed: false, body: &answer.body });
-    }
     Ok((!seated.is_empty()).then_some(book))
+}
+
+/// Orders one seat of the hall, if the backup has it. Call it after the catch-up, and before the end of the feed.
+pub(super) async fn order(restored: &Cluster, book: &mut SeatBook) -> Result<()> {
+    if ask(restored.admin(1), &Call::get(format!("/v1/skus/{HALL}"))).await?.status == 404 {
+        return Ok(());
+    }
+    let (key, lines) = ("latecomer", [NewLine::new(HALL, 1)]);
+    let order = Call::post("/v1/orders", &json!({ "buyer": key, "lines": lines })).header("idempotency-key", key);
+    let answer = ask(restored.api(1), &order).await?;
+    ensure!(answer.status < 300 || answer.problem().as_deref() == Some("sold-out"), "the hall answers {answer:?}");
+    book.ask(key, key, &lines);
+    book.answered(key, oracle::Answer { status: answer.status, replayed: false, body: &answer.body });
+    Ok(())
 }
 
 /// The feeds of the old and the new cluster have the same seats up to `index`, and the new one has no seat twice.

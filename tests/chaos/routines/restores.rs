@@ -1,6 +1,7 @@
 //! F31, at the end of a round: every backup is sound and as new as promised. Some are restored, and compared with the cluster that made them.
 
 use std::collections::{HashMap, HashSet};
+use std::path::Path;
 
 use anyhow::{Context, Result, bail, ensure};
 use holdfast_client::api::{ActPage, ChangeEvent, OrderStatus, Time, paths};
@@ -13,7 +14,7 @@ use rand::seq::IndexedRandom;
 use serde_json::{Value, json};
 
 use super::backups::Taken;
-use super::restored_seats;
+use super::{catching_up, restored_seats};
 use crate::chaos::crowd::Crowd;
 use crate::chaos::fault::Made;
 use crate::chaos::limits::RESTORED;
@@ -23,9 +24,7 @@ use crate::chaos::site::Site;
 use crate::chaos::{closing, traces};
 use crate::cluster::Cluster;
 use crate::http::{self, Call, Connection};
-use crate::keys::SECRET_FILE;
 use crate::limits::READY_WITHIN;
-use crate::options::ClusterOptions;
 use crate::turn::Turn;
 use crate::{checks, operator, wait};
 
@@ -77,17 +76,8 @@ async fn restore(
     promised: &[(Name, u64)],
     Feed { ledger: old, aside: old_events, seats: old_seats, .. }: &Feed,
 ) -> Result<(&'static str, String)> {
-    let program = &site.cluster.options().program;
-    let mut options = ClusterOptions::new(program.to_str().context("a path that is not text")?);
-    if site.protection.keys.is_some() {
-        options = options.set("access", "secret_file", site.note(SECRET_FILE).display().to_string());
-    }
-    let mut cluster = Cluster::prepare(turn, options)?;
-    let _protection = site.protection.restored(&cluster);
-    run_in(cluster.dir(), program, &["restore", file, "--out", "."]).await?;
-    run_in(cluster.dir(), program, &["verify", "--data", "node-1"]).await?;
-    cluster.start_all().await?;
-
+    let (mut cluster, _protection) = catching_up::start(turn, site, &[file]).await?;
+    let units = catching_up::units(&cluster).await?;
     let recorder = &crowd.recorder;
     for ware in shop::wares(crowd) {
         let audit = operator::Audit::of(cluster.admin(2), &ware.sku).await?;
@@ -95,9 +85,13 @@ async fn restore(
         audit.ensure_conserved()?;
         ensure!((audit.stock, audit.confirmed) == due, "stock and confirmed units of {} were {due:?}, and are {audit:?}", ware.sku);
     }
-    check_sales(crowd, &cluster, index).await?;
     check_upkeep(&cluster, recorder, index).await?;
-    let seat_book = restored_seats::reopen(&cluster).await?;
+    let mut seat_book = restored_seats::look(&cluster).await?;
+    catching_up::end(site, &mut cluster).await?;
+    check_sales(crowd, &cluster, index).await?;
+    if let Some(book) = &mut seat_book {
+        restored_seats::order(&cluster, book).await?;
+    }
     let end = json!({ "delta": 1, "reason": "delivery", "reference": THE_END });
     let end = Call::post(format!("/v1/skus/{HOT}/adjustments"), &end).header("idempotency-key", THE_END);
     let order = json!({ "buyer": "restored", "lines": [{ "sku": HOT, "quantity": 1 }] });
@@ -136,6 +130,9 @@ async fn restore(
     let cancelled = cancel_old(&cluster, recorder, &new).await?;
     checks::replicas_agree(&cluster.ids().into_iter().map(|id| cluster.admin(id)).collect::<Vec<_>>()).await?;
     cluster.end().await?;
+    if Path::new(file).is_dir() {
+        catching_up::from_an_earlier_point(turn, site, file, &units).await?;
+    }
     let variant = if seat_book.is_some() { "restored, with seats" } else { "restored" };
     Ok((variant, format!("the restored cluster has the same {entries} changes, sells, and cancels {cancelled} old orders")))
 }
