@@ -22,9 +22,15 @@ PAGE = "docs/operating/disaster.md"
 AROUND, ELSEWHERE, OWN = 9, (11, 12, 13), 100
 
 
-def steps(heading: str) -> list[str]:
+def steps(heading: str, page: str = PAGE) -> list[str]:
     """The blocks of a section, without the indentation of its list."""
-    return [re.sub(r"^ +([#$] )?", "", block, flags=re.MULTILINE) for block in blocks(PAGE, heading)]
+    return [re.sub(r"^ +([#$] )?", "", block, flags=re.MULTILINE) for block in blocks(page, heading)]
+
+
+def catch_up(operator: Operator) -> str:
+    """The manual's commands for a shop that has had no payment since the backup."""
+    (operator.dir / "shop.csv").write_text("type,order,payment\n")
+    return steps("Restore", "docs/operating/restore.md")[-1]
 
 
 def prometheus(path: str, **query: str) -> Any:
@@ -96,22 +102,22 @@ def lose_the_folder(checks: Checks, operator: Operator, machines: dict[int, Mach
 
 
 def restore(checks: Checks, operator: Operator, machines: dict[int, Machine], shop_key: str) -> None:
-    write, reopen, move_folder = steps("Restore the cluster")
+    write, move_folder = steps("Restore the cluster")
     operator.forgets()
     name = shop_key.rpartition(".")[0]
     checks.that(f"{name} (shop)" in operator.types(write).split("valid keys:")[1].splitlines()[0], "the restore keeps the shop's key")
     operator.types(". cluster/operator.sh")
     refused = operator.types("! holdfast buy tee-m --buyer early 2>&1")
-    checks.that("closed" in refused, "the restored cluster sells nothing until it is opened")
-    operator.types(reopen)
+    checks.that("catching up" in refused, "the restored cluster sells nothing until it has caught up")
+    operator.types(catch_up(operator))
     machines[AROUND].types(move_folder)
     checks.that(machines[ELSEWHERE[0]].types("systemctl is-active holdfast-backup") == "active", "setup gives the restored cluster a backup")
 
 
 def main() -> None:
     args, checks = arguments(__doc__).parse_args(), Checks()
-    # `offsite.py` types the point in time, and the manual's own test the standby.
-    assert (TOP / PAGE).read_text().partition("\n## A standby")[0].count("```console") == 6, "a block of the page is not typed"
+    # The manual's own test types the standby.
+    assert (TOP / PAGE).read_text().partition("\n## A standby")[0].count("```console") == 4, "a block of the page is not typed"
     isolate()
     with Site(args.holdfast, args.base_port) as site:
         network = Network(site)

@@ -154,12 +154,11 @@ def lost_volumes_found_no_cluster_and_are_restored(it: Installation, first: str,
     until("the backup", lambda: json.loads(it.type(check))["as_of"] >= created)
     it.type("kubectl delete --wait=false pvc/data-holdfast-{1,2,3} pod/holdfast-{1,2,3}")
     until("the founders to wait", lambda: all("the volume is empty" in it.kubelet.log(f"holdfast-{pod}") for pod in (1, 3)))
-    pause, *restore, reopen = blocks(PAGE, "Restore")
+    pause, *restore, catch_up = blocks(PAGE, "Restore")
     it.type(pause, *blocks(PAGE, "Back up"), "mv backups-*.tar backups.tar\n", *restore)
     until("the backup's pod", lambda: it.attempt("kubectl exec holdfast-backup-0 -- test -d backups").returncode == 0)
-    the_sender_is_moved_on(it)
-    assert not it.plane.endpoints("holdfast"), "buyers came back too early"
-    it.type(reopen)
+    assert it.buy(it.serving(3)[0])[0] == 503, "it sells before it has caught up"
+    it.type("echo type,order,payment > shop.csv\n", catch_up)
     for address in it.serving(3):
         it.has(address, first)
         it.has(address, order)
@@ -167,14 +166,6 @@ def lost_volumes_found_no_cluster_and_are_restored(it: Installation, first: str,
     until("the webhook of a new order", lambda: any(newest in body for body in bodies))
     until("a new backup", lambda: it.attempt(check).returncode == 0)
     print("ok: empty volumes found no cluster; the restored pods have the orders, sell with the old key, are backed up and send webhooks")
-
-
-def the_sender_is_moved_on(it: Installation) -> None:
-    sender = "holdfast-webhook-shop-0"
-    advised: list[str] = []
-    until("the sender's advice", lambda: advised.extend(re.findall(r"--from (\d+)", it.kubelet.log(sender))) or advised)
-    it.edit('--from, "0"', f'--from, "{advised[0]}"')
-    it.type(it.upgrade.partition(" --wait")[0], f"; kubectl delete --ignore-not-found pvc/data-{sender} pod/{sender}")
 
 
 def a_replacement_is_replaced(it: Installation) -> None:

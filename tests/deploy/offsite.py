@@ -7,7 +7,6 @@ needs for its machines, and restic.
 
 import itertools
 import json
-import re
 import shutil
 import ssl
 import threading
@@ -112,10 +111,10 @@ def main() -> None:
         stored = (file.read_bytes() for file in (machines[AROUND].root / REPOSITORY[1:]).rglob("*") if file.is_file())
         checks.that(not any(b"buyer-1" in content or b"HFBA" in content for content in stored), "restic's copy is encrypted")
 
-        (fetch,), (restore_until,) = blocks(PAGE, "Fetch the copy"), steps("Go back to a point in time")
+        (fetch,), restore = blocks(PAGE, "Fetch the copy"), steps("Restore the cluster")[0].splitlines()[1]
         operator.forgets()
         operator.types(fetch)
-        operator.types("\n".join(line for line in steps("Restore the cluster")[0].splitlines() if not line.startswith("scp ")))
+        operator.types(restore)
         found = restored_ids(operator, machines)
         due = [order for order in orders if order.acknowledged <= destroyed - LOST_SECONDS]
         lost = destroyed - min((order.acknowledged for order in orders if order.id not in found), default=destroyed)
@@ -124,7 +123,7 @@ def main() -> None:
 
         # Times have one format, so they compare as texts.
         wanted = due[len(due) // 2].created_at
-        operator.types(re.sub(r"--until \S+", f"--until {wanted}", restore_until))
+        operator.types(f"{restore} --until {wanted}")
         found = restored_ids(operator, machines)
         checks.that(found == {order.id for order in orders if order.created_at <= wanted}, f"--until gives exactly the {len(found)} orders up to it")
     checks.end()

@@ -27,6 +27,7 @@ from sdk_shop import Shop, run_again_with_workers
 # The life of a shortened certificate.
 SECONDS = 40
 THREE = "10.0.0.1 10.0.0.2 10.0.0.3"
+END_CATCH_UP = "cluster/holdfast catch-up end"
 
 
 class Year:
@@ -102,15 +103,15 @@ def one_machine(year: Year) -> None:
     year.lose(1, 2)
     year.boot(1)
     year.refuses("holdfast setup 10.0.0.1", "--restore")
-    year.mends("the only machine is lost", restore_onto("10.0.0.1"))
+    year.mends("the only machine is lost", restore_onto("10.0.0.1"), END_CATCH_UP)
     year.refuses(restore_onto("10.0.0.1"), "still runs")
     year.refuses("holdfast setup --new-cluster 10.0.0.1", "still exists")
     machine = year.machines[1]
     machine.types("systemctl stop holdfast@1")
     year.refuses(restore_onto("10.0.0.1"), "has data")
     machine.types("rm -r /var/lib/holdfast/node-1 && ! systemctl start holdfast@1 2>/dev/null")
-    year.refuses(restore_onto("10.0.0.1").replace(" --closed", ""), "newest cluster")
-    year.mends("only its data is lost", f"holdfast setup --restore {machine.root}/var/lib/holdfast-backups 10.0.0.1")
+    year.refuses(restore_onto("10.0.0.1"), "--before")
+    year.mends("only its data is lost", f"holdfast setup --restore {machine.root}/var/lib/holdfast-backups 10.0.0.1", END_CATCH_UP)
     move, name = blocks(MACHINES_PAGE, "Change an address or add a name")
     machine.types("ip address add 10.0.0.21/24 dev eth0 && hostname renamed")
     year.refuses(move.strip(), "also answers")
@@ -169,7 +170,7 @@ def three_machines(year: Year) -> None:
     year.machines[3].types("mkdir /var/lib/holdfast && mount -t tmpfs -o ro none /var/lib/holdfast")
     year.that("10.0.0.3" in year.types(f"! {restore_onto(THREE)} 2>&1"), "a restore breaks off at a disk that cannot be written")
     year.machines[3].types("umount /var/lib/holdfast")
-    year.mends("all three are lost, and that restore is repeated", restore_onto(THREE))
+    year.mends("all three are lost, and that restore is repeated", restore_onto(THREE), END_CATCH_UP)
     year.that(not list(year.dir.glob("cluster/restor*")), "no copy of the data stays in the folder")
 
 
@@ -270,7 +271,7 @@ def released_folder(year: Year) -> None:
     year.machines[1].types("systemctl disable --now holdfast@1 holdfast-backup")
     year.refuses("holdfast setup 10.0.0.1 --dir old", "is disabled")
     year.boot(2)
-    year.mends("it moves to another machine", restore_onto("10.0.0.2"))
+    year.mends("it moves to another machine", restore_onto("10.0.0.2"), END_CATCH_UP)
     year.machines[1].types("systemctl enable holdfast@1")
     year.lose(2)
     year.refuses("holdfast setup 10.0.0.1", "a restore has replaced")

@@ -153,17 +153,18 @@ class Shop(Cluster):
                 raise
             saved = self.ask(*backup, "--before", advice[1])
         folder = self.ask("restore", "--check", "backups")
-        best = out if saved["index"] >= folder["index"] else "backups"
+        rest = saved.get("left_out") or {}
+        best = out if rest.get("later") or saved["index"] >= folder["index"] else "backups"
         self.node.rename(self.dir / f"{out}.node")
-        self.run("restore", best, "--closed", "--out", ".")
+        self.run("restore", best, "--out", ".")
         self.serve(1)
         self.steps.append("restore of the disk" if best == out else "restore of the folder")
-        if rest := saved.get("left_out"):
+        if rest:
             self.steps[-1] += f" (the disk lacks entries {rest['from']} to {rest['through']})"
-        if (lists := saved.get("left_out", {}).get("lists")) and lists["orders"]:
-            self.run("order", "import", lists["orders_file"], "--stock", "total", "--doubles", "skip", "--apply")
-            self.steps.append("order import")
-        self.run("sku", "open", SKU)
+        if rest.get("later"):
+            self.run("catch-up", "run", rest["later"], "--without=none", "--apply")
+            self.steps.append("catch-up run")
+        self.run("catch-up", "end")
 
     def fill(self) -> None:
         def attempt(folder: Path) -> subprocess.CompletedProcess[str]:

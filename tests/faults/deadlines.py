@@ -1,4 +1,4 @@
-"""Only an outage moves the deadline of a hold: no failover does, also on slow disks, and neither does a rolling upgrade or a restore.
+"""Only an outage moves the deadline of a hold: no failover does, also on slow disks, and no rolling upgrade. A restore is one.
 
 The cases run at once, each on its own cluster with open holds and offers.
 """
@@ -74,9 +74,12 @@ class Holds:
         self.cluster.kill_all()
         time.sleep(OUTAGE_SECONDS + 1)
         self.cluster.restore(backup)
-        # The new cluster has had no outage.
-        self.outage = None
-        self.check(what)
+        self.cluster.run("catch-up", "end")
+        # The new cluster reports no outage.
+        before, self.deadlines, self.outage = self.deadlines, self.read(1), None
+        gains = {round((self.deadlines[order] - deadline) * 1000) for order, deadline in before.items()}
+        self.checks.that(len(gains) == 1 and min(gains) > 2000 * OUTAGE_SECONDS, f"{what} adds {gains} ms to each hold")
+        self.check(f"after {what}")
 
 
 def failovers(checks: Checks, args: argparse.Namespace) -> None:

@@ -145,6 +145,7 @@ def survive_restore(show: Show, checks: Checks) -> None:
     cluster.run("backup", "--out=running.backup")
     saved = time.time()
     cluster.restore(cluster.dir / "running.backup")
+    cluster.run("catch-up", "end")
     show.await_done()
     checks.that(show.check_records(checks, 1) > saved, "a restored cluster finishes the call-off that ran during its backup")
 

@@ -10,7 +10,7 @@ import time
 from contextlib import suppress
 from http.client import HTTPException
 
-from harness import NODES, SKU, Checks, Cluster, arguments, blocks, http, order_of, until
+from harness import NODES, Checks, Cluster, arguments, blocks, http, order_of, until
 from sellers import Sellers
 
 POISON = "the-poisoned-buyer"
@@ -61,7 +61,7 @@ def main() -> None:
             (cluster.dir / name).rename(cluster.dir / f"old-{name}")
             (cluster.dir / "restored" / name).rename(cluster.dir / name)
         cluster.serve(*NODES)
-        cluster.run("sku", "open", SKU)
+        cluster.run("catch-up", "end")
         checks.that(cluster.buy(1).status == 201, f"it sells again after {(time.monotonic() - began) / 60:.2f} minutes")
         exported = map(json.loads, cluster.run("order", "export", "--json", seconds=600).splitlines())
         lost = set(sellers.sold()) - {(order["id"], order["buyer"]) for order in exported if order["status"] == "confirmed"}

@@ -81,6 +81,7 @@ def main() -> None:
         cluster.kill_all()
         print("the restored cluster:")
         restored.serve(*NODES)
+        restored.run("catch-up", "end")
         resume(restored, [args.each - 1, args.each], args.seconds, checks)
     checks.end()
 

@@ -43,7 +43,7 @@ def give_history(cluster: Cluster, example: Path, store: Path) -> None:
     cluster.kill_all()
     for node in NODES:
         shutil.rmtree(cluster.dir / f"node-{node}")
-    run(example, "extend", store, cluster.ask("restore", "saved", "--out", ".")["index"])
+    run(example, "extend", store, cluster.ask("restore", "saved", "--open", "--out", ".")["index"])
     shutil.rmtree(cluster.dir / f"node-{LONG}/orders")
     shutil.move(store / "orders", cluster.dir / f"node-{LONG}")
     cluster.serve(*NODES)

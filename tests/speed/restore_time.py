@@ -38,6 +38,7 @@ def main() -> None:
             read = json.loads(cluster.run("restore", source, "--out=.", "--json", seconds=LONG_SECONDS))["backup"]
             written = time.monotonic()
             cluster.serve(1, 2, 3)
+            cluster.run("catch-up", "end")
             size = (read["bytes"] + read.get("folder", {}).get("log_bytes", 0)) / 1e6
             told = f"{source}: {sold} orders in {size:.0f} MB are restored in {written - began:.0f} s, and sell {time.monotonic() - written:.0f} s later"
             checks.that(confirmed(cluster) == sold, told)

@@ -305,16 +305,16 @@ class Cluster(Site):
         for node in self.members:
             self.serve(node)
 
-    def restore(self, backup: Path, *options: object) -> Path:
-        """Puts a restored cluster in place of this one. Returns the folder with the lists of the restore."""
+    def restore(self, backup: Path, *options: object) -> Any:
+        """Puts a restored cluster in place of this one. It is catching up, unless it is `--open`. Returns the report of the restore."""
         self.kill_all()
         out = Path(tempfile.mkdtemp(dir=self.dir)) / "restored"
-        self.run("restore", backup, *options, "--out", out, seconds=10 * PATIENCE_SECONDS)
+        report = json.loads(self.run("restore", backup, *options, "--out", out, "--json", seconds=10 * PATIENCE_SECONDS))
         for node in self.members:
             shutil.rmtree(self.dir / f"node-{node}")
             (out / f"node-{node}").rename(self.dir / f"node-{node}")
         self.serve(*self.members)
-        return out
+        return report
 
     def is_ready(self, node: int) -> bool:
         if self.processes[node].poll() is not None:

@@ -1,25 +1,25 @@
 """The previous release writes a history with all its features. Both programs must then say the same about it.
 
 Node 1 runs the release and node 2 the new program. Both get the same requests: the feed, orders with their histories, reports, refunds,
-exports, take-backs on trial, and payments for orders that have ended. Both programs also write the lists of what a restore leaves out.
-Responses and lists must agree byte for byte, but for further last columns. The old nodes keep the cluster at their level.
+exports, take-backs on trial, and payments for orders that have ended. The responses must agree byte for byte, but for further last
+columns. The old nodes keep the cluster at their level. The new program also restores an earlier point of the release's backup, and its
+catch-up must give the same orders.
 """
 
+import argparse
 import csv
 import io
 import json
 import re
-import shutil
 import time
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import Any
 from urllib.parse import quote
 
-from harness import NODES, PATIENCE_SECONDS, SKU, Answer, Checks, arguments, run, until
+from harness import NODES, SKU, Answer, Checks, Cluster, arguments, until
 from log_calls import Calls, expect, lines_of
 from release_log import Log, writing
 
@@ -27,6 +27,8 @@ from release_log import Log, writing
 ATTEMPTS = 4
 MOST_DIFFERENCES = 10
 WALK_CALLS = 600
+# The fields of an order that a catch-up brings back.
+CAUGHT_UP = ("id", "status", "buyer", "lines", "payment", "replaces", "replaced_by")
 # What differs between any two nodes: the feed's random pause before a reconnect, the id of a request, and in a report the node's id and
 # the time of its start.
 OF_THE_NODE = re.compile(
@@ -36,7 +38,6 @@ OF_THE_NODE = re.compile(
 # The cases that each comparison must have met.
 IN_RESPONSES = ["taken_back", "replaced_by", '"imported":true', '"in_call_off":true', '"partial":true', '"erased":true', "written_off"]
 IN_RESPONSES += ["order-amended", "box_office", '"refund_required":true', '"refund_required":false']
-IN_LISTS = ['"paid"', '"reduced"', '"released"', '"cancelled"', '"taken-back"', '"units-added"', '"written-off"', '"earlier-payment"']
 
 
 def where_they_part(old: str, new: str) -> str:
@@ -204,25 +205,21 @@ def around_a_point(log: Log, c: Calls) -> int:
     return point
 
 
-def lists_of(program: Path, log: Log, *command: object) -> dict[str, str]:
-    """The lists that a command writes, and the figures that it prints about them."""
-    with TemporaryDirectory(dir=log.cluster.dir) as folder:
-        printed = json.loads(run(program, *command, "--out", "out", "--json", cwd=Path(folder), env={}, seconds=2 * PATIENCE_SECONDS))
-        lists = {file.name: file.read_bytes().decode() for file in Path(folder).glob("out*/*.csv")}
-    assert len(lists) == 3, printed
-    return lists | {"printed": json.dumps([printed.get("left_out"), printed.get("lists"), printed.get("backup", {}).get("folder")])}
+def orders_of(cluster: Cluster, sku: str) -> set[str]:
+    orders = map(json.loads, cluster.run("order", "export", "--sku", sku, "--json").splitlines())
+    return {json.dumps([order.get(field) for field in CAUGHT_UP]) for order in orders}
 
 
-def compare_lists(log: Log, newer: Path, points: list[int], data: Path) -> None:
-    """`backup --data` reads the later events from a node's history, and `restore` computes them from a continuous backup."""
-    comparison, top = Comparison(log.checks, "lists"), log.cluster.dir
-    commands = [("restore", top / "followed", "--config", top / "cluster.toml", "--before", point) for point in points]
-    for command in [*commands, *(("backup", "--data", data, "--may-lack-orders", "--before", points[0] // n) for n in (2, 20))]:
-        old, new = (lists_of(program, log, *command) for program in (log.cluster.program, newer))
-        for name in old:
-            written = new[name] if name == "printed" else as_wide_as(old[name], new[name])
-            comparison.add(command[0], f"{name} of {command[0]} before {command[-1]}", old[name], written)
-    comparison.end(IN_LISTS)
+def compare_catch_up(log: Log, args: argparse.Namespace, folder: Path, point: int) -> None:
+    with Cluster(args.holdfast, args.base_port + 50) as restored:
+        restored.members, restored.operator_key = (1,), log.cluster.operator_key
+        restored.configure(f'[access]\nsecret_file = "{log.cluster.dir}/access.secret"')
+        restored.run("restore", folder, "--before", point, "--out=.")
+        restored.serve(1)
+        print(restored.run("catch-up", "run", folder, "--without=none", "--apply"))
+        due, found = (orders_of(cluster, log.calls("point").name("floor")) for cluster in (log.cluster, restored))
+        log.checks.none(due ^ found, f"of {len(due)} orders, those that differ after a catch-up")
+        restored.run("catch-up", "end")
 
 
 def main() -> None:
@@ -235,23 +232,19 @@ def main() -> None:
         settings = [f"{name}={value}" for name, value in cluster.environment().items()]
         follower = cluster.start("follower", "env", *settings, cluster.program, "backup", "--follow", folder, "--every=1s")
         until("a base", lambda: any(folder.rglob("base-*[0-9]")))
-        points = [around_a_point(log, log.calls("point"))]
-        for _ in range(2):
-            log.walk.go(log.level, WALK_CALLS // 2)
-            points.append(index_now(log))
-        cluster.kill_all()
-        # Without snapshots, so that a backup can stop at any entry.
-        data = shutil.copytree(log.data, cluster.dir / "copy", ignore=shutil.ignore_patterns("*.snap"))
-        log.erase_paid_orders()
+        point = around_a_point(log, log.calls("point"))
         end = index_now(log)
-        check = ("restore", folder, "--check", "--may-lack-orders")
-        until("the backup", lambda: cluster.ask(*check)["index"] >= end)
+        # A backup leaves idle entries for later, but not this one.
+        cluster.run("sku", "open", SKU)
+        until("the backup", lambda: cluster.ask("restore", folder, "--check", "--may-lack-orders")["index"] >= end)
         follower.terminate()
         follower.wait()
+        compare_catch_up(log, args, folder, point)
+        log.walk.go(log.level, WALK_CALLS)
+        log.erase_paid_orders()
         compare_responses(log, args.holdfast, "with all history", IN_RESPONSES)
         log.change_forgotten_orders()
         compare_responses(log, args.holdfast, "after 40 days and a drop of history", [])
-        compare_lists(log, args.holdfast, points, data)
     checks.end()
 
 

@@ -1,7 +1,6 @@
 """Volumes and a continuous backup during the rolling upgrade of upgrade.py."""
 
 import secrets
-import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -56,8 +55,5 @@ class History:
     def restore(self) -> None:
         """Replaces the cluster by one that is made from the backup."""
         self.stop_backup()
-        self.cluster.kill_all()
-        for node in NODES:
-            shutil.rmtree(self.cluster.dir / f"node-{node}")
-        self.cluster.run("restore", "kept", "--out", ".")
-        self.cluster.serve(*NODES)
+        self.cluster.restore(self.cluster.dir / "kept")
+        self.cluster.run("catch-up", "end")
