@@ -188,8 +188,11 @@ async fn honouring_needs_a_yes_if_a_refund_is_due_and_never_sells_a_namesake() {
     let asked = post(&shop, &ann, "honour", &value!({ "payment": "typo" })).await.body;
     assert_eq!((&asked["pointer"], &asked["refund"]["payments"]), (&value!("/not_refunded"), &value!(["refused"])));
     assert_eq!(post(&shop, &ann, "honour", &value!({ "payment": "other", "not_refunded": true })).await.status, 200);
+    // The sweep ends Bob's hold.
+    shop.node.pass(MINUTE);
     for call in ["close", "retire"] {
-        assert_eq!(shop.admin(json("POST", &format!("/v1/skus/cap/{call}"), &[], "{}")).await.status, 200);
+        let reply = shop.admin(json("POST", &format!("/v1/skus/cap/{call}"), &[], "{}")).await;
+        assert_eq!(reply.status, 200, "{reply:?}");
     }
     shop.node.create("cap", 9, SettingsPatch::default());
     assert_eq!(post(&shop, &bob, "honour", &value!({ "payment": "p" })).await.problem(), "unknown-sku");

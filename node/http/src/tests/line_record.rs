@@ -139,7 +139,9 @@ async fn a_draw_keeps_its_stock_and_its_buyers_and_is_an_alarm_when_it_is_overdu
 #[tokio::test]
 async fn a_hopeless_draw_from_below_level_6_is_an_alarm() {
     let shop = Shop::of_old_data(Level::L5_REPAIRS);
-    shop.admin(draw_with(&value!({}))).await;
+    let order = core::LineOrder::Draw { at: core::Stamp(START + 1_000), beacon: Some("the lottery".into()) };
+    let terms = core::LineTerms { order, offer_ttl: None, per_second: None, max_quantity: 1, max_places: 10 };
+    shop.node.command(core::Command::Line(core::LineCommand::Set { sku: core::SkuId(0), terms, secret: core::DrawSecret([0; 32]) }));
     assert_eq!(shop.admin(patch_sku(&value!({ "closes_at": Time(START + 500) }))).await.status, 200);
     shop.node.upgrade();
     assert!(shop.get("/v1/cluster/health").await.body["alarms"][0].as_str().unwrap().contains("can serve nobody"));
