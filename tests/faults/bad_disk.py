@@ -162,7 +162,7 @@ class Shop(Cluster):
         if rest:
             self.steps[-1] += f" (the disk lacks entries {rest['from']} to {rest['through']})"
         if rest.get("later"):
-            self.run("catch-up", "run", rest["later"], "--without=none", "--apply")
+            self.run("catch-up", "run", rest["later"], "--apply")
             self.steps.append("catch-up run")
         self.run("catch-up", "end")
 

@@ -25,6 +25,9 @@ pub(super) struct Choice {
     pub(super) acts: Vec<Act>,
     /// The cancels of paid units that are left out with their call-off.
     pub(super) cancels_left_out: u64,
+    /// Whether the mistake may be among the changes, and nobody has said which it is.
+    #[serde(skip)]
+    pub(super) is_open: bool,
 }
 
 #[derive(Default, Serialize)]
@@ -74,7 +77,8 @@ impl Choice {
             what: act.action.to_string(),
             left_out: is_left_out(act.at.index, act.call_off),
         });
-        let mut choice = Self { acts: acts.collect(), ..Self::default() };
+        let is_open = asked.is_empty() && without.is_empty() && later.acts.iter().any(|act| act.may_be_left_out);
+        let mut choice = Self { acts: acts.collect(), is_open, ..Self::default() };
         for step in later.steps {
             if is_left_out(step.entry, step.call_off) {
                 choice.cancels_left_out += u64::from(!matches!(step.change, Change::Operate(_)));
@@ -97,5 +101,25 @@ impl Counts {
             Change::Record(_) => &mut self.refusals,
             Change::Operate(_) => &mut self.changes,
         } += 1;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use holdfast_inventory::catch_up::LaterAct;
+    use holdfast_inventory::{AuditAction, EntryAt, Stamp};
+
+    use super::*;
+
+    #[test]
+    fn a_mistake_that_does_not_follow_the_point_must_be_named() {
+        let chosen = |point, asked: &[Without]| {
+            let (at, action) = (EntryAt { index: LogIndex(8), stamp: Stamp(1) }, AuditAction::new("sku call-off", "gig", ""));
+            let mut later = Later::default();
+            later.acts.push(LaterAct { at, who: None, action, may_be_left_out: true, call_off: None });
+            Choice::new(later, point, asked).ok().map(|choice| (choice.acts[0].left_out, choice.is_open))
+        };
+        assert_eq!([chosen(7, &[]), chosen(5, &[Some(8)])], [Some((true, false)); 2]);
+        assert_eq!([chosen(5, &[]), chosen(7, &[None])], [Some((false, true)), Some((false, false))]);
     }
 }

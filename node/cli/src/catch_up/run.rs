@@ -79,6 +79,10 @@ pub(super) async fn run(args: &RunArgs, read_later: ReadLater) -> Result<(), Fai
     if !json {
         report.show_plan(args)?;
     }
+    if report.choice.is_open {
+        let ways = "name the mistake with --without INDEX, or repeat all changes with --without none";
+        return Err(Failure::Usage(format!("the restore has not stopped directly before one of the operators' changes: {ways}")));
+    }
     if report.choice.cancels_left_out > 0 && args.payments.is_none() {
         return Err(Failure::Usage(format!(
             "the call-off that is left out has cancelled {}, and the shop may have refunded them. Add --payments with its refunds since {}",
@@ -116,7 +120,10 @@ fn choose(args: &RunArgs, state: &CatchUp, read_later: ReadLater) -> Result<(Opt
         return Err(Failure::usage("the restore has taken all that its backup had: leave BACKUP out"));
     }
     let (entries, later) = block_in_place(|| read_later(backup, &allowed))?;
-    Ok((Some(entries.digest), Choice::new(later, entries.index, &list::all(&args.without))?))
+    let mut without = list::all(&args.without);
+    // A stopped node's backup ends at a damaged entry, and not before a mistake.
+    without.extend((!backup.is_dir()).then_some(None));
+    Ok((Some(entries.digest), Choice::new(later, entries.index, &without)?))
 }
 
 impl Report {
