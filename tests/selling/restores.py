@@ -112,6 +112,8 @@ class Sale:
         waiting = next(iter(self.shop.books.values()))
         early = http("POST", f"{cluster.url(1)}/v1/orders/{waiting.order.id}/confirm", {"payment": waiting.id}, self.key)
         checks.that((early.status, problem_of(early)) == (503, "catching-up"), "a notice must wait for the catch-up")
+        until("the sender to notice the restore", lambda: "the cluster was restored" in cluster.log("sender"))
+        self.shop.refunds_left = float("inf")
         print(f"shop.csv has {self.shop.export(cluster.dir / 'shop.csv', seconds_of(since)):,} rows")
         began = time.monotonic()
         self.types(show)
@@ -119,7 +121,6 @@ class Sale:
             self.break_off(apply, time.monotonic() - began)
         self.types(apply)
         self.types(end)
-        self.shop.refunds_left = float("inf")
         checks.that(self.commands <= MOST_COMMANDS, f"the operator has typed {self.commands} commands")
 
     def break_off(self, apply: list[str], reading_seconds: float) -> None:
@@ -149,14 +150,12 @@ class Sale:
         print(f"confirmed seats before and after each kill: {reached}")
 
     def finish(self) -> None:
-        """Sells on, closes the checkout, and waits until the provider and the sender have nothing left."""
-        shop, before = self.shop, len(self.shop.books)
-
-        def is_over() -> bool:
-            hall = self.operator.call(f"/v1/skus/{HALL}")
-            return len(shop.books) > before and (hall["available"] < 2 or not self.operator.call(f"/v1/skus/{HALL}/line")["waiting"])
-
-        until("the end of the sale", is_over, lambda _: time.sleep(0.5))
+        """Sells on while the queue finds new buyers, closes the checkout, and waits until the provider and the sender have nothing left."""
+        shop, offers = self.shop, [len(self.shop.decided)]
+        until("a new offer", lambda: len(shop.decided) > offers[0])
+        while offers[-1] < len(shop.decided):
+            offers.append(len(shop.decided))
+            time.sleep(OFFER_SECONDS / 2)
         shop.is_open = False
         until("the last notice", lambda: shop.agenda.open == 0)
         feed = (event for event in self.operator.events("imported=false&refunds=true") if event.type in EVENTS[1:])
@@ -194,15 +193,15 @@ class Sale:
             stops[order].append(seats)
         checks.none([order for order, parts in stops.items() if len(parts) - parts.count(None) > 1], "returns that were stopped twice")
         shipped = {
-            order: set(shipment.lines[0].seats or ()).difference(*stops[order])
+            order: set(shipment.lines[0].seats or ()).difference(*filter(None, stops[order]))
             for order, shipment in self.shop.shipments.items()
             if None not in stops[order] and order not in told
         }
         checks.none(live.keys() - self.shop.shipments.keys(), "paid orders that never shipped")
         wrong = [order for order, seats in shipped.items() if order not in live or not seats <= set(live[order].get("seats", ()))]
         checks.none(wrong, "shipments of goods that the buyer does not have")
-        seats = Counter(seat for seats in shipped.values() for seat in seats)
-        checks.none([seat for seat, count in seats.items() if count > 1], "seats that have shipped twice")
+        times = Counter(seat for seats in shipped.values() for seat in seats)
+        checks.none([seat for seat, count in times.items() if count > 1], "seats that have shipped twice")
 
 
 def main() -> None:

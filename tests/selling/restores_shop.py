@@ -97,7 +97,11 @@ class Shop:
         self.refunds_left = float("inf")
 
     def join(self, buyer: str) -> None:
-        self.holdfast.lines.join(HALL, buyer=buyer, quantity=random.Random(f"{self.seed} {buyer} units").choice((1, 2)))
+        try:
+            self.holdfast.lines.join(HALL, buyer=buyer, quantity=random.Random(f"{self.seed} {buyer} units").choice((1, 2)))
+        except RefusedError as refusal:
+            if refusal.code not in ("closed", "sold-out"):
+                raise
 
     def park(self, buyer: str) -> None:
         self.decide(self.holdfast.orders.create(buyer=buyer, lines=[{"sku": PARKING, "quantity": 1}], idempotency_key="car"))

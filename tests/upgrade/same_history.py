@@ -91,7 +91,7 @@ class Responses(Comparison):
             old, new = (self.compared(answer, is_logged=kind == "payment") for answer in answers)
             if kind == "export" and all(answer.status == 200 for answer in answers) and "exports/report" not in path:
                 sheets = [answer.body["csv"] for answer in answers]
-                new = new.replace(*(json.dumps(sheet, ensure_ascii=False) for sheet in (sheets[1], as_wide_as(*sheets))))
+                new = new.replace(json.dumps(sheets[1], ensure_ascii=False), json.dumps(as_wide_as(*sheets), ensure_ascii=False))
             if old == new:
                 break
         self.add(kind, f"{path} {body or ''}", old, new)
