@@ -42,7 +42,10 @@ impl Service for Answers {
             let runtime = runtime?;
             let raft = runtime.consensus()?;
             let facts = runtime.facts(raft, HEALTH_TIMEOUT).await;
-            why_shops_need(member, read(raft.inventory()).member_records(), &facts)
+            let state = read(raft.inventory());
+            let why = why_shops_need(member, state.member_records(), &facts)?;
+            let grow = " It is the only node, so join with --vote in place of --replace, and remove it when the shop has moved.";
+            Some(if state.members().len() == 1 { why + grow } else { why })
         }
         .boxed()
     }
