@@ -19,18 +19,18 @@ export interface Shapes {
   honourOrder: { query: undefined; body: types.HonourOrder; answer: types.Order };
   confirmOrders: { query: undefined; body: types.Confirms; answer: types.BatchAnswer };
   readOrderHistory: { query: undefined; body: undefined; answer: types.OrderHistory };
-  readBoard: { query: undefined; body: undefined; answer: types.LineBoard };
+  readBoard: { query: types.ReadBoardQuery; body: undefined; answer: types.LineBoard };
   readRoll: { query: types.ReadRollQuery; body: undefined; answer: types.RollPage };
   joinLine: { query: undefined; body: types.JoinLine; answer: types.LinePlace };
-  setLine: { query: undefined; body: types.SetLine; answer: types.LineBoard };
-  drawLine: { query: undefined; body: types.DrawLine; answer: types.LineBoard };
-  endLine: { query: undefined; body: undefined; answer: types.LineBoard };
-  removeBuyers: { query: undefined; body: types.RemoveBuyers; answer: types.Removals };
-  readTags: { query: undefined; body: undefined; answer: types.TagGroups };
-  setNotice: { query: undefined; body: types.SetNotice; answer: types.LineBoard };
-  clearNotice: { query: undefined; body: undefined; answer: types.LineBoard };
+  setLine: { query: types.SetLineQuery; body: types.SetLine; answer: types.LineBoard };
+  drawLine: { query: types.DrawLineQuery; body: types.DrawLine; answer: types.LineBoard };
+  endLine: { query: types.EndLineQuery; body: undefined; answer: types.LineBoard };
+  removeBuyers: { query: types.RemoveBuyersQuery; body: types.RemoveBuyers; answer: types.Removals };
+  readTags: { query: types.ReadTagsQuery; body: undefined; answer: types.TagGroups };
+  setNotice: { query: types.SetNoticeQuery; body: types.SetNotice; answer: types.LineBoard };
+  clearNotice: { query: types.ClearNoticeQuery; body: undefined; answer: types.LineBoard };
   readPlace: { query: types.ReadPlaceQuery; body: undefined; answer: types.LinePlace };
-  leaveLine: { query: undefined; body: undefined; answer: types.LinePlace };
+  leaveLine: { query: types.LeaveLineQuery; body: undefined; answer: types.LinePlace };
   lowerPlace: { query: undefined; body: types.LowerPlace; answer: types.LinePlace };
   changeChoices: { query: undefined; body: types.ChangeChoices; answer: types.LinePlace };
   listPlaces: { query: types.ListPlacesQuery; body: undefined; answer: types.PlacePage };
@@ -69,6 +69,7 @@ export interface Shapes {
   exportReport: { query: types.ExportReportQuery; body: undefined; answer: types.ExportPage };
   exportRefunds: { query: types.ExportRefundsQuery; body: undefined; answer: types.ExportPage };
   exportRefundRecords: { query: types.ExportRefundRecordsQuery; body: undefined; answer: types.ExportPage };
+  exportPayments: { query: types.ExportPaymentsQuery; body: undefined; answer: types.ExportPage };
   exportPlaces: { query: types.ExportPlacesQuery; body: undefined; answer: types.ExportPage };
   readOverview: { query: types.ReadOverviewQuery; body: undefined; answer: types.OverviewWithHealth };
   readSettings: { query: undefined; body: undefined; answer: types.ClusterSettings };
@@ -338,6 +339,10 @@ export const OPERATIONS = {
     method: "GET", path: "/v1/exports/refund-records", admin: true, bounded: false,
     fields: ["csv", "rows"],
   },
+  exportPayments: {
+    method: "GET", path: "/v1/exports/payments", admin: true, bounded: false,
+    fields: ["csv", "rows"],
+  },
   exportPlaces: {
     method: "GET", path: "/v1/exports/places", admin: true, bounded: false,
     fields: ["csv", "rows"],
@@ -436,4 +441,6 @@ export const PROBLEMS = {
   "chain-too-long": { retry: false, harmless: true },
   "order-dropped": { retry: false, harmless: true },
   "history-in-use": { retry: false, harmless: true },
+  "catching-up": { retry: true, harmless: true },
+  "catch-up-state": { retry: false, harmless: true },
 } as const;

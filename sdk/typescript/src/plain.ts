@@ -160,6 +160,18 @@ export class Exports {
     return this.#caller.call("exportRefundRecords", { query }, options);
   }
 
+  /** Exports payments and refunds as CSV, oldest first, a page at a time. A page may be empty although a next one exists. It needs the
+   * admin listener. */
+  payments(query: types.ExportPaymentsQuery = {}, options?: CallOptions): AsyncGenerator<types.ExportPage, void> {
+    const read = (cursor: string | undefined) => this.paymentsPage({ ...query, cursor }, options);
+    return walk(query.cursor ?? undefined, read, (page) => [page]);
+  }
+
+  /** One page of `payments`. */
+  async paymentsPage(query: types.ExportPaymentsQuery = {}, options?: CallOptions): Promise<types.ExportPage> {
+    return this.#caller.call("exportPayments", { query }, options);
+  }
+
   /** Exports the places of a line as CSV, a page at a time. It needs the admin listener. */
   places(query: types.ExportPlacesQuery, options?: CallOptions): AsyncGenerator<types.ExportPage, void> {
     const read = (cursor: string | undefined) => this.placesPage({ ...query, cursor }, options);

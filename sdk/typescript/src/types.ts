@@ -55,6 +55,14 @@ export interface AdjustStock {
   unblock?: string[];
 }
 
+/** What was paid for an order. Later returns do not change it. */
+export interface AmountPaid {
+  /** The whole payment. */
+  amount: number;
+  /** The lines that it was made for. Absent for a surcharge. */
+  lines?: LineAmount[];
+}
+
 /** Answer to `GET /v1/skus/{sku}/audit`. It is linearizable. */
 export interface Audit {
   /** The SKU's name. */
@@ -187,6 +195,11 @@ export interface CallOff {
   past?: ItemFate | null;
   /** With `refund` as `orders`: refund the buyers of these items, whatever `past` says. */
   refund?: string[];
+  /**
+   * With `refund` as `orders`: the money has left already, by refunds at the provider, so the records have nothing to pay. Default:
+   * what an earlier call has said, or else `false`.
+   */
+  settled?: boolean | null;
   /** With `refund` as `orders`: leave these items sold, whatever `past` says. */
   spare?: string[];
   /**
@@ -261,10 +274,17 @@ export interface CancelOrder {
   /** The units to return; the order goes on with the rest. Default: all of them. */
   lines?: ReturnLine[];
   /**
+   * With `settled`: the payment whose money has left. What other payments of the chain have is still due. If the order is unpaid, its
+   * hold ends, and the notice of this payment buys nothing and is not refunded.
+   */
+  payment?: string | null;
+  /**
    * `false` keeps the units off sale: it takes them out of the stock, or blocks their seats. `true` puts them all on sale. By default
    * they go on sale, but house seats are blocked again.
    */
   restock?: boolean | null;
+  /** The money has left already, by a chargeback or a refund at the provider. The record then has nothing to pay. */
+  settled?: boolean;
 }
 
 /** One capacity that fills up over time, such as the remembered orders. */
@@ -283,6 +303,18 @@ export interface CapacityUse {
   warning?: string | null;
 }
 
+/** A restored cluster that sells nothing until an operator ends its catch-up. */
+export interface CatchUp {
+  /** The time of the backup. The cluster lacks the shop's payments and refunds since then. */
+  payments_since: Time;
+  /** The backups whose later entries are not repeated yet, oldest first. */
+  pending: LaterEntries[];
+  /** Those whose later entries were repeated. */
+  repeated: LaterEntries[];
+  /** What the operator does next. */
+  next: string;
+}
+
 /** Body of `POST /v1/places/{place}/choices`. */
 export interface ChangeChoices {
   /**
@@ -298,7 +330,7 @@ export type ChangeKind = "join" | "promote" | "demote" | "drain" | "remove";
 /** How staff have entered an order. Later releases may add values. */
 export type Channel = "box_office" | "import" | "unknown";
 
-/** Goods that the places in the line of a sale can choose. */
+/** What the places in the line of a sale can choose: goods, or the best that is left of a sale. */
 export interface ChoiceBoard {
   /** The SKU's name. */
   sku: string;
@@ -310,6 +342,13 @@ export interface ChoiceBoard {
   held: number;
   /** Whether no waiting place would get it, even if all holds came back. */
   final: boolean;
+  /**
+   * After a draw: the first rank that will miss it if everybody ahead takes her offer, or `joined` if none will. It counts units, not
+   * seats side by side, and is up to ten seconds old. Absent while another presale can sell first, and above a million places.
+   */
+  cutoff?: number | null;
+  /** Whether the line does not serve it because it is paused, or goods that compete with it are. */
+  held_back?: boolean;
   /** The highest rank that got it; absent before the first. */
   served_to?: number | null;
   /** The SKU's title, if it has one. */
@@ -318,6 +357,12 @@ export interface ChoiceBoard {
   together?: number | null;
   /** Whether nothing limits the units. Then `available` is a huge number. */
   unlimited?: boolean;
+}
+
+/** Query of `DELETE /v1/skus/{sku}/line/notice`. */
+export interface ClearNoticeQuery {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
 }
 
 /** Answer to `GET /v1/cluster/health`. The answering node asks every member, and needs no leader. */
@@ -403,10 +448,14 @@ export interface ClusterStatus {
   digest: Digest;
   /** The file system of the data directory. */
   disk: Disk;
+  /** Present while the cluster is catching up after a restore. */
+  catch_up?: CatchUp | null;
   /** The leader; `null` if no leader answers, or if no majority of the members has confirmed this node's state lately. */
   leader?: number | null;
   /** The level of the cluster, which decides the formats and rules that the nodes use. */
   level?: number;
+  /** The clusters from whose backups this one descends, oldest first. Their positions in the feed are valid here. */
+  restored_from?: string[];
   /** Whether the members have room for more orders. */
   space?: Space;
 }
@@ -423,9 +472,11 @@ export interface CommitBucket {
 export interface ConfirmOrder {
   /**
    * The number of units that were paid for. If a held or expired order has another number, the confirm asks for a refund, and the
-   * order stays as it is.
+   * order stays as it is. If the hold was reduced, a confirm with `payment` needs this field or `paid`.
    */
   if_units?: number | null;
+  /** What was paid, and for which lines. An order keeps the first amounts that it gets. */
+  paid?: Paid | null;
   /**
    * The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
    * `refund_required`.
@@ -483,13 +534,17 @@ export interface CreateOrder {
   hold_ttl_ms?: number | null;
   /** With `confirm`: sell blocked seats. Name every seat; each must be blocked, or in the replaced order. Not for a buyer's token. */
   house?: boolean;
+  /** With `replaces`: refuse with `order-state` if that order is paid by now. Send it when you edit a cart. */
+  if_held?: boolean;
   /**
    * With `replaces`: the number of units that you saw in that order, over all its lines. If a part was returned since, the request is
-   * refused with `order-stale`. Without it, a stale form can bring back units that were refunded.
+   * refused with `order-stale`. It is required if that order is paid and has returned units.
    */
   if_units?: number | null;
   /** Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep. */
   metadata?: Record<string, unknown> | null;
+  /** With `confirm`: what was paid, and for which lines. For an exchange, only the amount of its surcharge. */
+  paid?: Paid | null;
   /**
    * The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
    * claim `presale` instead.
@@ -498,8 +553,9 @@ export interface CreateOrder {
   /** The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters. */
   reference?: string | null;
   /**
-   * The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
-   * order needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line.
+   * The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A held order
+   * needs a new hold. For a confirmed one, send `confirm`, or else the new order is a pending exchange: a hold that replaces it once
+   * its surcharge is confirmed. A buyer's token can replace only her offer from a line.
    */
   replaces?: string;
   /**
@@ -507,6 +563,11 @@ export interface CreateOrder {
    * default it goes on sale, but house seats are blocked again.
    */
   restock?: boolean | null;
+  /**
+   * With `replaces` for a paid order: what all lines of the new one cost. If that is less than before, a record refunds the
+   * difference. Default: the old order's SKUs keep their prices, and others make later records need a person.
+   */
+  value?: PaidLine[];
 }
 
 /** Body of `POST /v1/orders/batch`. */
@@ -620,6 +681,18 @@ export interface DrawLine {
   beacon: string;
 }
 
+/** Query of `POST /v1/skus/{sku}/line/draw`. */
+export interface DrawLineQuery {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
+}
+
+/** Query of `DELETE /v1/skus/{sku}/line`. */
+export interface EndLineQuery {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
+}
+
 /**
  * The field `entered` of a confirmed order, for staff. Such an order never passes stock, capacity, a taken seat, a pause or a
  * call-off. It counts towards its buyer's limit, and the audit log has it.
@@ -632,9 +705,14 @@ export interface Entered {
   add_units?: boolean;
   /** Marks it as imported. If an order with this source and id was entered and not taken back, the answer is that order. */
   imported?: ImportId | null;
+  /** How it was paid. Its refund records show that. */
+  paid_with?: PaymentMethod | null;
   /** The rules of the sale that the order may pass. */
   pass?: Rule[];
-  /** The id of its payment: 1–255 visible ASCII characters. */
+  /**
+   * The id of its payment: 1–255 visible ASCII characters. Except in an import, it is refused if another order of the buyer has it, or
+   * has a refund of it.
+   */
   payment?: string | null;
   /** When it was first placed, which must be in the past. It is only shown: lists and retention go by `created_at`. */
   placed_at?: Time | Date | null;
@@ -708,9 +786,14 @@ export interface EventBackInStock {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -740,9 +823,16 @@ export interface EventLineDrawn {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /** The presale whose line was drawn. Absent for the SKU's own line. */
+  presale?: string | null;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -763,9 +853,14 @@ export interface EventOrderAmended {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -789,9 +884,14 @@ export interface EventOrderCancelled {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -812,9 +912,14 @@ export interface EventOrderConfirmed {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -835,9 +940,14 @@ export interface EventOrderExpired {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -858,9 +968,14 @@ export interface EventOrderHeld {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -883,9 +998,14 @@ export interface EventOrderReduced {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -906,9 +1026,14 @@ export interface EventOrderReleased {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -935,9 +1060,14 @@ export interface EventPlaceServed {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -958,9 +1088,14 @@ export interface EventRefundDue {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -981,9 +1116,14 @@ export interface EventSaleCalledOff {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -1004,9 +1144,14 @@ export interface EventSalePaused {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -1029,9 +1174,14 @@ export interface EventSalePostponed {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -1052,9 +1202,14 @@ export interface EventSaleReopened {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -1075,9 +1230,14 @@ export interface EventSaleResumed {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -1098,9 +1258,14 @@ export interface EventSoldOut {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -1132,11 +1297,16 @@ export interface EventStockAdjusted {
   blocked?: string[];
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
   /** The operator's own reference. */
   reference?: string | null;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -1157,9 +1327,14 @@ export interface EventUnknown {
   at: Time;
   /**
    * Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-   * marked.
+   * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
+  /**
+   * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+   * duplicate.
+   */
+  repeats?: string | null;
   /**
    * Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
    * order has its own field `retired`.
@@ -1201,10 +1376,24 @@ export interface ExportPage {
   units_left?: number | null;
 }
 
+/** Query of `GET /v1/exports/payments`. */
+export interface ExportPaymentsQuery {
+  /** Only payments that came, and refunds that became due, at this time or later. */
+  since?: Time | Date;
+  /** Only those before this time. */
+  until?: Time | Date;
+  /** Between the cells. Default: `comma`. */
+  separator?: "comma" | "semicolon" | "tab";
+  /** Start of the page: `next` of the previous page. Opaque. */
+  cursor?: string;
+}
+
 /** Query of `GET /v1/exports/places`. */
 export interface ExportPlacesQuery {
   /** The SKU that has the line. */
   sku: string;
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
   /** Between the cells. Default: `comma`. */
   separator?: "comma" | "semicolon" | "tab";
   /** Start of the page: `next` of the previous page. Opaque. */
@@ -1382,12 +1571,20 @@ export interface HistoryEvent {
   by_line?: boolean;
   /** Of the first event: the seats that were blocked until the order took them as house seats. */
   house_seats?: string[];
+  /** The amounts that the order got with this event. */
+  paid?: AmountPaid | null;
   /** The payment that the order got by this event. */
   payment?: string | null;
+  /** The money that this cancel, return or exchange has made due, if its record has amounts. */
+  refund_amount?: number | null;
   /** Of the last event: the id of the order that has replaced this one. */
   replaced_by?: string | null;
   /** Of the first event: the id of the order that this one has replaced. */
   replaces?: string | null;
+  /** Whether the money of this cancel or return had left already. */
+  settled?: boolean;
+  /** What the lines of an exchange cost. */
+  value?: LineAmount[];
   /** How many of the returned units were kept off sale, if any were. */
   written_off?: number | null;
 }
@@ -1442,6 +1639,8 @@ export interface Holdings {
   place?: LinePlace | null;
   /** The presale that the token entitles to. The availability says whether the SKU has one of this name. */
   presale?: string | null;
+  /** The buyer's latest place in the line of `presale`. */
+  presale_place?: LinePlace | null;
 }
 
 /** Body of `POST /v1/orders/{id}/honour`. */
@@ -1449,10 +1648,12 @@ export interface HonourOrder {
   /** The id of the payment, exactly as the shop would send it: 1–255 visible ASCII characters. */
   payment: string;
   /**
-   * You have checked at the provider that this payment was not refunded. Needed if Holdfast cannot know that: the order has expired
-   * before level 15, or a part of its history is lost.
+   * You have checked at the provider that this payment was not refunded. Needed if the order has any refund, which the refusal shows,
+   * if it has expired before level 15, or if a part of its history is lost.
    */
   not_refunded?: boolean;
+  /** What was paid, and for which lines. */
+  paid?: Paid | null;
   /** The rules of the sale that it may override. A closed sale needs none. */
   pass?: Rule[];
   /** If the order's seats are taken, give it the best other seats side by side. */
@@ -1522,12 +1723,21 @@ export interface ItemsPreview {
 export interface JoinLine {
   /** The shop's identifier of the buyer: 1–255 visible ASCII characters. */
   buyer: string;
-  /** Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units. */
+  /**
+   * Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units. A sale,
+   * also the line's own, stands for the best goods that are left under it.
+   */
   choices?: string[];
   /** Confirm the order when the turn comes, instead of holding the units. Not for a buyer's token. */
   confirm?: boolean;
+  /** The presale whose line the buyer joins. A token may name only its own. Default: that of the token, if its line still runs. */
+  presale?: string | null;
+  /** Join the SKU's own line, although the token's presale has one. */
+  public?: boolean;
   /** Number of units, which are served together: at most the line's `max_quantity`. Default: 1. */
   quantity?: number;
+  /** Stay for the waiting list. To ask for that later, repeat the join with it: the place keeps its rank, even if it has lapsed. */
+  stay?: boolean;
   /**
    * Groups places so that you can find bots, such as a keyed hash of the buyer's network: 1–64 visible ASCII characters. A ticket
    * keeps the tag of its first join. Not for a buyer's token, which has the claim `line_tag` instead.
@@ -1541,6 +1751,8 @@ export interface KeyedConfirm {
   id: string;
   /** The number of units that were paid for, as in a single confirm. */
   if_units?: number | null;
+  /** What was paid, as in a single confirm. */
+  paid?: Paid | null;
   /**
    * The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
    * `refund_required`.
@@ -1567,6 +1779,8 @@ export interface KeyedOrder {
   hold_ttl_ms?: number | null;
   /** Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep. */
   metadata?: Record<string, unknown> | null;
+  /** With `confirm`: what was paid, and for which lines. For an exchange, only the amount of its surcharge. */
+  paid?: Paid | null;
   /**
    * The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
    * claim `presale` instead.
@@ -1604,6 +1818,24 @@ export interface LastErasure {
 /** What confirming an expired hold does. */
 export type LateConfirm = "refuse" | "reacquire";
 
+/** The entries that a backup has after the point that was restored. */
+export interface LaterEntries {
+  /** The cluster that was backed up. */
+  cluster_id: string;
+  /** The last log index that was restored. */
+  index: number;
+  /** The last log index that the backup has. */
+  through: number;
+  /** The digest of the state at `index`: 32 hexadecimal digits. */
+  digest: string;
+}
+
+/** Query of `DELETE /v1/places/{place}`. */
+export interface LeaveLineQuery {
+  /** Required to leave a place whose order was confirmed at once. The order stays, and the buyer can join again. */
+  keep_order?: boolean;
+}
+
 /** One line of an order. */
 export interface Line {
   /** The SKU's name. */
@@ -1618,13 +1850,23 @@ export interface Line {
   to?: string | null;
 }
 
+/** The units of one SKU, with their price. */
+export interface LineAmount {
+  /** The SKU's name. */
+  sku: string;
+  /** Number of units. */
+  quantity: number;
+  /** The price of all these units. */
+  amount: number;
+}
+
 /** A line as everybody sees it, at log index `index`. Hashes and the secret are lower-case hex. */
 export interface LineBoard {
   /** The SKU's name. */
   sku: string;
   /** How the line decides whose turn it is. */
   order: LineOrder;
-  /** Whether the SKU is on sale. Only then are places served. */
+  /** Whether the SKU is on sale, or for the line of a presale whether that runs. Only then are places served. */
   state: SaleState;
   /** Tickets given out. */
   joined: number;
@@ -1659,28 +1901,44 @@ export interface LineBoard {
   draw?: Draw | null;
   /** How long an offer is held, in milliseconds; `null` if the SKU's `hold_ttl_ms` applies. */
   offer_ttl_ms?: number | null;
-  /** When the sale starts or started. */
+  /** When the sale or the presale starts or started. */
   opens_at?: Time | null;
   /** Most places that are served in a second. */
   per_second?: number | null;
   /** The only spelling in which the draw takes its number; absent if it takes any. */
   beacon_format?: string | null;
+  /** In the line of a sale: the best that is left of it, and of each sale under it that a place has chosen. */
+  best?: ChoiceBoard[];
   /**
    * What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
    * `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0, and
    * may gain others. Absent before the draw closes, and if it closed below level 14.
    */
   changes?: Record<string, unknown> | null;
-  /** In the line of a sale: all its goods, in order of creation. */
+  /** In the line of a sale: all goods that it sells, in order of creation. */
   choices?: ChoiceBoard[];
   /** How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a draw by its merchant. */
   choices_changed?: number | null;
+  /** When the presale ends or ended. Its line serves nobody after that. */
+  closes_at?: Time | null;
+  /** For a SKU that is no sale: like the `cutoff` of a choice. */
+  cutoff?: number | null;
   /** Set while the sale is paused or called off. */
   halt?: Halt | null;
+  /** From when buyers can join; absent if they could at once. */
+  joins_at?: Time | null;
   /** The merchant's notice to the buyers; absent if there is none. */
   notice?: LineNotice | null;
+  /** Differs for each line that the SKU has or had. Absent if it is 0. */
+  number?: number;
   /** Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order. */
   passed?: number | null;
+  /** The presale whose line this is. Absent for the SKU's own line. */
+  presale?: string | null;
+  /** In the SKU's own line: the presales that have not ended and have no line. Their orders wait for nobody. */
+  presales_without_line?: string[];
+  /** What counts as the best, best first; absent if all goods do, in order of creation. */
+  ranking?: string[];
   /** Places that a shop or an operator has removed; absent if there is none. The roll says which. */
   removed?: number | null;
   /** The shortest time for which an offer of this line was held, in milliseconds; absent before the first. */
@@ -1689,6 +1947,8 @@ export interface LineBoard {
   together?: number | null;
   /** Whether nothing limits the units. Then `available` is a huge number. */
   unlimited?: boolean;
+  /** The waiting list as which the line ends, if it has one. */
+  waiting_list?: WaitingList | null;
 }
 
 /** The numbers of a line. */
@@ -1756,12 +2016,20 @@ export interface LinePlace {
   fate?: TicketFate | null;
   /** Whether it waits, and would get nothing even if all holds came back: only cancellations or new stock can help. */
   final?: boolean;
-  /** In the line of a sale: the choice that a served place got. */
+  /** Whether its buyer has paid and left it. Her next join gets a new place. */
+  finished?: boolean;
+  /** In the line of a sale: the goods that a served place got. */
   goods?: string | null;
   /** In a list: when it got its ticket, in whole seconds. Absent if that was below level 14. */
   joined_at?: Time | null;
+  /** The `number` of that line's board. Absent if it is 0. */
+  line_number?: number;
   /** In a list: the id of `order`. A list has `order` itself only if that is held or confirmed, and has seats. */
   order_id?: string | null;
+  /** The presale whose line it is in. Absent in the SKU's own line. */
+  presale?: string | null;
+  /** Whether its buyer has asked to stay for the waiting list. */
+  stays?: boolean;
   /** In a list: the tag of its join. A buyer never gets it. */
   tag?: string | null;
 }
@@ -1805,6 +2073,8 @@ export interface ListOrdersQuery {
 
 /** Query of `GET /v1/skus/{sku}/line/places`. */
 export interface ListPlacesQuery {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
   /** Only this buyer's latest place. */
   buyer?: string;
   /** Only places that now have this status. */
@@ -2076,7 +2346,10 @@ export interface NodeFacts {
 export interface OpenSku {
   /** Also end the SKU's call-off. Orders that are not cancelled yet stay valid, and the units of the others are for sale. */
   end_call_off?: boolean;
-  /** End only a close, and leave any pause or call-off. From cluster level 16 on, that is the default. */
+  /**
+   * End only a close, and leave any pause or call-off. From cluster level 16 on, that is the default, but a called-off SKU refuses an
+   * opening with neither field.
+   */
   only_close?: boolean;
 }
 
@@ -2099,7 +2372,10 @@ export interface Order {
    * accepted.
    */
   index: number;
-  /** How staff have entered the order. Absent for an order of a shop or a buyer, and in answers to steps. */
+  /**
+   * How staff have entered the order. An exchange keeps `box_office`. Absent for an order of a shop or a buyer, and in answers to
+   * steps.
+   */
   channel?: Channel | null;
   /** Whether the buyer was erased. The order then has no reference, metadata or payment. */
   erased?: boolean;
@@ -2107,13 +2383,19 @@ export interface Order {
   expires_at?: Time | null;
   /** What the shop noted on the order. Answers to steps and events do not repeat it. */
   metadata?: Record<string, unknown> | null;
+  /** What was paid for this order, if the shop has said so. For an exchange it is the surcharge. */
+  paid?: AmountPaid | null;
+  /** How staff were paid for the order, or for the first one of its chain. */
+  paid_with?: PaymentMethod | null;
   /** The id of the payment that confirmed the order. */
   payment?: string | null;
+  /** Whether it is an exchange that was not confirmed. It has not replaced the order in `replaces`, and costs only a surcharge. */
+  pending_exchange?: boolean;
   /** When an entered order was first placed, if staff have said so. */
   placed_at?: Time | null;
   /** The shop's own number of the order. */
   reference?: string | null;
-  /** In the answer to a cancel or a confirm: the refund that it has made due. */
+  /** In the answer to a cancel, a confirm or an exchange: the refund that it has made due. */
   refund?: RefundRecord | null;
   /** The id of the order that has replaced this one, which is released or cancelled since. */
   replaced_by?: string | null;
@@ -2123,6 +2405,8 @@ export interface Order {
   retired?: string[];
   /** Whether its import was taken back. It is then cancelled and shows no payment. That is no reason for a refund. */
   taken_back?: boolean;
+  /** What the lines of an exchange cost, if it has said so. */
+  value?: LineAmount[];
 }
 
 /** What history adds to an order. */
@@ -2216,6 +2500,27 @@ export interface OverviewWithHealth {
   health?: ClusterHealth;
 }
 
+/** What a payment was, and what it was made for. Refund records then have amounts. */
+export interface Paid {
+  /** The whole payment. What it has beyond its lines is a fee, which is refunded when the buyer has nothing left. */
+  amount: number;
+  /**
+   * All lines that were paid for. If the order has others, the payment is refused. Leave them out only for the surcharge of an
+   * exchange.
+   */
+  lines?: PaidLine[];
+}
+
+/** What the units of one SKU cost. Lines with the same SKU are added up. */
+export interface PaidLine {
+  /** The SKU's name. */
+  sku: string;
+  /** Number of units: 1–1,000. */
+  quantity: number;
+  /** The price of all these units, after discounts. */
+  amount: number;
+}
+
 /** Units that were returned from an order that went on. */
 export interface PartialReturn {
   /** Cluster time of the return. */
@@ -2269,6 +2574,9 @@ export interface PaymentBar {
   /** In milliseconds. Absent in the last bar. */
   up_to_ms?: number | null;
 }
+
+/** How staff were paid for an order. Later releases may add values. */
+export type PaymentMethod = "cash" | "card" | "transfer" | "other" | "unknown";
 
 /** How long buyers took from the hold to its confirm. */
 export interface PaymentTimes {
@@ -2368,6 +2676,11 @@ export interface Presale {
   opens_at: Time | Date;
   /** The presale closes at this time. Default: the SKU's `opens_at`. */
   closes_at?: Time | Date | null;
+  /**
+   * The only goods, or sales with their goods, that the presale sells. An empty list means all. Default: what the presale of this name
+   * sells now, or all.
+   */
+  goods?: string[] | null;
   /** Most units that a buyer has of the SKU after an order of this presale. The SKU's own limit applies too. */
   per_buyer_limit?: number | null;
   /** Most held and confirmed units of the SKU after an order of this presale. Those of other presales count too. Default: no limit. */
@@ -2386,8 +2699,12 @@ export interface PresaleAvailability {
   closes_at: Time;
   /** Units that can be sold in it. */
   available: number;
+  /** The only goods, or sales with their goods, that it sells. Absent if it sells all. */
+  goods?: string[];
   /** The presale's own limit per buyer, if it has one. */
   per_buyer_limit?: number | null;
+  /** Places that wait in its line; absent if it has none. */
+  waiting?: number | null;
 }
 
 /** A presale as it was set. */
@@ -2398,6 +2715,8 @@ export interface PresaleInfo {
   opens_at: Time;
   /** The presale closes at this time, or at the SKU's `opens_at` if that is earlier. */
   closes_at?: Time | null;
+  /** The only goods, or sales with their goods, that it sells. Absent if it sells all. */
+  goods?: string[];
   /** Most units that a buyer has of the SKU after an order of this presale. */
   per_buyer_limit?: number | null;
   /** Most held and confirmed units of the SKU after an order of this presale. */
@@ -2517,6 +2836,12 @@ export interface ReadAvailabilityQuery {
   to?: string;
 }
 
+/** Query of `GET /v1/skus/{sku}/line`. */
+export interface ReadBoardQuery {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
+}
+
 /** Query of `GET /v1/skus/{sku}/map`. */
 export interface ReadMapQuery {
   /** How fresh the answer must be. Default: `local`. */
@@ -2550,6 +2875,8 @@ export interface ReadPlaceQuery {
 
 /** Query of `GET /v1/skus/{sku}/line/roll`. */
 export interface ReadRollQuery {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
   /** The first ticket of the page. Default: 0. */
   from?: number;
 }
@@ -2577,6 +2904,12 @@ export interface ReadSkuTableQuery {
   limit?: number;
 }
 
+/** Query of `GET /v1/skus/{sku}/line/tags`. */
+export interface ReadTagsQuery {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
+}
+
 /** One cancel of a paid order, or of a part of it. A replacement is none. */
 export interface Refund {
   /** The order's id. */
@@ -2589,6 +2922,8 @@ export interface Refund {
   lines: Line[];
   /** Whether the cancel came during a call-off of the SKU or of a sale above it, also one that has ended. */
   in_call_off: boolean;
+  /** The money that is due, if its record has amounts. */
+  amount?: number | null;
   /** Cluster time of the cancel. Absent if history is lost: then the order may or may not be cancelled. */
   cancelled_at?: Time | null;
   /**
@@ -2608,6 +2943,8 @@ export interface Refund {
   replaces?: string | null;
   /** The SKUs of these lines that were retired or removed. */
   retired?: string[];
+  /** Whether nothing is due, because the money had left already. The row then has no `payments`. */
+  settled?: boolean;
   /** The orders of the chain that are erased, dropped or lost, so that `payments` may lack theirs. */
   unread?: string[];
 }
@@ -2628,6 +2965,16 @@ export interface RefundList {
   next?: string | null;
 }
 
+/** One refund at the payment provider. */
+export interface RefundPart {
+  /** The amount, which is never 0. You may pay less, for example to keep a charge. */
+  amount: number;
+  /** Your idempotency key at the provider. */
+  key: string;
+  /** The payment to refund from. Absent only in a record with `check`. */
+  payment?: string | null;
+}
+
 /** Why a refund is due. Later releases may add values. */
 export type RefundReason =
   | "late_payment"
@@ -2636,11 +2983,12 @@ export type RefundReason =
   | "cancel"
   | "partial_return"
   | "call_off"
+  | "exchange"
   | "unknown";
 
 /**
- * Money that the shop owes a buyer. Refund each record once, by its `id`. One with `check` needs a person instead, and one without
- * `payments` moves no money.
+ * Money that the shop owes a buyer. Refund each record once, by its `id`. One with `check` needs a person instead. Otherwise pay its
+ * `parts` if it has an `amount`, and move no money if it has no `payments`.
  */
 export interface RefundRecord {
   /** Your idempotency key at the payment provider. A cause that is repeated after a restore has the same id. */
@@ -2659,14 +3007,28 @@ export interface RefundRecord {
   at: Time;
   /** The log index at which it became due. */
   index: number;
+  /** The money that is due, if the payments were confirmed with `paid`. It is the sum of `parts`. */
+  amount?: number | null;
+  /** The buyer of `order`, unless she is erased or the order unreadable. */
+  buyer?: string | null;
   /** What Holdfast cannot know, and a person must check. Its words may change. */
   check?: string | null;
   /** The ids of earlier records without a payment, for which this one pays. */
   earlier?: string[];
   /** Set if history lacks the record, so that only this response has it: the order does not exist, or has too many refused payments. */
   only_here?: boolean;
+  /** How staff were paid for the order. */
+  paid_with?: PaymentMethod | null;
+  /** What to refund from each payment, newest first. */
+  parts?: RefundPart[];
+  /** The shop's own number of `order`. */
+  reference?: string | null;
   /** The SKUs of `lines` that were retired or removed by now, so that their names may belong to other SKUs. */
   retired?: string[];
+  /** Whether nothing is due, because the money had left already. */
+  settled?: boolean;
+  /** The money that had left already, by payment. */
+  settled_parts?: SettledPart[];
 }
 
 /** A page of refunds, newest first. It is linearizable. */
@@ -2718,10 +3080,18 @@ export interface RemoveBuyers {
   undo?: boolean;
 }
 
+/** Query of `POST /v1/skus/{sku}/line/removals`. */
+export interface RemoveBuyersQuery {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
+}
+
 /** Query of `DELETE /v1/skus/{sku}/line/places`. */
 export interface RemovePlaceQuery {
   /** The buyer whose latest place is removed. */
   buyer: string;
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
 }
 
 /** Query of `DELETE /v1/plans/{id}`. */
@@ -2978,6 +3348,8 @@ export interface SetLine {
   beacon_format?: string | null;
   /** Buyers who join before this time are in the draw. A draw requires it. It must be before the SKU's `closes_at`. */
   draw_at?: Time | Date | null;
+  /** Buyers can join from this time on, which must be before `draw_at`. Until then nobody orders past the line. Default: at once. */
+  joins_at?: Time | Date | null;
   /** Most tickets that the line ever gives out: up to 50,000,000. Default: 1,000,000. */
   max_places?: number | null;
   /** Most units that one place may ask for: 1–16. Default: 1. */
@@ -2989,12 +3361,50 @@ export interface SetLine {
   offer_ttl_ms?: number | null;
   /** Most places that are served in a second. Default: no limit. */
   per_second?: number | null;
+  /**
+   * For the buyers who choose a sale, and so wait for the best that is left under it: goods or sales, best first. They get no other
+   * goods. Default: all goods, in order of creation.
+   */
+  ranking?: string[];
+  /** Lets the line end as a waiting list. Not for the line of a presale. A list that has begun cannot be removed. */
+  waiting_list?: SetWaitingList | null;
+}
+
+/** Query of `PUT /v1/skus/{sku}/line`. */
+export interface SetLineQuery {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
 }
 
 /** Body of `PUT /v1/skus/{sku}/line/notice`. It may be repeated. */
 export interface SetNotice {
   /** One paragraph of plain text, with up to 500 characters. Anybody can read it. */
   text: string;
+}
+
+/** Query of `PUT /v1/skus/{sku}/line/notice`. */
+export interface SetNoticeQuery {
+  /** The presale whose line is meant. Default: the SKU's own line. */
+  presale?: string;
+}
+
+/** The last stage of a SKU's own line. Once it has begun, only the buyers who have asked to stay wait on, in their old order. */
+export interface SetWaitingList {
+  /** How long its offers are held, in milliseconds, if that is longer than the line's time. */
+  offer_ttl_ms?: number | null;
+  /**
+   * From this time on, every join asks to stay, and the list begins as soon as no free unit fits a waiting place. Default: it begins
+   * when the sale has sold out.
+   */
+  opens_at?: Time | Date | null;
+}
+
+/** Money that had left before its record was made. */
+export interface SettledPart {
+  /** The amount, if the payment was confirmed with `paid`. */
+  amount?: number | null;
+  /** The payment that it has left, if Holdfast has its id. */
+  payment?: string | null;
 }
 
 /** A SKU, as it was at log index `index`. Numbers, limit and hours are its own, whatever a sale above it allows. */
@@ -3350,6 +3760,7 @@ export type TicketFate =
   | "removed"
   | "refused"
   | "over_limit"
+  | "lapsed"
   | "unknown";
 
 /** What became of one ticket. It names no buyer. */
@@ -3418,4 +3829,14 @@ export interface Upload {
    * `--prefix=TEXT` begins the SKUs that are made from titles, and `--units-optional` allows rows without units.
    */
   options?: string[];
+}
+
+/** The waiting list of a line, as everybody sees it. */
+export interface WaitingList {
+  /** When it began. Then the places without `stays` lapsed. */
+  began_at?: Time | null;
+  /** How long its offers are held, in milliseconds, if that is longer than the line's time. */
+  offer_ttl_ms?: number | null;
+  /** From when it can be joined. Absent if it waits for the sell-out. */
+  opens_at?: Time | null;
 }

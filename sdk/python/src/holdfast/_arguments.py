@@ -27,22 +27,30 @@ class CreateOrder(TypedDict):
     settings of its SKUs."""
     house: NotRequired[bool]
     """With `confirm`: sell blocked seats. Name every seat; each must be blocked, or in the replaced order. Not for a buyer's token."""
+    if_held: NotRequired[bool]
+    """With `replaces`: refuse with `order-state` if that order is paid by now. Send it when you edit a cart."""
     if_units: NotRequired[int | None]
     """With `replaces`: the number of units that you saw in that order, over all its lines. If a part was returned since, the request
-    is refused with `order-stale`. Without it, a stale form can bring back units that were refunded."""
+    is refused with `order-stale`. It is required if that order is paid and has returned units."""
     metadata: NotRequired[dict[str, Any] | None]
     """Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep."""
+    paid: NotRequired[params.Paid | None]
+    """With `confirm`: what was paid, and for which lines. For an exchange, only the amount of its surcharge."""
     presale: NotRequired[str | None]
     """The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
     claim `presale` instead."""
     reference: NotRequired[str | None]
     """The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters."""
     replaces: NotRequired[str]
-    """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
-    order needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line."""
+    """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A held order
+    needs a new hold. For a confirmed one, send `confirm`, or else the new order is a pending exchange: a hold that replaces it once
+    its surcharge is confirmed. A buyer's token can replace only her offer from a line."""
     restock: NotRequired[bool | None]
     """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. `true` puts it all on sale. By
     default it goes on sale, but house seats are blocked again."""
+    value: NotRequired[Sequence[params.PaidLine]]
+    """With `replaces` for a paid order: what all lines of the new one cost. If that is less than before, a record refunds the
+    difference. Default: the old order's SKUs keep their prices, and others make later records need a person."""
 
 
 class CreateSku(TypedDict):

@@ -264,6 +264,10 @@ EXPORT_REFUND_RECORDS = Operation(
     "exportRefundRecords", "GET", "/v1/exports/refund-records", models.ExportPage,
     is_admin=True, is_bounded=False,
 )
+EXPORT_PAYMENTS = Operation(
+    "exportPayments", "GET", "/v1/exports/payments", models.ExportPage,
+    is_admin=True, is_bounded=False,
+)
 EXPORT_PLACES = Operation(
     "exportPlaces", "GET", "/v1/exports/places", models.ExportPage,
     is_admin=True, is_bounded=False,
@@ -361,6 +365,8 @@ PROBLEMS = {
     "chain-too-long": (False, True),
     "order-dropped": (False, True),
     "history-in-use": (False, True),
+    "catching-up": (True, True),
+    "catch-up-state": (False, True),
 }
 
 EVENTS: dict[str, type[models.FeedEvent]] = {

@@ -205,8 +205,12 @@ class PresaleAvailability(Model):
     """When it ends or ended."""
     available: int
     """Units that can be sold in it."""
+    goods: list[str] = field(default_factory=list)
+    """The only goods, or sales with their goods, that it sells. Absent if it sells all."""
     per_buyer_limit: int | None = None
     """The presale's own limit per buyer, if it has one."""
+    waiting: int | None = None
+    """Places that wait in its line; absent if it has none."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -313,6 +317,28 @@ class Availability(Model):
     """Places that wait in the line; absent if the SKU has none. While any wait, units go to them and orders are refused."""
 
 
+@dataclass(frozen=True, kw_only=True)
+class LineAmount(Model):
+    """The units of one SKU, with their price."""
+
+    sku: str
+    """The SKU's name."""
+    quantity: int
+    """Number of units."""
+    amount: int
+    """The price of all these units."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class AmountPaid(Model):
+    """What was paid for an order. Later returns do not change it."""
+
+    amount: int
+    """The whole payment."""
+    lines: list[LineAmount] = field(default_factory=list)
+    """The lines that it was made for. Absent for a surcharge."""
+
+
 Channel: TypeAlias = Literal["box_office", "import", "unknown"]
 """How staff have entered an order. Later releases may add values."""
 
@@ -337,16 +363,42 @@ OrderStatus: TypeAlias = Literal["held", "confirmed", "released", "expired", "ca
 """Status of an order: `held → confirmed | released | expired`, `confirmed → cancelled`."""
 
 
+PaymentMethod: TypeAlias = Literal["cash", "card", "transfer", "other", "unknown"]
+"""How staff were paid for an order. Later releases may add values."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class RefundPart(Model):
+    """One refund at the payment provider."""
+
+    amount: int
+    """The amount, which is never 0. You may pay less, for example to keep a charge."""
+    key: str
+    """Your idempotency key at the provider."""
+    payment: str | None = None
+    """The payment to refund from. Absent only in a record with `check`."""
+
+
 RefundReason: TypeAlias = (
-    Literal["late_payment", "second_payment", "mismatched_payment", "cancel", "partial_return", "call_off", "unknown"]
+    Literal["late_payment", "second_payment", "mismatched_payment", "cancel", "partial_return", "call_off", "exchange", "unknown"]
 )
 """Why a refund is due. Later releases may add values."""
 
 
 @dataclass(frozen=True, kw_only=True)
+class SettledPart(Model):
+    """Money that had left before its record was made."""
+
+    amount: int | None = None
+    """The amount, if the payment was confirmed with `paid`."""
+    payment: str | None = None
+    """The payment that it has left, if Holdfast has its id."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class RefundRecord(Model):
-    """Money that the shop owes a buyer. Refund each record once, by its `id`. One with `check` needs a person instead, and one without
-    `payments` moves no money."""
+    """Money that the shop owes a buyer. Refund each record once, by its `id`. One with `check` needs a person instead. Otherwise pay
+    its `parts` if it has an `amount`, and move no money if it has no `payments`."""
 
     id: str
     """Your idempotency key at the payment provider. A cause that is repeated after a restore has the same id."""
@@ -364,14 +416,28 @@ class RefundRecord(Model):
     """Cluster time at which it became due."""
     index: int
     """The log index at which it became due."""
+    amount: int | None = None
+    """The money that is due, if the payments were confirmed with `paid`. It is the sum of `parts`."""
+    buyer: str | None = None
+    """The buyer of `order`, unless she is erased or the order unreadable."""
     check: str | None = None
     """What Holdfast cannot know, and a person must check. Its words may change."""
     earlier: list[str] = field(default_factory=list)
     """The ids of earlier records without a payment, for which this one pays."""
     only_here: bool | None = None
     """Set if history lacks the record, so that only this response has it: the order does not exist, or has too many refused payments."""
+    paid_with: PaymentMethod | None = None
+    """How staff were paid for the order."""
+    parts: list[RefundPart] = field(default_factory=list)
+    """What to refund from each payment, newest first."""
+    reference: str | None = None
+    """The shop's own number of `order`."""
     retired: list[str] = field(default_factory=list)
     """The SKUs of `lines` that were retired or removed by now, so that their names may belong to other SKUs."""
+    settled: bool | None = None
+    """Whether nothing is due, because the money had left already."""
+    settled_parts: list[SettledPart] = field(default_factory=list)
+    """The money that had left already, by payment."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -394,21 +460,28 @@ class Order(Model):
     """Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order
     was accepted."""
     channel: Channel | None = None
-    """How staff have entered the order. Absent for an order of a shop or a buyer, and in answers to steps."""
+    """How staff have entered the order. An exchange keeps `box_office`. Absent for an order of a shop or a buyer, and in answers to
+    steps."""
     erased: bool | None = None
     """Whether the buyer was erased. The order then has no reference, metadata or payment."""
     expires_at: datetime | None = None
     """Cluster time at which the hold expires. Present only while the order is held. During a pause it is now plus the time left."""
     metadata: dict[str, Any] | None = None
     """What the shop noted on the order. Answers to steps and events do not repeat it."""
+    paid: AmountPaid | None = None
+    """What was paid for this order, if the shop has said so. For an exchange it is the surcharge."""
+    paid_with: PaymentMethod | None = None
+    """How staff were paid for the order, or for the first one of its chain."""
     payment: str | None = None
     """The id of the payment that confirmed the order."""
+    pending_exchange: bool | None = None
+    """Whether it is an exchange that was not confirmed. It has not replaced the order in `replaces`, and costs only a surcharge."""
     placed_at: datetime | None = None
     """When an entered order was first placed, if staff have said so."""
     reference: str | None = None
     """The shop's own number of the order."""
     refund: RefundRecord | None = None
-    """In the answer to a cancel or a confirm: the refund that it has made due."""
+    """In the answer to a cancel, a confirm or an exchange: the refund that it has made due."""
     replaced_by: str | None = None
     """The id of the order that has replaced this one, which is released or cancelled since."""
     replaces: str | None = None
@@ -417,6 +490,8 @@ class Order(Model):
     """The SKUs of its lines that were retired or removed, so that their names may belong to other SKUs."""
     taken_back: bool | None = None
     """Whether its import was taken back. It is then cancelled and shows no payment. That is no reason for a refund."""
+    value: list[LineAmount] = field(default_factory=list)
+    """What the lines of an exchange cost, if it has said so."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -681,7 +756,10 @@ class EventBackInStock(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -709,7 +787,12 @@ class EventLineDrawn(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    presale: str | None = None
+    """The presale whose line was drawn. Absent for the SKU's own line."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -730,7 +813,10 @@ class EventOrderAmended(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -752,7 +838,10 @@ class EventOrderCancelled(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -773,7 +862,10 @@ class EventOrderConfirmed(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -794,7 +886,10 @@ class EventOrderExpired(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -815,7 +910,10 @@ class EventOrderHeld(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -838,7 +936,10 @@ class EventOrderReduced(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -859,7 +960,10 @@ class EventOrderReleased(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -886,7 +990,10 @@ class EventPlaceServed(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -907,7 +1014,10 @@ class EventSoldOut(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -937,9 +1047,12 @@ class EventStockAdjusted(Model):
     """The seats that were blocked."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
     reference: str | None = None
     """The operator's own reference."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -960,7 +1073,10 @@ class EventUnknown(Model):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -1015,7 +1131,7 @@ PlaceStatus: TypeAlias = Literal["waiting", "served", "left", "over_limit"]
 
 
 TicketFate: TypeAlias = (
-    Literal["waiting", "aside", "paid", "held", "expired", "returned", "served", "left", "removed", "refused", "over_limit", "unknown"]
+    Literal["waiting", "aside", "paid", "held", "expired", "returned", "served", "left", "removed", "refused", "over_limit", "lapsed", "unknown"]
 )
 """What became of a ticket. Later releases may add values."""
 
@@ -1056,12 +1172,20 @@ class LinePlace(Model):
     """What became of it. Absent while it waits for its turn."""
     final: bool | None = None
     """Whether it waits, and would get nothing even if all holds came back: only cancellations or new stock can help."""
+    finished: bool | None = None
+    """Whether its buyer has paid and left it. Her next join gets a new place."""
     goods: str | None = None
-    """In the line of a sale: the choice that a served place got."""
+    """In the line of a sale: the goods that a served place got."""
     joined_at: datetime | None = None
     """In a list: when it got its ticket, in whole seconds. Absent if that was below level 14."""
+    line_number: int | None = None
+    """The `number` of that line's board. Absent if it is 0."""
     order_id: str | None = None
     """In a list: the id of `order`. A list has `order` itself only if that is held or confirmed, and has seats."""
+    presale: str | None = None
+    """The presale whose line it is in. Absent in the SKU's own line."""
+    stays: bool | None = None
+    """Whether its buyer has asked to stay for the waiting list."""
     tag: str | None = None
     """In a list: the tag of its join. A buyer never gets it."""
 
@@ -1088,6 +1212,8 @@ class Holdings(Model):
     """The buyer's latest place in the line of the SKU, or of the sale above it. An offer is its `order`."""
     presale: str | None = None
     """The presale that the token entitles to. The availability says whether the SKU has one of this name."""
+    presale_place: LinePlace | None = None
+    """The buyer's latest place in the line of `presale`."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1168,7 +1294,7 @@ class KnownImports(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class ChoiceBoard(Model):
-    """Goods that the places in the line of a sale can choose."""
+    """What the places in the line of a sale can choose: goods, or the best that is left of a sale."""
 
     sku: str
     """The SKU's name."""
@@ -1180,6 +1306,11 @@ class ChoiceBoard(Model):
     """Units in held orders that could come back to it."""
     final: bool
     """Whether no waiting place would get it, even if all holds came back."""
+    cutoff: int | None = None
+    """After a draw: the first rank that will miss it if everybody ahead takes her offer, or `joined` if none will. It counts units,
+    not seats side by side, and is up to ten seconds old. Absent while another presale can sell first, and above a million places."""
+    held_back: bool | None = None
+    """Whether the line does not serve it because it is paused, or goods that compete with it are."""
     served_to: int | None = None
     """The highest rank that got it; absent before the first."""
     title: str | None = None
@@ -1229,6 +1360,18 @@ LineOrder: TypeAlias = Literal["arrival", "draw"]
 
 
 @dataclass(frozen=True, kw_only=True)
+class WaitingList(Model):
+    """The waiting list of a line, as everybody sees it."""
+
+    began_at: datetime | None = None
+    """When it began. Then the places without `stays` lapsed."""
+    offer_ttl_ms: int | None = None
+    """How long its offers are held, in milliseconds, if that is longer than the line's time."""
+    opens_at: datetime | None = None
+    """From when it can be joined. Absent if it waits for the sell-out."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class LineBoard(Model):
     """A line as everybody sees it, at log index `index`. Hashes and the secret are lower-case hex."""
 
@@ -1237,7 +1380,7 @@ class LineBoard(Model):
     order: LineOrder
     """How the line decides whose turn it is."""
     state: SaleState
-    """Whether the SKU is on sale. Only then are places served."""
+    """Whether the SKU is on sale, or for the line of a presale whether that runs. Only then are places served."""
     joined: int
     """Tickets given out."""
     waiting: int
@@ -1270,26 +1413,42 @@ class LineBoard(Model):
     offer_ttl_ms: int | None = None
     """How long an offer is held, in milliseconds; `null` if the SKU's `hold_ttl_ms` applies."""
     opens_at: datetime | None = None
-    """When the sale starts or started."""
+    """When the sale or the presale starts or started."""
     per_second: int | None = None
     """Most places that are served in a second."""
     beacon_format: str | None = None
     """The only spelling in which the draw takes its number; absent if it takes any."""
+    best: list[ChoiceBoard] = field(default_factory=list)
+    """In the line of a sale: the best that is left of it, and of each sale under it that a place has chosen."""
     changes: dict[str, Any] | None = None
     """What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
     `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0,
     and may gain others. Absent before the draw closes, and if it closed below level 14."""
     choices: list[ChoiceBoard] = field(default_factory=list)
-    """In the line of a sale: all its goods, in order of creation."""
+    """In the line of a sale: all goods that it sells, in order of creation."""
     choices_changed: int | None = None
     """How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a draw by its
     merchant."""
+    closes_at: datetime | None = None
+    """When the presale ends or ended. Its line serves nobody after that."""
+    cutoff: int | None = None
+    """For a SKU that is no sale: like the `cutoff` of a choice."""
     halt: Halt | None = None
     """Set while the sale is paused or called off."""
+    joins_at: datetime | None = None
+    """From when buyers can join; absent if they could at once."""
     notice: LineNotice | None = None
     """The merchant's notice to the buyers; absent if there is none."""
+    number: int | None = None
+    """Differs for each line that the SKU has or had. Absent if it is 0."""
     passed: int | None = None
     """Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order."""
+    presale: str | None = None
+    """The presale whose line this is. Absent for the SKU's own line."""
+    presales_without_line: list[str] = field(default_factory=list)
+    """In the SKU's own line: the presales that have not ended and have no line. Their orders wait for nobody."""
+    ranking: list[str] = field(default_factory=list)
+    """What counts as the best, best first; absent if all goods do, in order of creation."""
     removed: int | None = None
     """Places that a shop or an operator has removed; absent if there is none. The roll says which."""
     shortest_offer_ms: int | None = None
@@ -1298,6 +1457,8 @@ class LineBoard(Model):
     """With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`."""
     unlimited: bool | None = None
     """Whether nothing limits the units. Then `available` is a huge number."""
+    waiting_list: WaitingList | None = None
+    """The waiting list as which the line ends, if it has one."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1319,12 +1480,20 @@ class HistoryEvent(Model):
     """Whether a line made the order, when the buyer's turn came."""
     house_seats: list[str] = field(default_factory=list)
     """Of the first event: the seats that were blocked until the order took them as house seats."""
+    paid: AmountPaid | None = None
+    """The amounts that the order got with this event."""
     payment: str | None = None
     """The payment that the order got by this event."""
+    refund_amount: int | None = None
+    """The money that this cancel, return or exchange has made due, if its record has amounts."""
     replaced_by: str | None = None
     """Of the last event: the id of the order that has replaced this one."""
     replaces: str | None = None
     """Of the first event: the id of the order that this one has replaced."""
+    settled: bool | None = None
+    """Whether the money of this cancel or return had left already."""
+    value: list[LineAmount] = field(default_factory=list)
+    """What the lines of an exchange cost."""
     written_off: int | None = None
     """How many of the returned units were kept off sale, if any were."""
 
@@ -1622,6 +1791,34 @@ class ClusterHealth(Model):
 
 
 @dataclass(frozen=True, kw_only=True)
+class LaterEntries(Model):
+    """The entries that a backup has after the point that was restored."""
+
+    cluster_id: str
+    """The cluster that was backed up."""
+    index: int
+    """The last log index that was restored."""
+    through: int
+    """The last log index that the backup has."""
+    digest: str
+    """The digest of the state at `index`: 32 hexadecimal digits."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class CatchUp(Model):
+    """A restored cluster that sells nothing until an operator ends its catch-up."""
+
+    payments_since: datetime
+    """The time of the backup. The cluster lacks the shop's payments and refunds since then."""
+    pending: list[LaterEntries]
+    """The backups whose later entries are not repeated yet, oldest first."""
+    repeated: list[LaterEntries]
+    """Those whose later entries were repeated."""
+    next: str
+    """What the operator does next."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class Digest(Model):
     """Digest of the replicated state: nodes with the same index have the same value."""
 
@@ -1713,10 +1910,14 @@ class ClusterStatus(Model):
     """Digest of the replicated state."""
     disk: Disk
     """The file system of the data directory."""
+    catch_up: CatchUp | None = None
+    """Present while the cluster is catching up after a restore."""
     leader: int | None = None
     """The leader; `null` if no leader answers, or if no majority of the members has confirmed this node's state lately."""
     level: int | None = None
     """The level of the cluster, which decides the formats and rules that the nodes use."""
+    restored_from: list[str] = field(default_factory=list)
+    """The clusters from whose backups this one descends, oldest first. Their positions in the feed are valid here."""
     space: Space | None = None
     """Whether the members have room for more orders."""
 
@@ -1736,7 +1937,10 @@ class EventSaleCalledOff(EventUnknown):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -1757,7 +1961,10 @@ class EventSalePaused(EventUnknown):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -1780,7 +1987,10 @@ class EventSalePostponed(EventUnknown):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -1801,7 +2011,10 @@ class EventSaleReopened(EventUnknown):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -1822,7 +2035,10 @@ class EventSaleResumed(EventUnknown):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -2071,6 +2287,8 @@ class Refund(Model):
     """The cancelled units, with those of other sales that the same cancel returned."""
     in_call_off: bool
     """Whether the cancel came during a call-off of the SKU or of a sale above it, also one that has ended."""
+    amount: int | None = None
+    """The money that is due, if its record has amounts."""
     cancelled_at: datetime | None = None
     """Cluster time of the cancel. Absent if history is lost: then the order may or may not be cancelled."""
     id: str | None = None
@@ -2088,6 +2306,8 @@ class Refund(Model):
     """The id of the order that this one has replaced."""
     retired: list[str] = field(default_factory=list)
     """The SKUs of these lines that were retired or removed."""
+    settled: bool | None = None
+    """Whether nothing is due, because the money had left already. The row then has no `payments`."""
     unread: list[str] = field(default_factory=list)
     """The orders of the chain that are erased, dropped or lost, so that `payments` may lack theirs."""
 
@@ -2505,6 +2725,8 @@ class PresaleInfo(Model):
     """The presale opens at this time."""
     closes_at: datetime | None = None
     """The presale closes at this time, or at the SKU's `opens_at` if that is earlier."""
+    goods: list[str] = field(default_factory=list)
+    """The only goods, or sales with their goods, that it sells. Absent if it sells all."""
     per_buyer_limit: int | None = None
     """Most units that a buyer has of the SKU after an order of this presale."""
     up_to: int | None = None
@@ -2720,7 +2942,10 @@ class EventRefundDue(EventUnknown):
     """Cluster time of the event."""
     imported: bool | None = None
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
-    marked."""
+    marked. A partial refund that the shop has reported after a restore is marked too."""
+    repeats: str | None = None
+    """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
+    duplicate."""
     retired: bool | None = None
     """Whether the event's `sku` was retired or removed by the time the event was read, so that its name may belong to another SKU. An
     order has its own field `retired`."""
@@ -2801,5 +3026,7 @@ ProblemType: TypeAlias = Literal[
     "chain-too-long",
     "order-dropped",
     "history-in-use",
+    "catching-up",
+    "catch-up-state",
 ]
 """The problem types that this release knows."""

@@ -62,6 +62,9 @@ class CallOff(TypedDict):
     """With `refund` as `orders`: the fate of the paid items that are retired or over."""
     refund: NotRequired[Sequence[str]]
     """With `refund` as `orders`: refund the buyers of these items, whatever `past` says."""
+    settled: NotRequired[bool | None]
+    """With `refund` as `orders`: the money has left already, by refunds at the provider, so the records have nothing to pay. Default:
+    what an earlier call has said, or else `false`."""
     spare: NotRequired[Sequence[str]]
     """With `refund` as `orders`: leave these items sold, whatever `past` says."""
     whole_orders: NotRequired[bool]
@@ -87,9 +90,14 @@ class CancelOrder(TypedDict):
     """Also cancel an order that was confirmed before the cluster's `cancel_window_ms`."""
     lines: NotRequired[Sequence[ReturnLine | _Line | Any]]
     """The units to return; the order goes on with the rest. Default: all of them."""
+    payment: NotRequired[str | None]
+    """With `settled`: the payment whose money has left. What other payments of the chain have is still due. If the order is unpaid,
+    its hold ends, and the notice of this payment buys nothing and is not refunded."""
     restock: NotRequired[bool | None]
     """`false` keeps the units off sale: it takes them out of the stock, or blocks their seats. `true` puts them all on sale. By
     default they go on sale, but house seats are blocked again."""
+    settled: NotRequired[bool]
+    """The money has left already, by a chargeback or a refund at the provider. The record then has nothing to pay."""
 
 
 class ChangeChoices(TypedDict):
@@ -100,12 +108,42 @@ class ChangeChoices(TypedDict):
     if it is finally sold out. The place keeps its turn."""
 
 
+class ClearNoticeQuery(TypedDict):
+    """Query of `DELETE /v1/skus/{sku}/line/notice`."""
+
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
+
+
+class PaidLine(TypedDict):
+    """What the units of one SKU cost. Lines with the same SKU are added up."""
+
+    sku: str
+    """The SKU's name."""
+    quantity: int
+    """Number of units: 1–1,000."""
+    amount: int
+    """The price of all these units, after discounts."""
+
+
+class Paid(TypedDict):
+    """What a payment was, and what it was made for. Refund records then have amounts."""
+
+    amount: int
+    """The whole payment. What it has beyond its lines is a fee, which is refunded when the buyer has nothing left."""
+    lines: NotRequired[Sequence[PaidLine]]
+    """All lines that were paid for. If the order has others, the payment is refused. Leave them out only for the surcharge of an
+    exchange."""
+
+
 class ConfirmOrder(TypedDict):
     """Body of `POST /v1/orders/{id}/confirm`, which may also have none."""
 
     if_units: NotRequired[int | None]
     """The number of units that were paid for. If a held or expired order has another number, the confirm asks for a refund, and the
-    order stays as it is."""
+    order stays as it is. If the hold was reduced, a confirm with `payment` needs this field or `paid`."""
+    paid: NotRequired[Paid | None]
+    """What was paid, and for which lines. An order keeps the first amounts that it gets."""
     payment: NotRequired[str | None]
     """The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
     `refund_required`."""
@@ -120,6 +158,8 @@ class KeyedConfirm(TypedDict):
     """The id of the order."""
     if_units: NotRequired[int | None]
     """The number of units that were paid for, as in a single confirm."""
+    paid: NotRequired[Paid | None]
+    """What was paid, as in a single confirm."""
     payment: NotRequired[str | None]
     """The id of the payment: 1–255 visible ASCII characters. The order keeps the first one, and refuses any other with
     `refund_required`."""
@@ -160,6 +200,10 @@ class ImportId(TypedDict):
     """The order's id there: 1–200 characters."""
 
 
+PaymentMethod: TypeAlias = Literal["cash", "card", "transfer", "other", "unknown"]
+"""How staff were paid for an order. Later releases may add values."""
+
+
 Rule: TypeAlias = Literal["hours", "limit", "presale", "line"]
 """A rule of a sale that an entered order may pass."""
 
@@ -173,10 +217,13 @@ class Entered(TypedDict):
     added: `house` takes those that are blocked. Not with `replaces`."""
     imported: NotRequired[ImportId | None]
     """Marks it as imported. If an order with this source and id was entered and not taken back, the answer is that order."""
+    paid_with: NotRequired[PaymentMethod | None]
+    """How it was paid. Its refund records show that."""
     pass_: NotRequired[Sequence[Rule]]
     """The rules of the sale that the order may pass."""
     payment: NotRequired[str | None]
-    """The id of its payment: 1–255 visible ASCII characters."""
+    """The id of its payment: 1–255 visible ASCII characters. Except in an import, it is refused if another order of the buyer has it,
+    or has a refund of it."""
     placed_at: NotRequired[datetime | str | None]
     """When it was first placed, which must be in the past. It is only shown: lists and retention go by `created_at`."""
     settle_place: NotRequired[bool]
@@ -204,22 +251,30 @@ class CreateOrder(TypedDict):
     settings of its SKUs."""
     house: NotRequired[bool]
     """With `confirm`: sell blocked seats. Name every seat; each must be blocked, or in the replaced order. Not for a buyer's token."""
+    if_held: NotRequired[bool]
+    """With `replaces`: refuse with `order-state` if that order is paid by now. Send it when you edit a cart."""
     if_units: NotRequired[int | None]
     """With `replaces`: the number of units that you saw in that order, over all its lines. If a part was returned since, the request
-    is refused with `order-stale`. Without it, a stale form can bring back units that were refunded."""
+    is refused with `order-stale`. It is required if that order is paid and has returned units."""
     metadata: NotRequired[dict[str, Any] | None]
     """Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep."""
+    paid: NotRequired[Paid | None]
+    """With `confirm`: what was paid, and for which lines. For an exchange, only the amount of its surcharge."""
     presale: NotRequired[str | None]
     """The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
     claim `presale` instead."""
     reference: NotRequired[str | None]
     """The shop's own number of the order, by which `GET /v1/orders` finds it: 1–200 characters."""
     replaces: NotRequired[str]
-    """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A confirmed
-    order needs `confirm`, and a held one must not have it. A buyer's token can replace only her offer from a line."""
+    """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A held order
+    needs a new hold. For a confirmed one, send `confirm`, or else the new order is a pending exchange: a hold that replaces it once
+    its surcharge is confirmed. A buyer's token can replace only her offer from a line."""
     restock: NotRequired[bool | None]
     """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. `true` puts it all on sale. By
     default it goes on sale, but house seats are blocked again."""
+    value: NotRequired[Sequence[PaidLine]]
+    """With `replaces` for a paid order: what all lines of the new one cost. If that is less than before, a record refunds the
+    difference. Default: the old order's SKUs keep their prices, and others make later records need a person."""
 
 
 class KeyedOrder(TypedDict):
@@ -238,6 +293,8 @@ class KeyedOrder(TypedDict):
     immediately. Not together with `confirm`. Default: the settings of its SKUs."""
     metadata: NotRequired[dict[str, Any] | None]
     """Whatever the shop wants to find on the order again: a JSON object of at most 1 KiB without spaces, and at most 124 levels deep."""
+    paid: NotRequired[Paid | None]
+    """With `confirm`: what was paid, and for which lines. For an exchange, only the amount of its surcharge."""
     presale: NotRequired[str | None]
     """The presale in which the buyer may order. It has no effect unless such a presale runs. Not for a buyer's token, which has the
     claim `presale` instead."""
@@ -268,6 +325,9 @@ class Presale(TypedDict):
     """The presale opens at this time, which is before the SKU's `opens_at`."""
     closes_at: NotRequired[datetime | str | None]
     """The presale closes at this time. Default: the SKU's `opens_at`."""
+    goods: NotRequired[Sequence[str] | None]
+    """The only goods, or sales with their goods, that the presale sells. An empty list means all. Default: what the presale of this
+    name sells now, or all."""
     per_buyer_limit: NotRequired[int | None]
     """Most units that a buyer has of the SKU after an order of this presale. The SKU's own limit applies too."""
     up_to: NotRequired[int | None]
@@ -330,6 +390,20 @@ class DrawLine(TypedDict):
     """The public number that the line's `beacon` names, spelled as that says."""
 
 
+class DrawLineQuery(TypedDict):
+    """Query of `POST /v1/skus/{sku}/line/draw`."""
+
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
+
+
+class EndLineQuery(TypedDict):
+    """Query of `DELETE /v1/skus/{sku}/line`."""
+
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
+
+
 class EraseBuyer(TypedDict):
     """Body of `POST /v1/erasures`. The name is in the body, because proxies log paths."""
 
@@ -362,11 +436,26 @@ class ExportOrdersQuery(TypedDict):
     """Start of the page: `next` of the previous page. Opaque."""
 
 
+class ExportPaymentsQuery(TypedDict):
+    """Query of `GET /v1/exports/payments`."""
+
+    since: NotRequired[datetime | str]
+    """Only payments that came, and refunds that became due, at this time or later."""
+    until: NotRequired[datetime | str]
+    """Only those before this time."""
+    separator: NotRequired[Literal["comma", "semicolon", "tab"]]
+    """Between the cells. Default: `comma`."""
+    cursor: NotRequired[str]
+    """Start of the page: `next` of the previous page. Opaque."""
+
+
 class ExportPlacesQuery(TypedDict):
     """Query of `GET /v1/exports/places`."""
 
     sku: str
     """The SKU that has the line."""
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
     separator: NotRequired[Literal["comma", "semicolon", "tab"]]
     """Between the cells. Default: `comma`."""
     cursor: NotRequired[str]
@@ -454,8 +543,10 @@ class HonourOrder(TypedDict):
     payment: str
     """The id of the payment, exactly as the shop would send it: 1–255 visible ASCII characters."""
     not_refunded: NotRequired[bool]
-    """You have checked at the provider that this payment was not refunded. Needed if Holdfast cannot know that: the order has expired
-    before level 15, or a part of its history is lost."""
+    """You have checked at the provider that this payment was not refunded. Needed if the order has any refund, which the refusal
+    shows, if it has expired before level 15, or if a part of its history is lost."""
+    paid: NotRequired[Paid | None]
+    """What was paid, and for which lines."""
     pass_: NotRequired[Sequence[Rule]]
     """The rules of the sale that it may override. A closed sale needs none."""
     reseat: NotRequired[bool]
@@ -477,14 +568,28 @@ class JoinLine(TypedDict):
     buyer: str
     """The shop's identifier of the buyer: 1–255 visible ASCII characters."""
     choices: NotRequired[Sequence[str]]
-    """Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units."""
+    """Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units. A
+    sale, also the line's own, stands for the best goods that are left under it."""
     confirm: NotRequired[bool]
     """Confirm the order when the turn comes, instead of holding the units. Not for a buyer's token."""
+    presale: NotRequired[str | None]
+    """The presale whose line the buyer joins. A token may name only its own. Default: that of the token, if its line still runs."""
+    public: NotRequired[bool]
+    """Join the SKU's own line, although the token's presale has one."""
     quantity: NotRequired[int]
     """Number of units, which are served together: at most the line's `max_quantity`. Default: 1."""
+    stay: NotRequired[bool]
+    """Stay for the waiting list. To ask for that later, repeat the join with it: the place keeps its rank, even if it has lapsed."""
     tag: NotRequired[str | None]
     """Groups places so that you can find bots, such as a keyed hash of the buyer's network: 1–64 visible ASCII characters. A ticket
     keeps the tag of its first join. Not for a buyer's token, which has the claim `line_tag` instead."""
+
+
+class LeaveLineQuery(TypedDict):
+    """Query of `DELETE /v1/places/{place}`."""
+
+    keep_order: NotRequired[bool]
+    """Required to leave a place whose order was confirmed at once. The order stays, and the buyer can join again."""
 
 
 class ListAuditsQuery(TypedDict):
@@ -529,6 +634,8 @@ PlaceStatus: TypeAlias = Literal["waiting", "served", "left", "over_limit"]
 class ListPlacesQuery(TypedDict):
     """Query of `GET /v1/skus/{sku}/line/places`."""
 
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
     buyer: NotRequired[str]
     """Only this buyer's latest place."""
     status: NotRequired[PlaceStatus]
@@ -628,7 +735,8 @@ class OpenSku(TypedDict):
     end_call_off: NotRequired[bool]
     """Also end the SKU's call-off. Orders that are not cancelled yet stay valid, and the units of the others are for sale."""
     only_close: NotRequired[bool]
-    """End only a close, and leave any pause or call-off. From cluster level 16 on, that is the default."""
+    """End only a close, and leave any pause or call-off. From cluster level 16 on, that is the default, but a called-off SKU refuses
+    an opening with neither field."""
 
 
 class PatchSku(TypedDict):
@@ -695,6 +803,13 @@ class ReadAvailabilityQuery(TypedDict):
     """For a train, the stop where the journey ends. Default: the last."""
 
 
+class ReadBoardQuery(TypedDict):
+    """Query of `GET /v1/skus/{sku}/line`."""
+
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
+
+
 class ReadMapQuery(TypedDict):
     """Query of `GET /v1/skus/{sku}/map`."""
 
@@ -730,6 +845,8 @@ class ReadPlaceQuery(TypedDict):
 class ReadRollQuery(TypedDict):
     """Query of `GET /v1/skus/{sku}/line/roll`."""
 
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
     from_: NotRequired[int]
     """The first ticket of the page. Default: 0."""
 
@@ -764,6 +881,13 @@ class ReadSkuTableQuery(TypedDict):
     """Maximum number of rows: 1–1,000. Default: 100."""
 
 
+class ReadTagsQuery(TypedDict):
+    """Query of `GET /v1/skus/{sku}/line/tags`."""
+
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
+
+
 class RemoveBuyers(TypedDict):
     """Body of `POST /v1/skus/{sku}/line/removals`. It may be repeated."""
 
@@ -775,11 +899,20 @@ class RemoveBuyers(TypedDict):
     """Take the removal of these buyers back."""
 
 
+class RemoveBuyersQuery(TypedDict):
+    """Query of `POST /v1/skus/{sku}/line/removals`."""
+
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
+
+
 class RemovePlaceQuery(TypedDict):
     """Query of `DELETE /v1/skus/{sku}/line/places`."""
 
     buyer: str
     """The buyer whose latest place is removed."""
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
 
 
 class RemovePlanQuery(TypedDict):
@@ -807,6 +940,16 @@ LineOrder: TypeAlias = Literal["arrival", "draw"]
 """How a line decides whose turn it is."""
 
 
+class SetWaitingList(TypedDict):
+    """The last stage of a SKU's own line. Once it has begun, only the buyers who have asked to stay wait on, in their old order."""
+
+    offer_ttl_ms: NotRequired[int | None]
+    """How long its offers are held, in milliseconds, if that is longer than the line's time."""
+    opens_at: NotRequired[datetime | str | None]
+    """From this time on, every join asks to stay, and the list begins as soon as no free unit fits a waiting place. Default: it begins
+    when the sale has sold out."""
+
+
 class SetLine(TypedDict):
     """Body of `PUT /v1/skus/{sku}/line`. It replaces all settings. `order`, `draw_at`, `beacon` and `beacon_format` are fixed once
     somebody has joined."""
@@ -823,6 +966,8 @@ class SetLine(TypedDict):
     (a number with N digits behind its point), `digits:N` or `hex:N` (N digits). Default: the line's format, if its `beacon` stays."""
     draw_at: NotRequired[datetime | str | None]
     """Buyers who join before this time are in the draw. A draw requires it. It must be before the SKU's `closes_at`."""
+    joins_at: NotRequired[datetime | str | None]
+    """Buyers can join from this time on, which must be before `draw_at`. Until then nobody orders past the line. Default: at once."""
     max_places: NotRequired[int | None]
     """Most tickets that the line ever gives out: up to 50,000,000. Default: 1,000,000."""
     max_quantity: NotRequired[int | None]
@@ -832,6 +977,18 @@ class SetLine(TypedDict):
     this time cannot fall."""
     per_second: NotRequired[int | None]
     """Most places that are served in a second. Default: no limit."""
+    ranking: NotRequired[Sequence[str]]
+    """For the buyers who choose a sale, and so wait for the best that is left under it: goods or sales, best first. They get no other
+    goods. Default: all goods, in order of creation."""
+    waiting_list: NotRequired[SetWaitingList | None]
+    """Lets the line end as a waiting list. Not for the line of a presale. A list that has begun cannot be removed."""
+
+
+class SetLineQuery(TypedDict):
+    """Query of `PUT /v1/skus/{sku}/line`."""
+
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
 
 
 class SetNotice(TypedDict):
@@ -839,6 +996,13 @@ class SetNotice(TypedDict):
 
     text: str
     """One paragraph of plain text, with up to 500 characters. Anybody can read it."""
+
+
+class SetNoticeQuery(TypedDict):
+    """Query of `PUT /v1/skus/{sku}/line/notice`."""
+
+    presale: NotRequired[str]
+    """The presale whose line is meant. Default: the SKU's own line."""
 
 
 class TakeBack(TypedDict):

@@ -132,6 +132,16 @@ class AsyncExports:
         """One page of `refund_records`."""
         return await self._caller.call(_contract.EXPORT_REFUND_RECORDS.request(query=query))
 
+    async def payments(self, **query: Unpack[params.ExportPaymentsQuery]) -> AsyncIterator[models.ExportPage]:
+        """Exports payments and refunds as CSV, oldest first, a page at a time. A page may be empty although a next one exists. It
+        needs the admin listener."""
+        async for page in walk(self._caller, lambda query: _contract.EXPORT_PAYMENTS.request(query=query), query, "cursor"):
+            yield page
+
+    async def payments_page(self, **query: Unpack[params.ExportPaymentsQuery]) -> models.ExportPage:
+        """One page of `payments`."""
+        return await self._caller.call(_contract.EXPORT_PAYMENTS.request(query=query))
+
     async def places(self, **query: Unpack[params.ExportPlacesQuery]) -> AsyncIterator[models.ExportPage]:
         """Exports the places of a line as CSV, a page at a time. It needs the admin listener."""
         async for page in walk(self._caller, lambda query: _contract.EXPORT_PLACES.request(query=query), query, "cursor"):

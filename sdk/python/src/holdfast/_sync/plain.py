@@ -134,6 +134,16 @@ class Exports:
         """One page of `refund_records`."""
         return self._caller.call(_contract.EXPORT_REFUND_RECORDS.request(query=query))
 
+    def payments(self, **query: Unpack[params.ExportPaymentsQuery]) -> Iterator[models.ExportPage]:
+        """Exports payments and refunds as CSV, oldest first, a page at a time. A page may be empty although a next one exists. It
+        needs the admin listener."""
+        for page in walk(self._caller, lambda query: _contract.EXPORT_PAYMENTS.request(query=query), query, "cursor"):
+            yield page
+
+    def payments_page(self, **query: Unpack[params.ExportPaymentsQuery]) -> models.ExportPage:
+        """One page of `payments`."""
+        return self._caller.call(_contract.EXPORT_PAYMENTS.request(query=query))
+
     def places(self, **query: Unpack[params.ExportPlacesQuery]) -> Iterator[models.ExportPage]:
         """Exports the places of a line as CSV, a page at a time. It needs the admin listener."""
         for page in walk(self._caller, lambda query: _contract.EXPORT_PLACES.request(query=query), query, "cursor"):
