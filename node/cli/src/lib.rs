@@ -12,6 +12,7 @@ pub mod arguments;
 mod ask;
 mod audit;
 pub mod bench;
+mod boards;
 mod buy;
 mod buyer;
 pub mod ca;

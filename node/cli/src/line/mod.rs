@@ -16,7 +16,6 @@ use holdfast_client::limits::LONGEST_POLL;
 use holdfast_client::{Client, Holdfast, LineName};
 
 pub(crate) use self::set::warn_of_presales;
-pub(crate) use self::which::running;
 use self::which::{WhichLine, arguments};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;

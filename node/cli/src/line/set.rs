@@ -5,7 +5,8 @@ use holdfast_client::api::{BeaconFormat, LineBoard, LineOrder, LineSettings, Sku
 use holdfast_client::{Client, LineName};
 use holdfast_node_access::drand::{self, Round};
 
-use super::which::{WhichLine, arguments, board_if_running};
+use super::which::{WhichLine, arguments};
+use crate::boards::board_if_running;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 use crate::output::{self, word};

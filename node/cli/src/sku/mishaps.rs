@@ -6,9 +6,9 @@ use holdfast_client::api::{Postpone, SaleState, SkuInfo, Time};
 use jiff::tz::TimeZone;
 
 use super::{daylight, hours, open, show};
+use crate::boards;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::line;
 use crate::output::{self, word};
 use crate::values::{read_time, read_zone};
 
@@ -96,7 +96,7 @@ impl PostponeArgs {
 /// Warns of the times in the lines of a postponed sale that do not move. A failure to read them is ignored, because the sale is already
 /// postponed.
 async fn note_lines(client: &Client, sku: &SkuInfo) {
-    for shown in line::running(client, &sku.sku).await.unwrap_or_default() {
+    for shown in boards::running(client, &sku.sku).await.unwrap_or_default() {
         let of = shown.presale.as_ref().map_or_default(|name| format!(" of the presale {name}"));
         if let Some(at) = shown.joins_at.filter(|at| at.0 > shown.board.as_of_ms) {
             output::warning(&format!("note: buyers can still join the line{of} from {at}"));

@@ -7,9 +7,9 @@ use clap::Args;
 use holdfast_client::api::{HaltKind, ProblemType, RetireSku, Retirement, SkuInfo, SkuKind};
 use holdfast_client::{Client, ClientError, LineName};
 
+use crate::boards;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::line;
 use crate::output::{self, counted, units, word};
 use crate::progress::Progress;
 use crate::seats::left_plans;
@@ -40,7 +40,7 @@ impl RetireArgs {
         // always newer than its parent. Age alone would not do, because goods may be older than their sale.
         under.reverse();
         under.sort_by_key(|sku| sku.kind == SkuKind::Sale);
-        let lines = line::running(client, &sale.sku).await?;
+        let lines = boards::running(client, &sale.sku).await?;
         under.push(sale);
         let plan = plan(client, &under, !lines.is_empty()).await?;
         for board in lines.iter().filter(|_| self.apply) {

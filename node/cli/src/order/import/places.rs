@@ -90,7 +90,7 @@ impl Places {
 
     /// An order changes only its buyer's place in the earliest phase that has not ended.
     async fn read(&mut self, client: &Client, sale: &str) -> Result<(), ClientError> {
-        let (mut boards, mut waiting) = (crate::line::running(client, sale).await?, HashMap::new());
+        let (mut boards, mut waiting) = (crate::boards::running(client, sale).await?, HashMap::new());
         boards.retain(|shown| shown.closes_at.is_none_or(|at| shown.board.as_of_ms < at.0));
         boards.sort_by_key(|shown| shown.board.opens_at);
         for board in boards {
