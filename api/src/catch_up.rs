@@ -196,7 +196,7 @@ pub struct CatchUpEnded {
 pub fn next_step_of_catch_up(payments_since: Time, has_pending: bool) -> String {
     let folder = if has_pending { " BACKUP" } else { "" };
     format!(
-        "put the shop's payments and refunds since {payments_since} into a file, run `holdfast catch-up run{folder} --payments FILE`, and \
-         then `holdfast catch-up end`"
+        "put the shop's payments and refunds since {payments_since} into a file, run `holdfast catch-up run{folder} --payments FILE \
+         --apply`, and then `holdfast catch-up end`"
     )
 }
