@@ -33,6 +33,15 @@ MOST_COMMANDS, KILLS = 5, 6
 PARKING_STOCK, ROW_SEATS = 1_000_000, 50
 # How long the queue needs for all buyers.
 SALE_SECONDS = 25
+# The shop shares the processors with the nodes, and must not cause elections.
+SETTINGS = """
+[raft]
+election_timeout_min_ms = 750
+election_timeout_max_ms = 1500
+[stock]
+resend_after_ms = 1500
+reclaim_after_ms = 6000
+"""
 
 
 class Sale:
@@ -214,7 +223,7 @@ def main() -> None:
     for case in args.only:
         print(f"--- {case}")
         began = time.monotonic()
-        with running(args.holdfast, args.base_port, access_secret=True) as cluster:
+        with running(args.holdfast, args.base_port, SETTINGS, access_secret=True) as cluster:
             sale = Sale(cluster, args)
             sale.follow_manual(checks, sale.go_wrong(case), case == "killed")
             sale.finish()

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use clap::Args;
 use holdfast_api::limits::MAX_CATCH_UP_ITEMS;
 use holdfast_api::{CatchUp, CatchUpOutcome, CatchUpResult, LaterSteps, ShopPayment, ShopPayments};
-use holdfast_client::Client;
+use holdfast_client::{Client, ClientError};
 use holdfast_inventory::catch_up::Step;
 use holdfast_inventory::codec;
 use serde::Serialize;
@@ -91,7 +91,7 @@ pub(super) async fn run(args: &RunArgs, read_later: ReadLater) -> Result<(), Fai
         )));
     }
     if args.apply {
-        report.send(&client, digest.as_deref(), payments).await?;
+        report.send(&client, digest.as_deref(), payments).await.map_err(broken_off)?;
     }
     if json { output::json(&report) } else { report.show_result() }?;
     match report.failed.len() as u64 {
@@ -100,6 +100,16 @@ pub(super) async fn run(args: &RunArgs, read_later: ReadLater) -> Result<(), Fai
             "{} could not be brought back. Remove the cause and run this again, or settle with those buyers after `holdfast catch-up end`",
             counted(failed, "step")
         ))),
+    }
+}
+
+/// Rewords an outage, whose usual message says that nothing was done.
+fn broken_off(error: ClientError) -> Failure {
+    match error {
+        ClientError::Unavailable { detail, .. } | ClientError::Unknown { detail, .. } => {
+            Failure::Failed(format!("{}. The catch-up is not complete: run this command again", detail.trim_end_matches('.')))
+        }
+        other => other.into(),
     }
 }
 
@@ -127,7 +137,7 @@ fn choose(args: &RunArgs, state: &CatchUp, read_later: ReadLater) -> Result<(Opt
 }
 
 impl Report {
-    async fn send(&mut self, client: &Client, digest: Option<&str>, payments: Vec<ShopPayment>) -> Result<(), Failure> {
+    async fn send(&mut self, client: &Client, digest: Option<&str>, payments: Vec<ShopPayment>) -> Result<(), ClientError> {
         let steps = std::mem::take(&mut self.choice.chosen);
         let progress = Progress::of_items("catching up", Some((steps.len() + payments.len()) as u64));
         let request = |steps: &[Step], last| LaterSteps::new(digest.unwrap_or_default().to_owned(), &codec::encode(&steps), last);
