@@ -31,8 +31,9 @@ PAGE = "docs/operating/restore.md"
 EVENTS = ("order-held", "order-confirmed", "order-reduced", "order-cancelled", "refund-due")
 MOST_COMMANDS, KILLS = 5, 6
 PARKING_STOCK, ROW_SEATS = 1_000_000, 50
-# How long the queue needs for all buyers.
-SALE_SECONDS = 25
+# The queue needs at least this long for all buyers, and serves no faster than the shop's one process can follow.
+LEAST_SALE_SECONDS, MOST_PER_SECOND = 25, 100
+NEWCOMERS = 10
 # The shop shares the processors with the nodes, and must not cause elections.
 SETTINGS = """
 [raft]
@@ -52,18 +53,18 @@ class Sale:
         self.commands = 0
         # The orders that the catch-up has told the operator about.
         self.reported: set[str] = set()
-        ttl = f"{OFFER_SECONDS}s"
+        ttl, per_second = f"{OFFER_SECONDS}s", max(1, min(args.buyers // LEAST_SALE_SECONDS, MOST_PER_SECOND))
         plan = add_hall(cluster, "R", max(1, args.buyers * 6 // 5 // ROW_SEATS), ROW_SEATS)
         cluster.run("sku", "create", HALL, "--plan", plan)
         cluster.run("sku", "create", PARKING, "--stock", PARKING_STOCK, "--hold-ttl-ms", ttl)
-        cluster.run("line", "set", HALL, "--max-quantity=2", "--offer-ttl-ms", ttl, "--per-second", max(1, args.buyers // SALE_SECONDS))
+        cluster.run("line", "set", HALL, "--max-quantity=2", "--offer-ttl-ms", ttl, "--per-second", per_second)
         (cluster.dir / "webhook.secret").write_text(secret)
         sender = ("--url", receive(cluster, self.shop.take_webhook), "--secret-file=webhook.secret", "--cursor=cursor")
         self.sender = self.start("sender", "webhook", *sender, "--only", ",".join(EVENTS))
         self.backup = self.start("backup", "backup", "--follow=backups", "--every=1s")
         until("the first base", lambda: any(cluster.dir.glob("backups/base-*[0-9]")))
         for number in range(args.buyers):
-            at = number / args.buyers * SALE_SECONDS
+            at = number / per_second
             self.shop.agenda.add(at if number % 10 == 0 else at / 4, partial(self.shop.join, f"fan-{number}"))
             if number % 10 == 5:
                 self.shop.agenda.add(at, partial(self.shop.park, f"fan-{number}"))
@@ -161,6 +162,8 @@ class Sale:
     def finish(self) -> None:
         """Sells on while the queue finds new buyers, closes the checkout, and waits until the provider and the sender have nothing left."""
         shop, offers = self.shop, [len(self.shop.decided)]
+        for number in range(NEWCOMERS):
+            shop.agenda.add(0, partial(shop.join, f"newcomer-{number}"))
         until("a new offer", lambda: len(shop.decided) > offers[0])
         while offers[-1] < len(shop.decided):
             offers.append(len(shop.decided))
