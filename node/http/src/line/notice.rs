@@ -22,6 +22,7 @@ const _: () = assert!(MAX_NOTICE_CHARS == holdfast_inventory::MAX_NOTICE_CHARS);
 pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<LineQuery>, request: Request) -> Response {
     let outcome = async {
         let (_, bytes) = body::receive(request, caller.limits.max_body_bytes).await?;
+        let query = query.get()?;
         let SetNotice { text, .. } = json::parse(&bytes)?;
         if !is_notice_text(&text) || text.bytes().all(|byte| byte == b' ') {
             let detail = format!(
@@ -36,12 +37,12 @@ pub(crate) async fn set<P: Port>(caller: Caller<P>, name: PathParam, query: Quer
 
 /// Clears the notice.
 pub(crate) async fn clear<P: Port>(caller: Caller<P>, name: PathParam, query: QueryOf<LineQuery>) -> Response {
-    let outcome = run(&caller, &name, query, None).await;
-    caller.respond(outcome)
+    let outcome = async { run(&caller, &name, query.get()?, None).await };
+    caller.respond(outcome.await)
 }
 
-async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: QueryOf<LineQuery>, text: Option<Box<str>>) -> Result<Response, Reply> {
-    let (name, query) = (name.text()?, query.get()?);
+async fn run<P: Port>(caller: &Caller<P>, name: &PathParam, query: LineQuery, text: Option<Box<str>>) -> Result<Response, Reply> {
+    let name = name.text()?;
     let presale = query.presale.as_deref();
     let line = with_line(caller, name, presale).await?;
     caller.port.linearize().await.map_err(of_unavailable)?;
