@@ -96,6 +96,8 @@ mod tests {
         assert_eq!(parsed.oddity, None);
         let full = read(409, r#"{"type":"urn:holdfast:problem:presale-full","status":409,"sku":"tee","index":7}"#);
         assert!(full.heard.is_final_no() && full.heard.problem() == Some(holdfast_api::ProblemKind::PresaleFull));
+        let waits = read(503, r#"{"type":"urn:holdfast:problem:catching-up","status":503}"#);
+        assert!(waits.oddity.is_none() && !waits.heard.is_final_no() && !waits.heard.may_have_had_effect());
         assert!(read(503, sold_out).oddity.is_some(), "another status than its type's");
         assert!(read(500, r#"{"type":"urn:holdfast:problem:internal","status":500}"#).oddity.is_some());
         let erased = r#""id":"a","status":"confirmed","buyer":"","lines":[],"created_at":"2026-01-01T00:00:00.000Z","node":1,"index":7"#;

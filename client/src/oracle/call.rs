@@ -158,11 +158,12 @@ pub enum Heard {
 
 /// Pairs of a newer problem type, which `ProblemType` lacks, and the older type that `Heard::Refused` stores in its place. Such a refusal
 /// is marked with `available: Some(0)`, which real problems of these older types never have.
-const STAND_INS: [(ProblemKind, ProblemType); 4] = [
+const STAND_INS: [(ProblemKind, ProblemType); 5] = [
     (ProblemKind::PresaleFull, ProblemType::NotOpen),
     (ProblemKind::NotGoods, ProblemType::UnknownSku),
     (ProblemKind::SeatTaken, ProblemType::BuyerLimit),
     (ProblemKind::NotTogether, ProblemType::Closed),
+    (ProblemKind::CatchingUp, ProblemType::NoLeader),
 ];
 
 impl Heard {
@@ -176,9 +177,9 @@ impl Heard {
         Some(Self::Refused { problem, sku, index, available, is_final })
     }
 
-    /// Returns the real problem type of a refusal; `None` for other answers. `ProblemType` lacks four types, so [`Heard::Refused`] stores
-    /// `presale-full` as `not-open`, `not-goods` as `unknown-sku`, `seat-taken` as `buyer-limit` and `not-together` as `closed`, each
-    /// marked with `available` 0.
+    /// Returns the real problem type of a refusal; `None` for other answers. `ProblemType` lacks five types, so [`Heard::Refused`] stores
+    /// `presale-full` as `not-open`, `not-goods` as `unknown-sku`, `seat-taken` as `buyer-limit`, `not-together` as `closed` and
+    /// `catching-up` as `no-leader`, each marked with `available` 0.
     pub fn problem(self) -> Option<ProblemKind> {
         let Self::Refused { problem, available, .. } = self else { return None };
         let newer = STAND_INS.iter().find(|(_, stand_in)| *stand_in == problem && available == Some(0));
