@@ -79,7 +79,7 @@ async fn a_stock_is_compared_and_only_a_new_flag_closes_a_sku() -> Result<()> {
 async fn a_returned_house_seat_goes_on_public_sale_only_with_restock() -> Result<()> {
     let cluster = Cluster::shared(crate::options().nodes(1)).await?;
     let shop = Operator(&cluster, "");
-    fs::write(cluster.dir().join("hall.csv"), "row,seats\nA,1..3\n")?;
+    fs::write(cluster.dir().join("hall.csv"), "row,seats\nA,1..4\n")?;
     let plan = id_of(&shop, "plan add hall.csv").await?;
     shop.run_all(&[&format!("sku create hall --plan {plan}"), "sku block hall --seats A-1,A-2,A-3 --reason press"]).await?;
     let sell = async |seat: &str| id_of(&shop, &format!("buy hall --seats {seat} --buyer critic --house --confirm")).await;
