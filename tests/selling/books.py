@@ -21,8 +21,8 @@ from pathlib import Path
 
 from books_buyers import BOOTS, GIG, PARKING, PLAY, PRICES, SALES, Buyer, Store
 from books_ledger import Ledger
-from caller import PAUSE_SECONDS, Caller
-from harness import HOST, PATIENCE_SECONDS, TOP, Checks, Cluster, arguments, running, until
+from caller import PAUSE_SECONDS, RETRY_SECONDS, Caller
+from harness import HOST, TOP, Checks, Cluster, arguments, running, until
 
 MODES = ("amounts", "plain")
 BUYERS_AT_ONCE = 32
@@ -53,7 +53,7 @@ class Shop:
 
     def notify(self, payment: str = "") -> None:
         """Repeats a notice until the shop takes it. Without a payment, waits until the shop has handled all records."""
-        deadline = time.monotonic() + 2 * PATIENCE_SECONDS
+        deadline = time.monotonic() + RETRY_SECONDS
         while not self.caller.attempt("/", {"payment": payment}):
             with self.lock:
                 assert not self.is_over and time.monotonic() < deadline, f"the shop does not take the notice {payment}"
