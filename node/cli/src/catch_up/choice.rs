@@ -80,8 +80,10 @@ impl Choice {
         let is_open = asked.is_empty() && without.is_empty() && later.acts.iter().any(|act| act.may_be_left_out);
         let mut choice = Self { acts: acts.collect(), is_open, ..Self::default() };
         for step in later.steps {
-            if is_left_out(step.entry, step.call_off) {
-                choice.cancels_left_out += u64::from(!matches!(step.change, Change::Operate(_)));
+            // The entry of a change also has the expiries and offers of that moment, on which later steps build.
+            let is_act = matches!(step.change, Change::Operate(_));
+            if (is_act && without.contains(&step.entry)) || step.call_off.is_some_and(|cause| without.contains(&cause)) {
+                choice.cancels_left_out += u64::from(!is_act);
             } else {
                 choice.steps.count(&step.change);
                 choice.chosen.push(step);
@@ -107,7 +109,7 @@ impl Counts {
 #[cfg(test)]
 mod tests {
     use holdfast_inventory::catch_up::LaterAct;
-    use holdfast_inventory::{AuditAction, EntryAt, Stamp};
+    use holdfast_inventory::{AuditAction, EntryAt, OrderRef, Stamp};
 
     use super::*;
 
@@ -121,5 +123,16 @@ mod tests {
         };
         assert_eq!([chosen(7, &[]), chosen(5, &[Some(8)])], [Some((true, false)); 2]);
         assert_eq!([chosen(5, &[]), chosen(7, &[None])], [Some((false, true)), Some((false, false))]);
+    }
+
+    #[test]
+    fn an_expiry_in_the_entry_of_the_mistake_is_repeated() {
+        let (at, action) = (EntryAt { index: LogIndex(8), stamp: Stamp(1) }, AuditAction::new("sku adjust", "gig", ""));
+        let [order, event] = [3, 8].map(|index| OrderRef { index: LogIndex(index), position: 0 });
+        let mut later = Later::default();
+        later.acts.push(LaterAct { at, who: None, action, may_be_left_out: true, call_off: None });
+        later.steps.push(Step { event, entry: at.index, call_off: None, change: Change::Expire(order) });
+        let choice = Choice::new(later, 7, &[]).unwrap();
+        assert_eq!((choice.acts[0].left_out, choice.chosen.len(), choice.cancels_left_out), (true, 1, 0));
     }
 }
