@@ -72,7 +72,7 @@ fn waiting_list(list: WaitingList) -> String {
         (None, Some(at)) => format!("not before {at}"),
         (None, None) => "from the sell-out".to_owned(),
     };
-    format!("a waiting list {from}{}", list.offer_ttl_ms.map_or_default(|ms| format!(", whose offers are held for {ms} ms")))
+    format!("a waiting list {from}{}", list.offer_ttl_ms.map_or_default(|ms| format!(", whose offers are held for at least {ms} ms")))
 }
 
 fn words(names: &[String]) -> String {

@@ -18,9 +18,12 @@ pub(super) fn report<P: Port>(app: &App<P>, job: &Job, lacks: &MissingHistory) -
         for (item, path) in report.items.iter_mut().zip(&subject.paths) {
             name(item, path[0], &inventory);
         }
-        if let Some(board) = upwards(&inventory, subject.sku).last().and_then(|top| inventory.board(top.id)) {
+        // History counts the offers of all phases.
+        let top = upwards(&inventory, subject.sku).last().map_or(subject.sku, |top| top.id);
+        for board in inventory.lines_of(top).filter_map(|line| inventory.board(line)) {
             let line = report.line.get_or_insert_default();
-            (line.joined, line.waiting) = (board.joined.into(), board.waiting.into());
+            line.joined += u64::from(board.joined);
+            line.waiting += u64::from(board.waiting);
         }
     }
     (report.sku, report.title) = (report.total.sku.clone(), report.total.title.clone());
