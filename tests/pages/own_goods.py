@@ -155,6 +155,7 @@ def a_fan_goes_from_the_line_of_her_presale_to_that_of_the_general_sale(stage: S
     ann = device(stage, url, "ann", "en-GB", presale="fans", presale_of="cup")
     heads(ann, "You can join on 1 Mar 2040, 09:00")
     expect(ann.get_by_role("checkbox")).to_have_count(1 + 2 * 4)
+    expect(ann.locator("#options small")).to_contain_text(["Any price · 16 left", "€90 · 8 left", "€70 · 8 left"])
     pick(ann, "Best available")
     ann.get_by_label("How many?").select_option("2")
     expect(ann.locator("#go")).to_be_disabled()

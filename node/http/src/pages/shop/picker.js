@@ -7,10 +7,10 @@ import { endText, isOver, MOST_CHOICES, stopText } from "./goods.js";
 import { myUnits } from "./holdings.js";
 import { joined, t, timeText } from "./language.js";
 import { offeredUnits } from "./offer.js";
-import { chosenGoods, hasLine, isTrain, limitNow, openingOf, optionName, options } from "./sale.js";
+import { chosenGoods, hasLine, isTrain, limitNow, openingOf, optionName, options, priceOf } from "./sale.js";
 import { seatPicker } from "./seating.js";
-import { ownLook } from "./settings.js";
 import { page } from "./state.js";
+import { allProspects } from "./turn.js";
 
 /** @import { Offer } from "./types.js" */
 
@@ -67,7 +67,7 @@ function newOption() {
 function drawOptions(all, chosen) {
   const isRanked = hasLine();
   write("legend", t(isRanked ? "chooseUpTo" : "choose", { count: Math.min(all.length, MOST_CHOICES) }));
-  const prices = all.map(({ sku, kind }) => (kind === "sale" ? t("anyPrice") : ownLook("price", sku)));
+  const prices = all.map((one) => (one.kind === "sale" ? t("anyPrice") : priceOf(one)));
   element("options").classList.toggle("long", prices.some(Boolean) || all.some(({ sku }) => LONG_NAME.test(optionName(sku))));
   for (const [at, option] of resize(element("options"), all.length, newOption).entries()) {
     const goods = all[at];
@@ -93,5 +93,7 @@ export function stateText(goods) {
   if (goods.stopped && !page.sale?.stopped) return stopText(goods, "optionPaused");
   if (openingOf(goods) > Math.max(now(), openingOf(page.sale ?? goods))) return t("optionFrom", { time: timeText(openingOf(goods)) });
   if (isTrain(goods)) return "";
-  return goods.available > FEW_UNITS ? t("optionAvailable") : t("left", { count: goods.available });
+  // The line of a presale offers only some goods, and only up to its ceiling.
+  const { available } = (page.board?.presale && allProspects(page.board).find(({ sku }) => sku === goods.sku)) || goods;
+  return available > FEW_UNITS ? t("optionAvailable") : t("left", { count: available });
 }

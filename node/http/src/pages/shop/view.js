@@ -129,7 +129,8 @@ function drawOtherPhase(hold) {
 
 /** In a wide window the plan stands beside the card, and the styles for seats place the button. */
 function needsBar() {
-  const isLong = main.classList.contains("seated") ? !matchMedia("(min-width: 900px)").matches : !element("basket").hidden;
+  const hasList = !element("basket").hidden || (!element("goods").hidden && element("options").classList.contains("long"));
+  const isLong = main.classList.contains("seated") ? !matchMedia("(min-width: 900px)").matches : hasList;
   return isLong && !(element("go").hidden && element("sign-in").hidden) && document.documentElement.scrollHeight > innerHeight;
 }
 
