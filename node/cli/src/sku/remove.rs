@@ -6,7 +6,7 @@ use holdfast_client::{Client, LineName};
 
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
-use crate::{line, output, seats};
+use crate::{boards, output, seats};
 
 #[derive(Debug, Args)]
 pub(super) struct RemoveSkuArgs {
@@ -31,7 +31,7 @@ impl RemoveSkuArgs {
                 None => return Err(error.into()),
                 Some(waiting) if !self.drop_waiting => return Err(Failure::would_drop(waiting, "removes the SKU")),
                 Some(_) => {
-                    for board in line::running(client, &self.sku).await? {
+                    for board in boards::running(client, &self.sku).await? {
                         client.end_line(LineName::of(&board)).await?;
                     }
                     client.remove_sku(&self.sku).await?;
