@@ -90,7 +90,7 @@ fn at_every_level_the_new_members_get_the_same_state_and_the_whole_history() {
 }
 
 #[test]
-fn a_restore_keeps_seats_and_blocks_and_stops_every_sku_with_a_plan() {
+fn a_restore_keeps_seats_and_blocks_and_closes_no_sku() {
     let mut old = Seller::open();
     let sold = old.order(TRAIN, (1, 3), &[0, 1]);
     old.step(Request::Confirm, &sold);
@@ -101,7 +101,8 @@ fn a_restore_keeps_seats_and_blocks_and_stops_every_sku_with_a_plan() {
     restore(&file_of(&old.state, &old.events), &new).unwrap();
     let replayed = replay(&new.founders[0].data).unwrap();
     assert_eq!(replayed.history.ledger().unwrap().tickets, 3);
-    assert_eq!([SkuId(0), HALL, TRAIN].map(|sku| replayed.inventory.sku(sku).unwrap().stopped.is_some()), [false, true, true]);
+    assert_eq!([SkuId(0), HALL, TRAIN].map(|sku| replayed.inventory.sku(sku).unwrap().stopped), [None; 3]);
+    assert!(replayed.inventory.restores().is_catching_up());
     let hall = replayed.inventory.seat_map(HALL, Journey::HALL).unwrap();
     assert!(hall.is_held(Seat(2)) && hall.is_blocked(Seat(5)) && hall.count == 4);
 }

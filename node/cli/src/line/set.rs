@@ -57,7 +57,7 @@ pub(super) struct SetArgs {
     /// removes a list that has not begun.
     #[arg(long, value_name = "WHEN", num_args = 0..=1, default_missing_value = SELL_OUT, value_parser = read_list)]
     waiting_list: Option<OrNone<Option<Time>>>,
-    /// How long an offer of the waiting list is held, if that is longer than --offer-ttl-ms.
+    /// How long an offer of the waiting list is held, if that is longer than --offer-ttl-ms: milliseconds, or a time such as 1h.
     #[arg(long, value_name = "MS", value_parser = read_millis)]
     waiting_list_offer_ttl_ms: Option<u64>,
     /// Allow a draw outside mode `keys`, although one person can then join under many names.
