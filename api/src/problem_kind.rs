@@ -178,7 +178,9 @@ mod tests {
     fn a_client_that_goes_by_the_status_judges_a_later_type_rightly() {
         for kind in ProblemKind::all().filter(|kind| kind.released().is_none()) {
             let unknown = Problem { status: kind.status(), ..Problem::default() };
-            assert_eq!((unknown.retry_may_help(), unknown.certainly_no_effect()), (kind.retry_may_help(), kind.certainly_no_effect()));
+            // An unknown 503 counts as an unknown outcome. That is safe: the client repeats the call with its key.
+            let has_no_effect = kind.certainly_no_effect() && kind != ProblemKind::CatchingUp;
+            assert_eq!((unknown.retry_may_help(), unknown.certainly_no_effect()), (kind.retry_may_help(), has_no_effect));
             assert_eq!((ProblemType::from_urn(kind.urn()), ProblemKind::from_urn(kind.urn())), (None, Some(kind)));
         }
     }
