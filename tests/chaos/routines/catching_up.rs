@@ -40,9 +40,19 @@ pub(super) async fn start(turn: &Turn, site: &Site, args: &[&str]) -> Result<(Cl
 pub(super) async fn units(cluster: &Cluster) -> Result<BTreeSet<String>> {
     // An audit is linearizable, so the node has applied everything afterwards.
     http::definite(cluster.admin(2), &Call::get(format!("/v1/skus/{HOT}/audit")), READY_WITHIN).await?.expect(200)?;
-    let listed = http::read(&mut Connection::to(cluster.admin(2)), "/v1/skus?limit=1000").await?;
     let numbers = |sku: &Value| json!([sku["sku"], sku["stock"], sku["held"], sku["confirmed"]]).to_string();
-    Ok(listed["skus"].as_array().context("no list of SKUs")?.iter().map(numbers).collect())
+    Ok(skus(cluster).await?.iter().map(numbers).collect())
+}
+
+/// All SKUs of a restored cluster. A long round makes more of them than fit into one page.
+pub(super) async fn skus(cluster: &Cluster) -> Result<Vec<Value>> {
+    let (mut admin, mut all, mut next) = (Connection::to(cluster.admin(2)), Vec::new(), Some(String::new()));
+    while let Some(query) = next {
+        let mut page = http::read(&mut admin, &format!("/v1/skus?limit=1000{query}")).await?;
+        all.append(page["skus"].as_array_mut().context("no list of SKUs")?);
+        next = page["next"].as_str().map(|cursor| format!("&cursor={cursor}"));
+    }
+    Ok(all)
 }
 
 /// Restores an earlier point of `folder`, and repeats all later entries. That must give the `due` [units] of the folder's end. The first

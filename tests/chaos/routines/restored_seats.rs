@@ -4,12 +4,13 @@ use std::collections::HashMap;
 use std::net::SocketAddr;
 
 use anyhow::{Result, ensure};
-use holdfast_client::api::{ChangeEvent, NewLine, Plan, SkuPage};
+use holdfast_client::api::{ChangeEvent, NewLine, Plan, SkuInfo};
 use holdfast_client::oracle::{self, SeatBook};
 use holdfast_workload::past::SEASON;
 use holdfast_workload::seats::{HALL, RESEATING_HALL};
 use serde_json::{from_value as read, json};
 
+use super::catching_up;
 use crate::cluster::Cluster;
 use crate::http::{self, Answer, Call, Connection};
 use crate::limits::READY_WITHIN;
@@ -17,7 +18,7 @@ use crate::limits::READY_WITHIN;
 /// Reads the maps of a restored cluster. `None` if no SKU has a plan.
 pub(super) async fn look(restored: &Cluster) -> Result<Option<SeatBook>> {
     let (mut admin, mut book) = (Connection::to(restored.admin(2)), SeatBook::default());
-    let skus = read::<SkuPage>(http::read(&mut admin, "/v1/skus?limit=1000").await?)?.skus;
+    let skus: Vec<SkuInfo> = read(catching_up::skus(restored).await?.into())?;
     let seated: Vec<_> = skus.iter().filter_map(|sku| Some((sku, sku.seating.as_ref()?))).collect();
     for (info, seating) in &seated {
         let sku = &*info.sku;

@@ -242,8 +242,7 @@ fn postponed(sku: &Value, opens_at: &Value, Time(past): Time) -> Result<Value> {
 /// Every restored SKU has the sale and the presales that it has in the old cluster, unless it had none yet. The tour remembers its buyers.
 async fn check_sales(crowd: &Crowd, restored: &Cluster, index: u64) -> Result<()> {
     let mut old = Connection::to(crowd.nodes.pick().admin);
-    let listed = http::read(&mut Connection::to(restored.admin(2)), "/v1/skus?limit=1000").await?;
-    for sku in listed["skus"].as_array().context("no list of SKUs")? {
+    for sku in &catching_up::skus(restored).await? {
         let name = sku["sku"].as_str().context("a SKU without a name")?;
         // The old cluster may have retired it since.
         if name.starts_with(SEASON) {

@@ -124,6 +124,10 @@ pub async fn change(nodes: &Nodes, id: u64, wanted: Wanted) -> Result<Duration> 
                 Err(error) => said = format!("{error:#}"),
             }
         }
+        // A shop's key may have called only this node. Follow the refusal's advice.
+        if let Some(drain) = Wanted::Drained(true).call(id).filter(|_| call.is_some() && said.contains("holdfast member drain")) {
+            let _repeated_with_the_wish = lines.at(nodes.pick().admin).send(&drain, CALL_WITHIN).await;
+        }
         last = list(nodes, &mut lines).await.or(last);
         if last.as_ref().is_some_and(|list| wanted.is_done(list, id)) {
             return Ok(began.elapsed());
