@@ -15,6 +15,8 @@ struct Subject {
     sku: String,
     reference: Option<String>,
     payment: Option<String>,
+    /// A cancel whose money has left may name any payment of the order's chain, or one that bought nothing.
+    settled: Option<bool>,
     lines: Vec<Line>,
     /// The orders or places in the response to a list request, or the orders in a batch request.
     #[serde(alias = "places")]
@@ -58,6 +60,7 @@ fn is_same(ours: &str, theirs: &str) -> bool {
 impl Subject {
     fn texts(&self) -> [(&'static str, &str); 5] {
         let [reference, payment] = [&self.reference, &self.payment].map(|text| text.as_deref().unwrap_or_default());
+        let payment = if self.settled == Some(true) { "" } else { payment };
         [("id", &self.id), ("buyer", &self.buyer), ("sku", &self.sku), ("reference", reference), ("payment", payment)]
     }
 
@@ -92,6 +95,13 @@ mod tests {
             let [ours, other] = ["a", "b"].map(|text| serde_json::from_value::<Subject>(json!({ field: text })).unwrap());
             assert_eq!([&ours, &Subject::default(), &other].map(|answer| ours.contradiction(answer)), [None, None, Some(field)]);
         }
+    }
+
+    #[test]
+    fn a_chargeback_may_name_another_payment_than_the_order_has() {
+        let read = |value| serde_json::from_value::<Subject>(value).unwrap();
+        let asked = read(json!({ "id": "a", "settled": true, "payment": "first" }));
+        assert_eq!(["a", "b"].map(|id| asked.contradiction(&read(json!({ "id": id, "payment": "surcharge" })))), [None, Some("id")]);
     }
 
     #[test]

@@ -9,6 +9,8 @@ export function foreignField(asked: unknown, answer: unknown): string | undefine
   if (!isObject(asked) || !isObject(answer)) return undefined;
   for (const name of COMPARED) {
     if (asked[name] === undefined || asked[name] === answer[name]) continue;
+    // A cancel whose money has left may name any payment of the order's chain, or one that bought nothing.
+    if (name === "payment" && asked.settled === true) continue;
     const [ours, theirs] = [normal(name, asked[name]), normal(name, answer[name])];
     if (ours && theirs && ours !== theirs) return name;
   }

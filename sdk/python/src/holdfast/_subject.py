@@ -8,6 +8,9 @@ from typing import Any
 def foreign_field(asked: Mapping[str, Any], answer: Mapping[str, Any]) -> str | None:
     """A field in which the answer contradicts the request. An empty one does not: the buyer may be erased."""
     for name in ("id", "sku", "buyer", "reference", "payment"):
+        # A cancel whose money has left may name any payment of the order's chain, or one that bought nothing.
+        if name == "payment" and asked.get("settled") is True:
+            continue
         if name in asked and asked[name] != answer.get(name):
             ours, theirs = _normal(name, asked[name]), _normal(name, answer.get(name))
             if ours and theirs and ours != theirs:
