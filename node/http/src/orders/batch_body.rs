@@ -3,11 +3,9 @@
 //! Each order is parsed by itself, so that a faulty one gets its own problem. An unknown SKU may just have been created at another node. In
 //! that case this node catches up to a read index, and parses the body again.
 
-use std::borrow::Cow;
-
 use bytes::Bytes;
 
-use super::batch_pieces::{self, Checked};
+use super::batch_pieces::{self, Checked, Form, Piece, Scan};
 use super::placing::{Prepared, needs_read_index};
 use super::postponed::Postponed;
 use crate::gate::Caller;
@@ -15,6 +13,9 @@ use crate::limits::{MAX_KEPT_REFUSALS, MAX_POSTPONED_BYTES, PARSE_INLINE_BYTES, 
 use crate::port::Port;
 use crate::reply::Reply;
 use crate::request::deadline::Deadline;
+
+/// No valid order of a batch is shorter.
+const LEAST_ORDER_BYTES: usize = 64;
 
 /// The parsed orders of a batch, in the sequence of its body. Each is either ready for the Desk or refused. Orders whose refusal is
 /// recorded in [`Postponed`] have no item here.
@@ -46,19 +47,42 @@ async fn parse<P: Port>(caller: &Caller<P>, bytes: Bytes, deadline: Deadline) ->
 }
 
 fn drafts<P: Port>(app: &Caller<P>, bytes: &Bytes, deadline: Deadline) -> Result<(Drafts, Postponed), Reply> {
+    if app.require_bootstrapped().is_ok()
+        && let Some((form, mut scan)) = Scan::of(bytes)
+    {
+        let read = of_pieces(app, bytes, form, &mut scan, deadline);
+        if scan.is_whole() {
+            return Ok(read);
+        }
+    }
     let (form, pieces) = batch_pieces::cut(bytes)?;
     app.require_bootstrapped()?;
+    Ok(of_pieces(app, bytes, form, pieces.into_iter().map(Piece::read), deadline))
+}
+
+/// Checks each order. Has no side effects.
+fn of_pieces<'a, P: Port>(
+    app: &Caller<P>,
+    bytes: &Bytes,
+    form: Form,
+    pieces: impl Iterator<Item = Piece<'a>>,
+    deadline: Deadline,
+) -> (Drafts, Postponed) {
     let bounds = app.order_bounds();
-    let (mut drafts, mut postponed) =
-        (Drafts::with_capacity(pieces.len().min(USUAL_BATCH_ORDERS)), Postponed::new(bytes.clone(), form, bounds));
+    let mut drafts = Drafts::with_capacity(bytes.len().div_ceil(LEAST_ORDER_BYTES).min(USUAL_BATCH_ORDERS));
+    let mut postponed = Postponed::new(bytes.clone(), form, bounds);
     let (mut skus, mut kept) = (Vec::new(), 0);
-    for (place, piece) in pieces.into_iter().enumerate() {
+    for (place, piece) in pieces.enumerate() {
         skus.clear();
+        let json = piece.json;
         let find = |name: &str| app.names.ordered(name, &app.port).inspect(|sku| skus.push(*sku));
         match batch_pieces::check(form, place, piece, bounds, find) {
-            Ok(order) => drafts.push(draft(app, bytes, order, deadline).map_err(|reply| form.placed(place, reply))),
-            Err(reply) if kept >= MAX_KEPT_REFUSALS && piece.len() <= MAX_POSTPONED_BYTES => {
-                postponed.push(place, piece, reply.kind, &skus);
+            Ok(Checked { key, buyer, asked, lines, terms }) => {
+                let prepared = Prepared::new(app, (&key, buyer.into()), (&asked, lines), terms, deadline);
+                drafts.push(prepared.map_err(|reply| form.placed(place, reply)));
+            }
+            Err(reply) if kept >= MAX_KEPT_REFUSALS && json.len() <= MAX_POSTPONED_BYTES => {
+                postponed.push(place, json, reply.kind, &skus);
             }
             Err(reply) => {
                 kept += 1;
@@ -66,14 +90,5 @@ fn drafts<P: Port>(app: &Caller<P>, bytes: &Bytes, deadline: Deadline) -> Result
             }
         }
     }
-    Ok((drafts, postponed))
-}
-
-fn draft<P: Port>(app: &Caller<P>, bytes: &Bytes, order: Checked<'_>, deadline: Deadline) -> Result<Prepared, Reply> {
-    let Checked { key, buyer, asked, lines, terms } = order;
-    let buyer = match buyer {
-        Cow::Borrowed(buyer) => bytes.slice_ref(buyer.as_bytes()),
-        Cow::Owned(buyer) => Bytes::from(buyer),
-    };
-    Prepared::new(app, (&key, buyer), (&asked, lines), terms, deadline)
+    (drafts, postponed)
 }

@@ -11,7 +11,7 @@ use serde::de::{IgnoredAny, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::value::RawValue;
 
-use super::plain_order;
+use super::plain_order::{self, Keyed, Rest};
 use super::received::ReceivedKeyed;
 use super::terms::Terms;
 use crate::digits::put_number;
@@ -33,10 +33,71 @@ pub(super) enum Form {
 }
 
 impl Form {
+    fn of(is_joined: bool) -> Self {
+        if is_joined { Self::Joined } else { Self::Listed }
+    }
+
     /// Prefixes the problem's JSON pointer with `/orders/{index}`, unless the batch consists of joined calls.
     pub(super) fn placed(self, index: usize, reply: Reply) -> Reply {
         if self == Self::Joined { reply } else { reply.within(&format!("{ORDERS_POINTER}{index}")) }
     }
+}
+
+/// An order's JSON, and its fields if [`plain_order`] can read them.
+pub(super) struct Piece<'a> {
+    pub(super) json: &'a [u8],
+    plain: Option<Keyed<'a>>,
+}
+
+impl<'a> Piece<'a> {
+    pub(super) fn read(json: &'a [u8]) -> Self {
+        Self { json, plain: plain_order::read(json) }
+    }
+}
+
+/// Finds and reads the orders of a usual body in one pass. They count only if the scan [is whole](Self::is_whole) at its end. Otherwise
+/// [`cut`] must judge the body.
+pub(super) struct Scan<'a> {
+    rest: &'a str,
+    count: usize,
+}
+
+impl<'a> Scan<'a> {
+    pub(super) fn of(body: &'a [u8]) -> Option<(Form, Self)> {
+        let (joined, list) = plain_list(body).filter(|(_, list)| list.ends_with(b"]"))?;
+        Some((Form::of(joined), Self { rest: str::from_utf8(list).ok()?, count: 0 }))
+    }
+
+    pub(super) fn is_whole(&self) -> bool {
+        self.count > 0 && without_spaces(self.rest.as_bytes()) == b"]"
+    }
+}
+
+impl<'a> Iterator for Scan<'a> {
+    type Item = Piece<'a>;
+
+    #[inline]
+    fn next(&mut self) -> Option<Piece<'a>> {
+        if self.count == MAX_BATCH_ORDERS {
+            return None;
+        }
+        let mut ahead = Rest(self.rest);
+        ahead.sign(if self.count == 0 { b'[' } else { b',' })?;
+        ahead.skip_spaces();
+        let (bytes, plain) = match plain_order::read_first(ahead.0) {
+            Some((bytes, plain)) => (bytes, Some(plain)),
+            None => (first_value_bytes(ahead.0)?, None),
+        };
+        let (json, rest) = ahead.0.split_at_checked(bytes)?;
+        (self.rest, self.count) = (rest, self.count + 1);
+        Some(Piece { json: json.as_bytes(), plain })
+    }
+}
+
+/// The length of the JSON value with which `text` begins.
+fn first_value_bytes(text: &str) -> Option<usize> {
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
+    values.next()?.is_ok().then(|| values.byte_offset())
 }
 
 /// An order that has passed validation.
@@ -62,7 +123,7 @@ pub(super) fn cut(body: &[u8]) -> Result<(Form, Vec<&[u8]>), Reply> {
     let plain = plain_list(body).and_then(|(joined, list)| Some(Batch { joined, orders: Pieces::of(list)? }));
     let Batch { joined, orders: Pieces { kept, count } } = plain.map_or_else(|| any_batch(body), Ok)?;
     if (1..=MAX_BATCH_ORDERS).contains(&count) {
-        return Ok((if joined { Form::Joined } else { Form::Listed }, kept));
+        return Ok((Form::of(joined), kept));
     }
     Err(Reply::malformed_at("/orders", format!("A batch must have 1 to {MAX_BATCH_ORDERS} orders, and this one has {count}.")))
 }
@@ -102,15 +163,15 @@ fn without_spaces(mut text: &[u8]) -> &[u8] {
 pub(super) fn check(
     form: Form,
     index: usize,
-    piece: &[u8],
+    piece: Piece<'_>,
     bounds: OrderBounds,
     find: impl FnMut(&str) -> Option<SkuId>,
 ) -> Result<Checked<'_>, Reply> {
     let mut room = [0; POINTER_BYTES];
     let at = if form == Form::Joined { "" } else { pointer(index, &mut room) };
-    let (key, order) = match plain_order::read(piece) {
+    let (key, order) = match piece.plain {
         Some(plain) => plain,
-        None => json::parse_at::<ReceivedKeyed<'_>>(at, piece)?.split(),
+        None => json::parse_at::<ReceivedKeyed<'_>>(at, piece.json)?.split(),
     };
     check_key(&key).map_err(|error| Reply::malformed_at(format!("{at}/idempotency_key"), format!("The idempotency key {error}.")))?;
     let changes = [
@@ -188,15 +249,51 @@ impl<'de: 'a, 'a> Visitor<'de> for Pieces<'a> {
     }
 }
 
+/// Asserts that a whole scan gives what [`cut`] and [`Piece::read`] give. Returns whether the scan was whole.
+#[cfg(any(test, feature = "fuzzing"))]
+pub(super) fn assert_agrees(body: &[u8]) -> bool {
+    let Some((form, mut scan)) = Scan::of(body) else { return false };
+    let pieces: Vec<Piece<'_>> = scan.by_ref().collect();
+    if !scan.is_whole() {
+        return false;
+    }
+    assert_eq!(cut(body).ok(), Some((form, pieces.iter().map(|piece| piece.json).collect::<Vec<_>>())));
+    for piece in &pieces {
+        assert_eq!(format!("{:?}", piece.plain), format!("{:?}", Piece::read(piece.json).plain));
+    }
+    true
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
+    fn after_any_change_of_a_sign_a_whole_scan_finds_the_orders_that_a_cut_finds() {
+        let usual = br#"{"orders":[ {"idempotency_key":"k","buyer":"b","lines":[{"sku":"t","quantity":1}]} ,10,{"a":["\""]} ]}"#;
+        assert!(assert_agrees(usual));
+        for (before, after) in (0..usual.len()).map(|at| usual.split_at(at)) {
+            assert_agrees(&[before, &after[1..]].concat());
+            for byte in *b"{}[],:\"\\ \n0-.e\x00\x0c\xc3" {
+                assert_agrees(&[before, &[byte], after].concat());
+                assert_agrees(&[before, &[byte], &after[1..]].concat());
+            }
+        }
+    }
+
+    #[test]
+    fn a_scan_has_the_bounds_of_a_batch() {
+        let is_whole = |orders: usize| assert_agrees(format!(r#"{{"orders":[{}]}}"#, vec!["0"; orders].join(",")).as_bytes());
+        assert_eq!([0, 1, MAX_BATCH_ORDERS, MAX_BATCH_ORDERS + 1].map(is_whole), [false, true, true, false]);
+    }
+
+    #[test]
     fn joined_purchases_take_the_quick_readers() {
         let order = r#"{"idempotency_key":"0c1e-41","buyer":"77a0-9f","lines":[{"sku":"bar","quantity":1}],"reference":"WEB-0c1e","metadata":{"channel":"web","price":12900}}"#;
         let list = format!("[{order},{order}]");
-        assert_eq!(plain_list(format!(r#"{{"joined":true,"orders":{list}}}"#).as_bytes()), Some((true, list.as_bytes())));
+        let body = format!(r#"{{"joined":true,"orders":{list}}}"#);
+        assert_eq!(plain_list(body.as_bytes()), Some((true, list.as_bytes())));
+        assert!(assert_agrees(body.as_bytes()));
         assert!(plain_order::assert_agrees(order.as_bytes()));
     }
 

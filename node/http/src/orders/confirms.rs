@@ -69,10 +69,10 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
         !outcomes.is_empty() && outcomes.iter().all(|(_, outcome)| outcome.as_ref().is_err_and(|reply| reply.is_not_selling));
     outcomes.extend(faulty);
     outcomes.sort_unstable_by_key(|(index, _)| *index);
+    count(caller, &outcomes);
 
     let mut results = Results::new(outcomes.len());
     for (_, outcome) in outcomes {
-        transition::count(caller, outcome.as_ref());
         match outcome {
             Ok(done) => results.order(caller, &reply::view_stepped(caller, &id_codec.order_id(done.order.at), &done), done.stamp, false),
             Err(reply) => results.problem(caller, reply),
@@ -83,6 +83,14 @@ async fn run<P: Port>(caller: &Caller<P>, request: Request) -> Result<Response, 
         response.extensions_mut().insert(NotSelling);
     }
     Ok(response)
+}
+
+/// Counts the outcomes in the metrics, with one look-up for each run of equal ones.
+fn count<P: Port>(caller: &Caller<P>, outcomes: &[Outcome]) {
+    let label = |outcome: &Outcome| transition::counted_as(outcome.1.as_ref());
+    for run in outcomes.chunk_by(|one, next| label(one) == label(next)) {
+        caller.metrics.transitions.add(label(&run[0]), run.len() as u64);
+    }
 }
 
 async fn together<P: Port>(caller: &Caller<P>, holds: Vec<(usize, Confirm<'_>, Proposal)>, requests: Vec<BuyerRequest>) -> Vec<Outcome> {

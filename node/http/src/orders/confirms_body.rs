@@ -23,7 +23,7 @@ fn plain(body: &[u8]) -> Option<Vec<KeyedConfirm<'_>>> {
     rest.object(|name, rest| {
         let mut confirms = Vec::new();
         (name == "confirms").then_some(())?;
-        rest.list(('[', ']'), |rest| (confirms.len() < MAX_BATCH_CONFIRMS).then(|| rest.confirm(true))?.map(|one| confirms.push(one)))?;
+        rest.list(*b"[]", |rest| (confirms.len() < MAX_BATCH_CONFIRMS).then(|| rest.confirm(true))?.map(|one| confirms.push(one)))?;
         once(&mut all, confirms)
     })?;
     all.filter(|_| rest.0.is_empty())

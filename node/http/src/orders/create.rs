@@ -92,7 +92,7 @@ pub(crate) fn prepare<P: Port>(app: &Caller<P>, listener: Listener, body: &[u8],
     let mut terms = Terms::of("", &order)?;
     replace::read(app, &order, &mut terms.options)?;
     entered::read(app, listener, &order, &mut terms.options)?;
-    Prepared::new(app, (key, order.buyer.into_owned().into()), (&order.lines, lines), terms, deadline)
+    Prepared::new(app, (key, order.buyer.into()), (&order.lines, lines), terms, deadline)
 }
 
 /// The order of a successful request.

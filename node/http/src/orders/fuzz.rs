@@ -6,7 +6,7 @@ use holdfast_api::{Metadata, NewKeyedOrder, NewOrder, NewOrders, ProblemType, pa
 use holdfast_inventory::SkuId;
 use serde_json::Value;
 
-use super::batch_pieces;
+use super::batch_pieces::{self, Piece};
 use super::metadata::MetadataText;
 use super::received::{ReceivedKeyed, ReceivedOrder};
 use crate::request::json;
@@ -40,6 +40,7 @@ pub(crate) fn same_order(body: &[u8], contract: &NewOrder<'_>) {
 /// must be short.
 pub fn order_batch(body: &[u8]) {
     super::confirms_body::assert_agrees(body);
+    batch_pieces::assert_agrees(body);
     let contract = serde_json::from_slice::<NewOrders<'_>>(body).ok().map(|batch| batch.orders);
     let Ok((form, pieces)) = batch_pieces::cut(body) else {
         let is_list = body.trim_ascii_start().starts_with(b"[");
@@ -57,7 +58,7 @@ pub fn order_batch(body: &[u8]) {
             assert_same(&order, &single);
         }
         let check =
-            |find: &mut dyn FnMut(&str) -> Option<SkuId>| batch_pieces::check(form, place, piece, OrderBounds::default(), find).err();
+            |find: &mut dyn FnMut(&str) -> Option<SkuId>| batch_pieces::check(form, place, Piece::read(piece), OrderBounds::default(), find).err();
         let mut skus = Vec::new();
         let Some(first) = check(&mut |name| name.starts_with('t').then_some(SkuId(0)).inspect(|sku| skus.push(*sku))) else { continue };
         assert!(

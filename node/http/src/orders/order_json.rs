@@ -41,7 +41,7 @@ pub(crate) struct OrderView<'a> {
 
 impl OrderView<'_> {
     /// Most orders fit in this many bytes.
-    pub(crate) const USUAL_BYTES: usize = 320;
+    pub(crate) const USUAL_BYTES: usize = 384;
 
     /// Adds the order's SKUs to the cache of names, and returns a read lock on it.
     pub(crate) fn names<'n, P: Port>(&self, app: &'n App<P>) -> Names<'n> {
@@ -304,7 +304,7 @@ fn put_text(out: &mut impl BufMut, start: &[u8], text: &str) {
 
 /// Appends `text` with JSON escapes for quotation marks and backslashes. `text` must have no control characters, which are not escaped.
 fn put_escaped(out: &mut impl BufMut, text: &str) {
-    if !text.bytes().any(|b| matches!(b, b'"' | b'\\')) {
+    if memchr::memchr2(b'"', b'\\', text.as_bytes()).is_none() {
         return out.put_slice(text.as_bytes());
     }
     for byte in text.bytes() {

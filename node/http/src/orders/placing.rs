@@ -3,7 +3,6 @@
 //! The steps are [`Prepared::new`], [`Prepared::authorize`], [`Content::admit`], the Desk, and
 //! [`Content::settle`]. `create.rs` and `batch.rs` only parse, call these steps, and write the response. A new rule belongs here.
 
-use bytes::Bytes;
 use holdfast_api::{NewLine, ProblemKind, ProblemType};
 use holdfast_inventory::{
     Answer, BY_THE_LINE, BuyerRequest, Entered, LogIndex, OrderLines, OrderOption, OrderRef, Refusal, Seats, Stamp, Status,
@@ -28,8 +27,7 @@ pub(crate) struct Prepared {
 
 /// The content of a new order, and the other parts of its request that are needed to build the response.
 pub(crate) struct Content {
-    /// The buyer's name in UTF-8. In a batch it borrows from the body, unless it has JSON escapes.
-    buyer: Bytes,
+    buyer: Box<str>,
     lines: OrderLines,
     purchase: Purchase,
     pub(super) deadline: Deadline,
@@ -63,7 +61,7 @@ impl Prepared {
     /// Builds the Desk's request, without side effects. `lines` are the `asked` order lines, merged by SKU.
     pub(super) fn new<P: Port>(
         caller: &Caller<P>,
-        (key, buyer): (&str, Bytes),
+        (key, buyer): (&str, Box<str>),
         (asked, lines): (&[NewLine<'_>], OrderLines),
         mut terms: Terms,
         deadline: Deadline,
@@ -76,7 +74,7 @@ impl Prepared {
         if let Some(stated) = terms.stated.take() {
             stated.add_to(caller, &lines, &mut terms.options)?;
         }
-        let (purchase, submitted) = Purchase::read(caller, (key, text(&buyer)), (asked, &lines), terms, deadline.apply_before)?;
+        let (purchase, submitted) = Purchase::read(caller, (key, &buyer), (asked, &lines), terms, deadline.apply_before)?;
         Ok(Self { submitted, content: Content { buyer, lines, purchase, deadline } })
     }
 
@@ -86,7 +84,7 @@ impl Prepared {
         if caller.port.restores().is_catching_up() && !terms.options.is_import() {
             return Err(Reply::catching_up());
         }
-        caller.may_place(text(&self.content.buyer), terms.confirm, terms.hold_ttl().is_some())?;
+        caller.may_place(&self.content.buyer, terms.confirm, terms.hold_ttl().is_some())?;
         // Whether a hold is an offer shows only when `replace.rs` has read it.
         if terms.options.is_change() && (terms.confirm || terms.any_age || !terms.options.value().is_empty()) {
             caller.may_change()?;
@@ -141,7 +139,7 @@ impl Content {
             // Boxed, because these rarely needed futures would otherwise enlarge the future of every order request.
             Answer::Replayed { order } => Some(Box::pin(find_whole(caller, order)).await?),
             Answer::Refused { refusal: Refusal::KeyReused, .. } => {
-                Box::pin(self.purchase.find(caller, text(&self.buyer), &self.lines)).await?
+                Box::pin(self.purchase.find(caller, &self.buyer, &self.lines)).await?
             }
             _ => None,
         };
@@ -160,7 +158,7 @@ impl Content {
         OrderView {
             id,
             status: created.status,
-            buyer: text(&self.buyer),
+            buyer: &self.buyer,
             lines: &self.lines,
             seats: created.seats.as_deref().unwrap_or_default(),
             created: created.stamp,
@@ -172,8 +170,4 @@ impl Content {
             id_codec: app.id_codec().ok(),
         }
     }
-}
-
-fn text(buyer: &[u8]) -> &str {
-    std::str::from_utf8(buyer).unwrap_or_default()
 }

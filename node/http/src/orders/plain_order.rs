@@ -12,15 +12,26 @@ use super::metadata::MetadataText;
 use super::received::ReceivedOrder;
 use crate::limits::{FLAT_METADATA_FIELDS, MAX_BODY_TEXT_BYTES};
 
-/// Parses one order of a batch into its idempotency key and its other fields. `None` means that serde must parse it.
-pub(super) fn read(piece: &[u8]) -> Option<(Cow<'_, str>, ReceivedOrder<'_>)> {
-    let (key, order) = read_with_any_key(piece)?;
-    Some((key?.into(), order))
+/// An order of a batch: its idempotency key and its other fields.
+pub(super) type Keyed<'a> = (Cow<'a, str>, ReceivedOrder<'a>);
+
+/// Parses one order of a batch. `None` means that serde must parse it.
+pub(super) fn read(piece: &[u8]) -> Option<Keyed<'_>> {
+    let (bytes, order) = read_first(std::str::from_utf8(piece).ok()?)?;
+    (bytes == piece.len()).then_some(order)
+}
+
+/// Like [`read`], for the order with which `text` begins. Also returns its length.
+#[inline]
+pub(super) fn read_first(text: &str) -> Option<(usize, Keyed<'_>)> {
+    let (bytes, key, order) = read_with_any_key(text)?;
+    Some((bytes, (key?.into(), order)))
 }
 
 /// Parses the body of a single order, whose idempotency key is in a header. `None` means that serde must parse it.
 pub(super) fn read_single(body: &[u8]) -> Option<ReceivedOrder<'_>> {
-    read_with_any_key(body).and_then(|(key, order)| key.is_none().then_some(order))
+    let (bytes, key, order) = read_with_any_key(std::str::from_utf8(body).ok()?)?;
+    (bytes == body.len() && key.is_none()).then_some(order)
 }
 
 /// Parses the body of a confirm. `None` means that serde must parse the body.
@@ -30,12 +41,10 @@ pub(super) fn read_confirm(body: &[u8]) -> Option<KeyedConfirm<'_>> {
 }
 
 #[inline]
-fn read_with_any_key(piece: &[u8]) -> Option<(Option<&str>, ReceivedOrder<'_>)> {
-    // A body up to this length cannot exceed the limits on strings and entries, so this parser need not check them.
-    if piece.len() > MAX_BODY_TEXT_BYTES {
-        return None;
-    }
-    let mut rest = Rest(std::str::from_utf8(piece).ok()?);
+fn read_with_any_key(text: &str) -> Option<(usize, Option<&str>, ReceivedOrder<'_>)> {
+    // An order up to this length cannot exceed the limits on strings and entries, so this parser need not check them.
+    let text = &text[..text.floor_char_boundary(MAX_BODY_TEXT_BYTES)];
+    let mut rest = Rest(text);
     let (mut key, mut buyer, mut lines, mut confirm, mut reference, mut metadata) = (None, None, None, None, None, None);
     rest.object(|name, rest| match name {
         "idempotency_key" => once(&mut key, rest.text()?),
@@ -48,7 +57,7 @@ fn read_with_any_key(piece: &[u8]) -> Option<(Option<&str>, ReceivedOrder<'_>)> 
     })?;
     let (buyer, lines, confirm) = (buyer?.into(), lines?, confirm.unwrap_or_default());
     let order = ReceivedOrder { buyer, lines, confirm, reference, metadata, ..ReceivedOrder::default() };
-    rest.0.is_empty().then_some((key, order))
+    Some((text.len() - rest.0.len(), key, order))
 }
 
 pub(super) fn once<T>(field: &mut Option<T>, value: T) -> Option<()> {
@@ -61,18 +70,18 @@ pub(super) struct Rest<'a>(pub(super) &'a str);
 impl<'a> Rest<'a> {
     /// Parses a non-empty object. Calls `field` with each field's name, to read the value.
     pub(super) fn object(&mut self, mut field: impl FnMut(&'a str, &mut Self) -> Option<()>) -> Option<()> {
-        self.list(('{', '}'), |rest| {
+        self.list(*b"{}", |rest| {
             let name = rest.text()?;
-            rest.sign(':')?;
+            rest.sign(b':')?;
             field(name, rest)
         })
     }
 
-    pub(super) fn list(&mut self, (open, close): (char, char), mut item: impl FnMut(&mut Self) -> Option<()>) -> Option<()> {
+    pub(super) fn list(&mut self, [open, close]: [u8; 2], mut item: impl FnMut(&mut Self) -> Option<()>) -> Option<()> {
         self.sign(open)?;
         loop {
             item(self)?;
-            if self.sign(',').is_none() {
+            if self.sign(b',').is_none() {
                 return self.sign(close);
             }
         }
@@ -106,7 +115,7 @@ impl<'a> Rest<'a> {
 
     fn paid_lines(&mut self) -> Option<Vec<PaidLine>> {
         let mut lines = Vec::with_capacity(1);
-        self.list(('[', ']'), |rest| {
+        self.list(*b"[]", |rest| {
             let (mut sku, mut quantity, mut amount) = (None, None, None);
             rest.object(|name, rest| match name {
                 "sku" => once(&mut sku, rest.text().filter(|text| text.len() <= MAX_BODY_TEXT_BYTES)?),
@@ -122,7 +131,7 @@ impl<'a> Rest<'a> {
 
     fn lines(&mut self) -> Option<Vec<NewLine<'a>>> {
         let mut lines = Vec::with_capacity(1);
-        self.list(('[', ']'), |rest| {
+        self.list(*b"[]", |rest| {
             let (mut sku, mut quantity) = (None, None);
             rest.object(|name, rest| match name {
                 "sku" => once(&mut sku, rest.text()?),
@@ -179,8 +188,8 @@ impl<'a> Rest<'a> {
 
     #[inline]
     pub(super) fn text(&mut self) -> Option<&'a str> {
-        self.sign('"')?;
-        let (text, rest) = self.0.split_at_checked(self.0.bytes().position(|byte| matches!(byte, b'"' | b'\\' | ..b' '))?)?;
+        self.sign(b'"')?;
+        let (text, rest) = self.0.split_at_checked(end_of_text(self.0.as_bytes())?)?;
         self.0 = rest.strip_prefix('"')?;
         Some(text)
     }
@@ -206,18 +215,35 @@ impl<'a> Rest<'a> {
     }
 
     #[inline]
-    fn sign(&mut self, sign: char) -> Option<()> {
+    pub(super) fn sign(&mut self, sign: u8) -> Option<()> {
         self.skip_spaces();
-        self.0 = self.0.strip_prefix(sign)?;
+        self.0 = self.0.get(1..).filter(|_| self.0.as_bytes().first() == Some(&sign))?;
         Some(())
     }
 
     #[inline]
-    fn skip_spaces(&mut self) {
+    pub(super) fn skip_spaces(&mut self) {
         while let [b' ' | b'\t' | b'\r' | b'\n', ..] = self.0.as_bytes() {
             self.0 = &self.0[1..];
         }
     }
+}
+
+/// The offset of the first quotation mark, backslash or control character. It tests eight bytes at once.
+#[inline]
+fn end_of_text(bytes: &[u8]) -> Option<usize> {
+    let each = |byte: u8| u64::from_le_bytes([byte; 8]);
+    // Sets the highest bit of the first byte that is below `bound`, and of no byte before it.
+    let below = |word: u64, bound: u8| word.wrapping_sub(each(bound)) & !word & each(0x80);
+    let (words, tail) = bytes.as_chunks::<8>();
+    for (number, word) in words.iter().enumerate() {
+        let word = u64::from_le_bytes(*word);
+        let found = below(word ^ each(b'"'), 1) | below(word ^ each(b'\\'), 1) | below(word, b' ');
+        if found != 0 {
+            return Some(number * 8 + found.trailing_zeros() as usize / 8);
+        }
+    }
+    tail.iter().position(|byte| matches!(*byte, b'"' | b'\\' | ..b' ')).map(|at| words.len() * 8 + at)
 }
 
 /// Asserts that serde gives the same result as this parser. Returns whether this parser accepted the input.

@@ -13,7 +13,7 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 use holdfast_api::{ProblemKind, ProblemType};
 use holdfast_inventory::SkuId;
 
-use super::batch_pieces::{self, Form};
+use super::batch_pieces::{self, Form, Piece};
 use crate::app::{App, ReachedReadIndex};
 use crate::limits::BATCH_CHUNK_BYTES;
 use crate::port::Port;
@@ -95,7 +95,8 @@ impl Postponed {
 
     fn problem(&self, refusal: &Refusal) -> Reply {
         let mut skus = refusal.skus.iter().copied();
-        let checked = batch_pieces::check(self.form, refusal.index, &self.body[refusal.piece.clone()], self.bounds, |_| skus.next());
+        let piece = Piece::read(&self.body[refusal.piece.clone()]);
+        let checked = batch_pieces::check(self.form, refusal.index, piece, self.bounds, |_| skus.next());
         self.with_read_index(checked.err().unwrap_or_else(Reply::internal))
     }
 }

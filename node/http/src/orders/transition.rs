@@ -46,12 +46,16 @@ pub(crate) async fn extend<P: Port>(caller: Caller<P>, id: PathParam, request: H
 
 /// Counts the outcome in the metrics.
 pub(crate) fn count<P: Port>(app: &App<P>, outcome: Result<&Stepped, &Reply>) {
-    let outcome = match outcome {
+    app.metrics.transitions.add(counted_as(outcome), 1);
+}
+
+/// The outcome's label in the metrics.
+pub(super) fn counted_as(outcome: Result<&Stepped, &Reply>) -> &'static str {
+    match outcome {
         Ok(stepped) if stepped.changed => "changed",
         Ok(_) => "unchanged",
         Err(reply) => reply.counted_as(),
-    };
-    app.metrics.transitions.add(outcome, 1);
+    }
 }
 
 async fn respond<P: Port>(caller: &Caller<P>, id: &PathParam, headers: &HeaderMap, content: Body, step: Step) -> Response {
