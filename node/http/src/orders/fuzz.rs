@@ -57,8 +57,9 @@ pub fn order_batch(body: &[u8]) {
             assert_eq!(key, keyed.idempotency_key);
             assert_same(&order, &single);
         }
-        let check =
-            |find: &mut dyn FnMut(&str) -> Option<SkuId>| batch_pieces::check(form, place, Piece::read(piece), OrderBounds::default(), find).err();
+        let check = |find: &mut dyn FnMut(&str) -> Option<SkuId>| {
+            batch_pieces::check(form, place, Piece::read(piece), OrderBounds::default(), find).err()
+        };
         let mut skus = Vec::new();
         let Some(first) = check(&mut |name| name.starts_with('t').then_some(SkuId(0)).inspect(|sku| skus.push(*sku))) else { continue };
         assert!(

@@ -138,9 +138,7 @@ impl Content {
             }
             // Boxed, because these rarely needed futures would otherwise enlarge the future of every order request.
             Answer::Replayed { order } => Some(Box::pin(find_whole(caller, order)).await?),
-            Answer::Refused { refusal: Refusal::KeyReused, .. } => {
-                Box::pin(self.purchase.find(caller, &self.buyer, &self.lines)).await?
-            }
+            Answer::Refused { refusal: Refusal::KeyReused, .. } => Box::pin(self.purchase.find(caller, &self.buyer, &self.lines)).await?,
             _ => None,
         };
         found.map(|found| Settled::Replayed(Box::new(found))).ok_or_else(|| self.deadline.explain(self.refused(caller, &answer)))

@@ -3,11 +3,12 @@
 use std::ffi::OsStr;
 use std::fmt;
 use std::fs::File;
+use std::os::unix::fs::MetadataExt;
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
 use holdfast_harness::command_line::tool;
-use rustix::fs::syncfs;
+use rustix::fs::{major, minor, syncfs};
 use tempfile::TempDir;
 use tokio::process::Command;
 use tokio::task::spawn_blocking;
@@ -66,6 +67,20 @@ impl fmt::Display for Disk {
 pub async fn settle() -> Result<()> {
     let disk = File::open(std::env::temp_dir())?;
     Ok(spawn_blocking(move || syncfs(disk)).await??)
+}
+
+/// The bytes that the disk has taken from all programs, once it has [settled](settle). `None` if the file system names no device.
+///
+/// A process's own counter would not do: it counts a whole page of the cache, of up to megabytes, each time that a part of it changes.
+pub async fn written_bytes() -> Result<Option<f64>> {
+    settle().await?;
+    Ok(written_to(std::fs::metadata(std::env::temp_dir())?.dev()))
+}
+
+fn written_to(device: u64) -> Option<f64> {
+    let counters = std::fs::read_to_string(format!("/sys/dev/block/{}:{}/stat", major(device), minor(device))).ok()?;
+    // The seventh counts written sectors, which have 512 bytes on any device.
+    Some(counters.split_whitespace().nth(6)?.parse::<f64>().ok()? * 512.0)
 }
 
 #[cfg(test)]

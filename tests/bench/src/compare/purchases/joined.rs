@@ -3,7 +3,7 @@
 use anyhow::Result;
 use holdfast_harness::turn::Turn;
 
-use super::long_run::{MEMORY, PEAK_MEMORY, SEALINGS, SNAPSHOTS};
+use super::long_run::{MEMORY, PEAK_MEMORY, SEALINGS, SNAPSHOTS, WRITTEN};
 use super::side::{Side, rounds};
 use super::{CLIENT, Figure, NODES, P99, RATE, Table};
 use crate::compare::extra::Extra;
@@ -11,7 +11,7 @@ use crate::compare::row::Target;
 use crate::compare::run::Compare;
 use crate::generator::{LONGEST_CALL, LONGEST_WARM_CALL, P99_9};
 
-const FIGURES: [(&str, Figure); 13] = [
+const FIGURES: [(&str, Figure); 14] = [
     ("purchases a second", RATE),
     ("µs each, all servers", NODES),
     ("µs each, the client", CLIENT),
@@ -23,6 +23,7 @@ const FIGURES: [(&str, Figure); 13] = [
     (LONGEST_WARM_CALL, |one| one.more.get(LONGEST_WARM_CALL).copied()),
     (MEMORY, |one| one.more.get(MEMORY).copied()),
     (PEAK_MEMORY, |one| one.more.get(PEAK_MEMORY).copied()),
+    (WRITTEN, |one| one.more.get(WRITTEN).copied()),
     (SNAPSHOTS, |one| one.more.get(SNAPSHOTS).copied()),
     (SEALINGS, |one| one.more.get(SEALINGS).copied()),
 ];
@@ -40,10 +41,10 @@ pub(in crate::compare) async fn measure(asked: &Compare, turn: &Turn) -> Result<
         rows.extend(FIGURES.into_iter().flat_map(|(name, figure)| table.of_builds(&format!("{form}: {name}"), sides, figure)));
     }
     let peers = [
-        ("three nodes", "PostgreSQL, joined, three copies", [Side::Three, Side::ReplicatedPostgreSql], Some(2.0)),
+        ("three nodes", "PostgreSQL, joined, three copies", [Side::Three, Side::ReplicatedPostgreSql], Some(2.5)),
         ("three nodes", "Redis, three copies, as usually run", [Side::Three, Side::UsualRedis], None),
-        ("three nodes", "Redis, three copies, synced on two", [Side::Three, Side::DurableRedis], None),
-        ("one node", "PostgreSQL, joined, one copy", [Side::One, Side::JoinedPostgreSql], Some(2.0)),
+        ("three nodes", "Redis, three copies, synced on two", [Side::Three, Side::DurableRedis], Some(3.0)),
+        ("one node", "PostgreSQL, joined, one copy", [Side::One, Side::JoinedPostgreSql], Some(2.5)),
         ("one node", "Redis, pipelined, no HTTP", [Side::One, Side::JoinedRedis], None),
         ("Rust client", "PostgreSQL, a purchase at a time", [Side::Client, Side::PostgreSql], Some(5.0)),
         ("Rust client", "axum + Redis, single requests", [Side::Client, Side::Redis], None),

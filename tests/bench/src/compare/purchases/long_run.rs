@@ -1,4 +1,4 @@
-//! One run of joined purchases that are paid later, with the nodes' snapshots, sealings and memory.
+//! One run of joined purchases that are paid later, with the nodes' snapshots, sealings, memory and writes.
 //!
 //! No metric of release 0.5.0 counts snapshots or sealings, so this watches the nodes' files.
 
@@ -15,11 +15,12 @@ use crate::compare::cell::{Measured, System};
 use crate::compare::holdfast::Holdfast;
 use crate::compare::limits::{FILES_LISTED_EVERY, FIXED_RATE_BUYERS, JOINED_BUYERS, SEALED_WITHIN, SLOWEST_JOINED_RATE, TRAILING};
 use crate::compare::run::Compare;
-use crate::compare::space;
+use crate::compare::{disk, space};
 use crate::generator::{self, NODES, figure};
 
 pub(super) const MEMORY: &str = "bytes of a node's memory an order, at the end";
 pub(super) const PEAK_MEMORY: &str = "bytes of a node's memory an order, at the peak";
+pub(super) const WRITTEN: &str = "bytes that a node writes to disk an order";
 pub(super) const SNAPSHOTS: &str = "snapshots, fewest of a node";
 pub(super) const SEALINGS: &str = "sealings, fewest of a node";
 
@@ -35,6 +36,7 @@ pub(super) async fn measure(asked: &Compare, holdfast: &Holdfast, options: &str,
     };
     let line = format!("purchase {options} --open-holds {} {pace}", asked.open_holds);
     let nodes = holdfast.nodes(if asked.leader { System::Leader } else { System::Spread });
+    let written_before = disk::written_bytes().await?;
     let mut load = pin!(generator::run_within(&asked.holdfast, &nodes, &line, seconds));
     let report = loop {
         let ended = timeout(FILES_LISTED_EVERY, &mut load).await;
@@ -66,6 +68,9 @@ pub(super) async fn measure(asked: &Compare, holdfast: &Holdfast, options: &str,
         (SNAPSHOTS, fewest(|node| node.snapshots.len())),
         (SEALINGS, fewest(|node| node.databases.len() - node.databases_now)),
     ]);
+    if let (Some(before), Some(after)) = (written_before, disk::written_bytes().await?) {
+        measured.more.insert(WRITTEN, (after - before) / pids.len() as f64 / orders);
+    }
     holdfast.moved().await?.inspect(|moved| eprintln!("  {moved}"));
     Ok(measured)
 }
