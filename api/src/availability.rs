@@ -70,7 +70,7 @@ pub struct AvailabilityInfo {
     /// How long an order is held, in milliseconds. With 0 it is confirmed immediately. Absent for a sale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold_ttl_ms: Option<u64>,
-    /// Places that wait in the line; absent if the SKU has none. While any wait, units go to them and orders are refused.
+    /// Places that wait in the queue; absent if the SKU has none. While any wait, units go to them and orders are refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting: Option<u32>,
     /// Whether it is a sale. Absent for goods.
@@ -79,7 +79,7 @@ pub struct AvailabilityInfo {
     /// The sale directly above it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sale: Option<String>,
-    /// The topmost sale above it, which has the line and the presales.
+    /// The topmost sale above it, which has the queue and the presales.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub top_sale: Option<String>,
     /// Whether nothing limits the units. Then `available` is a huge number.

@@ -43,10 +43,10 @@ pub struct Holdings {
     pub orders: Vec<OrderInfo>,
     /// Whether the buyer may have further ones. `GET /v1/orders` lists all.
     pub more: bool,
-    /// The buyer's latest place in the line of the SKU, or of the sale above it. An offer is its `order`.
+    /// The buyer's latest place in the queue of the SKU, or of the sale above it. An offer is its `order`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<LinePlace>,
-    /// The buyer's latest place in the line of `presale`.
+    /// The buyer's latest place in the queue of `presale`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presale_place: Option<LinePlace>,
     /// Log index at which `units` and the place's status were true. The orders are at least as new.

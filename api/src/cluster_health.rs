@@ -18,7 +18,7 @@ pub struct ClusterHealth {
     /// Where history begins, if an operator has dropped its oldest part.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub history_begin: Option<HistoryBegin>,
-    /// What an operator should look at in the sales, as sentences: draws that are overdue or can serve nobody, and capacities that refuse buyers.
+    /// What an operator should look at in the sales, as sentences: raffles that are overdue or can serve nobody, and capacities that refuse buyers.
     #[serde(default)]
     pub alarms: Vec<String>,
     /// What may lose orders or stop sales, as sentences: an overdue backup, lasting overload. Absent if there is none.

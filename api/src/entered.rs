@@ -36,7 +36,7 @@ pub struct Entered {
     /// added: `house` takes those that are blocked. Not with `replaces`.
     #[serde(default, skip_serializing_if = "is_false")]
     pub add_units: bool,
-    /// If the buyer waits in a line for goods of the same sale, the order ends her place. Default: it lowers the place by its own units of
+    /// If the buyer waits in a queue for goods of the same sale, the order ends her place. Default: it lowers the place by its own units of
     /// the goods that she waits for.
     #[serde(default, skip_serializing_if = "is_false")]
     pub settle_place: bool,
@@ -53,7 +53,7 @@ pub enum Rule {
     Limit,
     /// Only a presale runs. The order needs no entitlement, and ignores the presale's limits.
     Presale,
-    /// Buyers wait in the line, or the units are kept for a draw. The line's board counts the units that pass it.
+    /// Buyers wait in the queue, or the units are kept for a raffle. The queue's board counts the units that pass it.
     Line,
 }
 

@@ -27,7 +27,7 @@ pub struct Erasure {
     pub applied: bool,
     /// Orders that lost their buyer, reference, payment and metadata.
     pub orders: u64,
-    /// Places in lines that lost their buyer.
+    /// Places in queues that lost their buyer.
     pub places: u64,
     /// The ids of other buyers' orders that have replaced one of the buyer's, directly or not, and have a reference or metadata. Those may
     /// be copies of the buyer's, and are not erased. An erased order no longer leads to them, so ask with `dry_run` first.

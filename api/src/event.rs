@@ -131,7 +131,7 @@ pub enum FeedChange {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         state: Option<SaleState>,
     },
-    /// A place in a line got an order. It follows the order's own event. A buyer's stream has only that one.
+    /// A place in a queue got an order. It follows the order's own event. A buyer's stream has only that one.
     #[non_exhaustive]
     PlaceServed {
         /// The SKU's name.
@@ -143,15 +143,15 @@ pub enum FeedChange {
         /// The order's id.
         order_id: String,
     },
-    /// A line was drawn.
+    /// A raffle was drawn.
     #[non_exhaustive]
     LineDrawn {
         /// The SKU's name.
         sku: String,
-        /// The presale whose line was drawn. Absent for the SKU's own line.
+        /// The presale whose raffle was drawn. Absent for the SKU's own queue.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         presale: Option<String>,
-        /// How many tickets were in the draw.
+        /// How many tickets were in the raffle.
         drawn: u32,
         /// The seed of the shuffle, in hex.
         seed: String,

@@ -62,11 +62,11 @@ pub struct StockExportQuery {
 #[into_params(parameter_in = Query)]
 #[non_exhaustive]
 pub struct PlaceExportQuery {
-    /// The SKU that has the line.
+    /// The SKU that has the queue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(required = true, value_type = String, max_length = 128, pattern = r"^[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\xa0]*[^\x00-\x20\x7f-\xa0])?$")]
     pub sku: Option<String>,
-    /// The presale whose line is meant. Default: the SKU's own line.
+    /// The presale whose queue is meant. Default: the SKU's own queue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<String>,

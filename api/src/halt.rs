@@ -35,7 +35,7 @@ pub struct Halt {
 pub enum HaltKind {
     /// It takes no order and makes no offer. Its holds can be paid, and do not expire.
     Paused,
-    /// Nobody can order, join its line or pay a hold.
+    /// Nobody can order, join its queue or pay a hold.
     CalledOff,
     /// A value of a later release. No node sends it.
     #[serde(other)]
@@ -48,7 +48,7 @@ pub enum HaltKind {
 #[non_exhaustive]
 pub struct Postpone {
     /// The new opening. The closing time, the presales and the hours of the SKUs under a sale move by as much, unless they have
-    /// passed. A sale that has opened is put off from now. A draw keeps its time.
+    /// passed. A sale that has opened is put off from now. A raffle keeps its time.
     pub opens_at: Time,
     /// Change nothing, and only show in `moved` what would move.
     #[serde(default, skip_serializing_if = "is_false")]

@@ -9,7 +9,7 @@ use utoipa::{IntoParams, ToSchema};
 use crate::order::is_false;
 use crate::{BeaconFormat, Halt, LineNotice, SaleState, Time, WaitingList, WaitingListSettings, whole};
 
-/// How a line decides whose turn it is.
+/// How a queue decides whose turn it is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum LineOrder {
@@ -27,18 +27,18 @@ pub enum LineOrder {
 #[schema(as = SetLine)]
 #[non_exhaustive]
 pub struct LineSettings {
-    /// How the line decides whose turn it is.
+    /// How the queue decides whose turn it is.
     pub order: LineOrder,
-    /// Buyers who join before this time are in the draw. A draw requires it. It must be before the SKU's `closes_at`.
+    /// Buyers who join before this time are in the raffle. A raffle requires it. It must be before the SKU's `closes_at`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub draw_at: Option<Time>,
     /// Names a public number that is due at least ten minutes after `draw_at`, and shows how it is spelled. The draw waits for that number.
-    /// Default: the line draws itself.
+    /// Default: the cluster draws by itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 500, pattern = r"^[^\x00-\x1f\x7f-\x9f]*$")]
     pub beacon: Option<String>,
     /// The only spelling in which the draw takes the beacon's number: `ascending:N` (N whole numbers, such as `3 11 19`), `decimal:N` (a
-    /// number with N digits behind its point), `digits:N` or `hex:N` (N digits). Default: the line's format, if its `beacon` stays.
+    /// number with N digits behind its point), `digits:N` or `hex:N` (N digits). Default: the raffle's format, if its `beacon` stays.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "ascending:6", pattern = "^((ascending|decimal):([1-9][0-9]?|100)|decimal:0|(digits|hex):([1-9][0-9]?|[1-4][0-9]{2}|500))$")]
     pub beacon_format: Option<BeaconFormat>,
@@ -55,11 +55,11 @@ pub struct LineSettings {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     #[schema(minimum = 1, maximum = 16)]
     pub max_quantity: Option<u32>,
-    /// Most tickets that the line ever gives out: up to 50,000,000. Default: 1,000,000.
+    /// Most tickets that the queue ever gives out: up to 50,000,000. Default: 1,000,000.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     #[schema(minimum = 1, maximum = 50_000_000)]
     pub max_places: Option<u32>,
-    /// Buyers can join from this time on, which must be before `draw_at`. Until then nobody orders past the line. Default: at once.
+    /// Buyers can join from this time on, which must be before `draw_at`. Until then nobody orders past the queue. Default: at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub joins_at: Option<Time>,
     /// For the buyers who choose a sale, and so wait for the best that is left under it: goods or sales, best first. They get no other
@@ -67,10 +67,10 @@ pub struct LineSettings {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 256)]
     pub ranking: Vec<String>,
-    /// Lets the line end as a waiting list. Not for the line of a presale. A list that has begun cannot be removed.
+    /// Lets the queue end as a waiting list. Not for the queue of a presale. A list that has begun cannot be removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting_list: Option<WaitingListSettings>,
-    /// Allows a new draw outside mode `keys`, where one person can join under many names.
+    /// Allows a new raffle outside mode `keys`, where one person can join under many names.
     #[serde(default, skip_serializing_if = "is_false")]
     pub any_name: bool,
 }
@@ -80,20 +80,20 @@ pub struct LineSettings {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct DrawLine {
-    /// The public number that the line's `beacon` names, spelled as that says.
+    /// The public number that the raffle's `beacon` names, spelled as that says.
     #[schema(min_length = 1, max_length = 500, pattern = "^[!-~]+( [!-~]+)*$")]
     pub beacon: String,
 }
 
-/// A line as everybody sees it, at log index `index`. Hashes and the secret are lower-case hex.
+/// A queue as everybody sees it, at log index `index`. Hashes and the secret are lower-case hex.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Board {
     /// The SKU's name.
     pub sku: String,
-    /// How the line decides whose turn it is.
+    /// How the queue decides whose turn it is.
     pub order: LineOrder,
-    /// Whether the SKU is on sale, or for the line of a presale whether that runs. Only then are places served.
+    /// Whether the SKU is on sale, or for the queue of a presale whether that runs. Only then are places served.
     pub state: SaleState,
     /// When the sale or the presale starts or started.
     pub opens_at: Option<Time>,
@@ -109,12 +109,12 @@ pub struct Board {
     pub aside: u32,
     /// Units that no order has.
     pub available: u64,
-    /// Units in held orders. Those that come back go to the next in line.
+    /// Units in held orders. Those that come back go to the next in the queue.
     pub held: u64,
     /// Whether nothing is held, and too little is available, or side by side, for any waiting place: only cancellations or new stock can help.
     #[serde(rename = "final")]
     pub is_final: bool,
-    /// Whether an operator has ended the line: its places and its roll are gone.
+    /// Whether an operator has ended the queue: its places and its roll are gone.
     pub ended: bool,
     /// How long an offer is held, in milliseconds; `null` if the SKU's `hold_ttl_ms` applies.
     pub offer_ttl_ms: Option<u64>,
@@ -122,7 +122,7 @@ pub struct Board {
     pub per_second: Option<u32>,
     /// Most units that one place may ask for.
     pub max_quantity: u32,
-    /// Most tickets that the line gives out.
+    /// Most tickets that the queue gives out.
     pub max_places: u32,
     /// The draw; `null` if the order is `arrival`.
     pub draw: Option<Draw>,
@@ -132,32 +132,32 @@ pub struct Board {
     pub as_of_ms: u64,
 }
 
-/// The board of a line: the fields of a [`Board`], and those by which a draw is checked besides.
+/// The board of a queue: the fields of a [`Board`], and those by which a raffle is checked besides.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct LineBoard {
-    /// The line.
+    /// The queue.
     #[serde(flatten)]
     pub board: Board,
     /// The only spelling in which the draw takes its number; absent if it takes any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, example = "ascending:6")]
     pub beacon_format: Option<BeaconFormat>,
-    /// The shortest time for which an offer of this line was held, in milliseconds; absent before the first.
+    /// The shortest time for which an offer of this queue was held, in milliseconds; absent before the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shortest_offer_ms: Option<u64>,
     /// Places that a shop or an operator has removed; absent if there is none. The roll says which.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub removed: Option<u32>,
-    /// Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order.
+    /// Units that staff have entered past the waiting buyers or a raffle; absent if there is none. The audit log has each order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub passed: Option<u64>,
-    /// How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a draw by its merchant.
+    /// How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a raffle by its merchant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub choices_changed: Option<u64>,
-    /// What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
-    /// `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0, and
-    /// may gain others. Absent before the draw closes, and if it closed below level 14.
+    /// What has changed since the raffle closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
+    /// `removals` count changes. `units` and `returns` count units that left or came back past the queue. It has only counts above 0, and
+    /// may gain others. Absent before the raffle closes, and if it closed below level 14.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub changes: Option<BTreeMap<String, u64>>,
     /// Set while the sale is paused or called off.
@@ -172,31 +172,31 @@ pub struct LineBoard {
     /// With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub together: Option<u64>,
-    /// In the line of a sale: all goods that it sells, in order of creation.
+    /// In the queue of a sale: all goods that it sells, in order of creation.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub choices: Vec<ChoiceBoard>,
-    /// In the line of a sale: the best that is left of it, and of each sale under it that a place has chosen.
+    /// In the queue of a sale: the best that is left of it, and of each sale under it that a place has chosen.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub best: Vec<ChoiceBoard>,
-    /// The presale whose line this is. Absent for the SKU's own line.
+    /// The presale whose queue this is. Absent for the SKU's own queue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presale: Option<String>,
-    /// Differs for each line that the SKU has or had. Absent if it is 0.
+    /// Differs for each queue that the SKU has or had. Absent if it is 0.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub number: u32,
     /// From when buyers can join; absent if they could at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub joins_at: Option<Time>,
-    /// When the presale ends or ended. Its line serves nobody after that.
+    /// When the presale ends or ended. Its queue serves nobody after that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closes_at: Option<Time>,
     /// What counts as the best, best first; absent if all goods do, in order of creation.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ranking: Vec<String>,
-    /// The waiting list as which the line ends, if it has one.
+    /// The waiting list as which the queue ends, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting_list: Option<WaitingList>,
-    /// In the SKU's own line: the presales that have not ended and have no line. Their orders wait for nobody.
+    /// In the SKU's own queue: the presales that have not ended and have no queue. Their orders wait for nobody.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub presales_without_line: Vec<String>,
     /// For a SKU that is no sale: like the `cutoff` of a choice.
@@ -204,7 +204,7 @@ pub struct LineBoard {
     pub cutoff: Option<u32>,
 }
 
-/// What the places in the line of a sale can choose: goods, or the best that is left of a sale.
+/// What the places in the queue of a sale can choose: goods, or the best that is left of a sale.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct ChoiceBoard {
@@ -231,7 +231,7 @@ pub struct ChoiceBoard {
     /// The highest rank that got it; absent before the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub served_to: Option<u32>,
-    /// Whether the line does not serve it because it is paused, or goods that compete with it are.
+    /// Whether the queue does not serve it because it is paused, or goods that compete with it are.
     #[serde(default, skip_serializing_if = "is_false")]
     pub held_back: bool,
     /// After a draw: the first rank that will miss it if everybody ahead takes her offer, or `joined` if none will. It counts units, not
@@ -240,23 +240,23 @@ pub struct ChoiceBoard {
     pub cutoff: Option<u32>,
 }
 
-/// What is public of a draw. A field that is not `null` never changes once somebody has joined.
+/// What is public of a raffle. A field that is not `null` never changes once somebody has joined.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Draw {
-    /// Buyers who join before this time are in the draw.
+    /// Buyers who join before this time are in the raffle.
     pub draw_at: Time,
     /// Names the public number.
     pub beacon: Option<String>,
     /// SHA-256 of `secret`.
     pub commitment: String,
-    /// From `draw_at` on: how many tickets are in the draw.
+    /// From `draw_at` on: how many tickets are in the raffle.
     pub drawn: Option<u32>,
     /// From `draw_at` on: the hash chain over their receipts.
     pub roll: Option<String>,
-    /// After the draw: the public number, if the line has a `beacon`.
+    /// After the draw: the public number, if the raffle has a `beacon`.
     pub number: Option<String>,
-    /// After the draw: the random bytes that the line got when it was set.
+    /// After the draw: the random bytes that the queue got when it was set.
     pub secret: Option<String>,
     /// After the draw: the seed of the shuffle.
     pub seed: Option<String>,
@@ -270,7 +270,7 @@ pub struct Draw {
 #[into_params(parameter_in = Query)]
 #[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct RollQuery {
-    /// The presale whose line is meant. Default: the SKU's own line.
+    /// The presale whose queue is meant. Default: the SKU's own queue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<String>,
@@ -279,7 +279,7 @@ pub struct RollQuery {
     pub from: Option<u32>,
 }
 
-/// Up to 1,000 tickets of a line. It names no buyer.
+/// Up to 1,000 tickets of a queue. It names no buyer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[cfg_attr(not(feature = "exhaustive"), non_exhaustive)]
 pub struct Roll {
@@ -304,7 +304,7 @@ impl DrawLine {
 }
 
 impl LineBoard {
-    /// The settings of the line, to change some and send them back.
+    /// The settings of the queue, to change some and send them back.
     pub fn settings(&self) -> LineSettings {
         let board = &self.board;
         LineSettings {

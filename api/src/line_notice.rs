@@ -15,7 +15,7 @@ pub struct SetNotice {
     pub text: String,
 }
 
-/// What the merchant tells the buyers in a line.
+/// What the merchant tells the buyers in a queue.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct LineNotice {

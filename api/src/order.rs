@@ -174,7 +174,7 @@ pub struct OrderInfo {
     /// Cluster time at which the hold expires. Present only while the order is held. During a pause it is now plus the time left.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_at: Option<Time>,
-    /// Id of the node that accepted the order; 0 if a line served it, or if it replaces an offer.
+    /// Id of the node that accepted the order; 0 if a queue served it, or if it replaces an offer.
     pub node: u64,
     /// Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order was
     /// accepted.

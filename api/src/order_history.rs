@@ -42,7 +42,7 @@ pub struct HistoryEvent {
     /// The key of the operator or merchant who sold or returned the units, as in the audit log. History does not name shops and buyers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by: Option<String>,
-    /// Whether a line made the order, when the buyer's turn came.
+    /// Whether a queue made the order, when the buyer's turn came.
     #[serde(default, skip_serializing_if = "is_false")]
     pub by_line: bool,
     /// Of the first event: the seats that were blocked until the order took them as house seats.

@@ -97,10 +97,10 @@ pub struct SkuOverview {
     pub held: u64,
     /// Units in confirmed orders.
     pub confirmed: u64,
-    /// Places that wait in the line; absent if the SKU has none.
+    /// Places that wait in the queue; absent if the SKU has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting: Option<u32>,
-    /// Whether the line stands still until an operator enters the number of its draw.
+    /// Whether the queue stands still until an operator enters the number of its draw.
     #[serde(default)]
     pub awaits_number: bool,
 }

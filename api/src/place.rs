@@ -18,15 +18,15 @@ pub struct NewPlace {
     /// The shop's identifier of the buyer: 1–255 visible ASCII characters.
     #[schema(example = "buyer-17", pattern = "^[!-~]{1,255}$")]
     pub buyer: String,
-    /// Number of units, which are served together: at most the line's `max_quantity`. Default: 1.
+    /// Number of units, which are served together: at most the queue's `max_quantity`. Default: 1.
     #[serde(default = "one", deserialize_with = "whole::number")]
     #[schema(minimum = 1, maximum = 16)]
     pub quantity: u32,
     /// Confirm the order when the turn comes, instead of holding the units. Not for a buyer's token.
     #[serde(default, skip_serializing_if = "is_false")]
     pub confirm: bool,
-    /// Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units.
-    /// A sale, also the line's own, stands for the best goods that are left under it.
+    /// Required in the queue of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units.
+    /// A sale, also the queue's own, stands for the best goods that are left under it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 4)]
     pub choices: Vec<String>,
@@ -35,11 +35,11 @@ pub struct NewPlace {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(pattern = "^[!-~]{1,64}$")]
     pub tag: Option<String>,
-    /// The presale whose line the buyer joins. A token may name only its own. Default: that of the token, if its line still runs.
+    /// The presale whose queue the buyer joins. A token may name only its own. Default: that of the token, if its queue still runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<String>,
-    /// Join the SKU's own line, although the token's presale has one.
+    /// Join the SKU's own queue, although the token's presale has one.
     #[serde(default, skip_serializing_if = "is_false")]
     pub public: bool,
     /// Stay for the waiting list. To ask for that later, repeat the join with it: the place keeps its rank, even if it has lapsed.
@@ -118,13 +118,13 @@ pub struct LinePlace {
     /// In a list: the id of `order`. A list has `order` itself only if that is held or confirmed, and has seats.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order_id: Option<String>,
-    /// In the line of a sale: the goods that it asks for, best first.
+    /// In the queue of a sale: the goods that it asks for, best first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub choices: Vec<String>,
     /// Whether it waits, and would get nothing even if all holds came back: only cancellations or new stock can help.
     #[serde(rename = "final", default, skip_serializing_if = "is_false")]
     pub is_final: bool,
-    /// In the line of a sale: the goods that a served place got.
+    /// In the queue of a sale: the goods that a served place got.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub goods: Option<String>,
     /// Whether the buyer was erased. Then `buyer` is empty.
@@ -136,10 +136,10 @@ pub struct LinePlace {
     /// In a list: when it got its ticket, in whole seconds. Absent if that was below level 14.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub joined_at: Option<Time>,
-    /// The presale whose line it is in. Absent in the SKU's own line.
+    /// The presale whose queue it is in. Absent in the SKU's own queue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presale: Option<String>,
-    /// The `number` of that line's board. Absent if it is 0.
+    /// The `number` of that queue's board. Absent if it is 0.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub line_number: u32,
     /// Whether its buyer has asked to stay for the waiting list.

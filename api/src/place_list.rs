@@ -11,7 +11,7 @@ use crate::{LinePlace, PlaceStatus, whole};
 #[into_params(parameter_in = Query)]
 #[non_exhaustive]
 pub struct PlacesQuery {
-    /// The presale whose line is meant. Default: the SKU's own line.
+    /// The presale whose queue is meant. Default: the SKU's own queue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<String>,
@@ -52,7 +52,7 @@ pub struct PlacePage {
 #[into_params(parameter_in = Query)]
 #[non_exhaustive]
 pub struct RemovePlaceQuery {
-    /// The presale whose line is meant. Default: the SKU's own line.
+    /// The presale whose queue is meant. Default: the SKU's own queue.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[param(pattern = "^[a-zA-Z0-9._-]{1,64}$")]
     pub presale: Option<String>,

@@ -13,7 +13,7 @@ pub enum ProblemKind {
     Released(ProblemType),
     /// The request names a sale where it must name goods.
     NotGoods,
-    /// A choice is not under the SKU whose line the buyer joins.
+    /// A choice is not under the SKU whose queue the buyer joins.
     NotAChoice,
     /// The order would exceed the ceiling of its presale.
     PresaleFull,
@@ -121,7 +121,7 @@ impl ProblemKind {
         match self {
             Self::Released(kind) => kind.facts(),
             Self::NotGoods => conflict("urn:holdfast:problem:not-goods", "The SKU is a sale"),
-            Self::NotAChoice => conflict("urn:holdfast:problem:not-a-choice", "The line does not offer this choice"),
+            Self::NotAChoice => conflict("urn:holdfast:problem:not-a-choice", "The queue does not offer this choice"),
             Self::PresaleFull => conflict("urn:holdfast:problem:presale-full", "The presale has too few units left"),
             Self::SaleRule => conflict("urn:holdfast:problem:sale-rule", "The rules of sales do not allow this"),
             Self::SkuActive => conflict("urn:holdfast:problem:sku-active", "The sale of the SKU is not over"),

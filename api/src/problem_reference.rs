@@ -9,7 +9,7 @@ fn description(kind: ProblemKind) -> (&'static str, &'static str) {
     match kind {
         ProblemKind::Released(kind) => of_released(kind),
         ProblemKind::NotGoods => ("the request names a sale where it must name goods", "`sku`, `index`"),
-        ProblemKind::NotAChoice => ("a choice is not under the SKU whose line the buyer joins", "`sku`, `index`"),
+        ProblemKind::NotAChoice => ("a choice is not under the SKU whose queue the buyer joins", "`sku`, `index`"),
         ProblemKind::PresaleFull => ("the order would exceed the `up_to` of its presale", "`sku`, `opens_at`, `index`"),
         ProblemKind::SaleRule => (
             "the settings break a rule of sales: `not-a-sale`, `circle`, `sale-moves`, `too-deep`, `too-many-skus`, `no-limit`, `same-seats`, `leaves-rules`, `counts-forgotten`, `has-line`, `line-runs`, `line-in-sale`, `too-many-lines`, `not-under`, `unknown-presale`, `presale-has-line`, `presale-in-sale`, `presale-without-opening`, `presale-before-line`, `presale-with-line`, `two-plans` or `line-on-train`. Or the state of a call-off forbids the call: `called-off`, `not-called-off`, `undecided-items` or `level`. With the last two, the sale has stopped",
@@ -69,7 +69,7 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
         ProblemType::Closed => ("the sale is over, or an operator stopped it", "`sku`, `opens_at`, `server_time`, `index`"),
         ProblemType::HoldExpired => ("the hold expired before the order was confirmed, extended or replaced", "`refund_required`, `index`"),
         ProblemType::OrderState => (
-            "the order's status does not allow the step, or another payment has confirmed it; with `rule`: a change exceeds a line's `offer`",
+            "the order's status does not allow the step, or another payment has confirmed it; with `rule`: a change exceeds a queue's `offer`",
             "`order_status`, `rule`, `index`; of a confirm `refund_required`",
         ),
         ProblemType::MoreThanLeft => ("the request returns more units of a SKU than the order has left", "`sku`, `limit`, `index`"),
@@ -102,19 +102,19 @@ fn of_released(kind: ProblemType) -> (&'static str, &'static str) {
             "`index`; of a confirm `refund_required`; of an old order `limit`, `pointer`",
         ),
         ProblemType::UnknownMember => ("no member ever had this id", ""),
-        ProblemType::InLine => ("buyers wait in the line of a SKU of the order: join it instead", "`sku`, `waiting`, `index`"),
+        ProblemType::InLine => ("buyers wait in the queue of a SKU of the order: join it instead", "`sku`, `waiting`, `index`"),
         ProblemType::LineFixed => (
-            "a change of a line's order after somebody joined, or a draw that is not due or was made with another number",
+            "a change of a queue's order after somebody joined, or a draw that is not due or was made with another number",
             "`sku`, `index`",
         ),
         ProblemType::LineFull => {
-            ("the line has given out its `max_places` tickets, or the cluster all its places", "`sku`, `rule`, `index`")
+            ("the queue has given out its `max_places` tickets, or the cluster all its places", "`sku`, `rule`, `index`")
         }
         ProblemType::PlaceState => (
             "the buyer has a place on other terms, or the place to leave has an unpaid offer, or has bought without one",
             "`place`, `index`",
         ),
-        ProblemType::NoLine => ("the SKU has no line", "`sku`, `index`"),
+        ProblemType::NoLine => ("the SKU has no queue", "`sku`, `index`"),
         ProblemType::UnknownPlace => ("the place does not exist", "`index`"),
         ProblemType::UnknownKey => ("no key has this name", ""),
         ProblemType::NotFound => ("the path does not exist on this listener", ""),

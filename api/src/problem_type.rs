@@ -100,15 +100,15 @@ pub enum ProblemType {
     OutcomeUnknown,
     /// A page of another site may have sent the request.
     ForeignOrigin,
-    /// Buyers wait in line for the SKU.
+    /// Buyers wait in the queue for the SKU.
     InLine,
-    /// The line does not allow this change.
+    /// The queue does not allow this change.
     LineFixed,
-    /// The line is full.
+    /// The queue is full.
     LineFull,
     /// The buyer's place does not allow the request.
     PlaceState,
-    /// The SKU has no line.
+    /// The SKU has no queue.
     NoLine,
     /// No such place.
     UnknownPlace,
@@ -290,11 +290,11 @@ impl ProblemType {
             Self::Capacity => facts("urn:holdfast:problem:capacity", 503, Helps, None, "No room for more orders"),
             Self::OutcomeUnknown => facts("urn:holdfast:problem:outcome-unknown", 503, Helps, Unknown, "The outcome is unknown"),
             Self::ForeignOrigin => facts("urn:holdfast:problem:foreign-origin", 403, Futile, None, "A page of another site may have sent the request"),
-            Self::InLine => facts("urn:holdfast:problem:in-line", 409, Futile, None, "Buyers wait in line for the SKU"),
-            Self::LineFixed => facts("urn:holdfast:problem:line-fixed", 409, Futile, None, "The line does not allow this change"),
-            Self::LineFull => facts("urn:holdfast:problem:line-full", 409, Futile, None, "The line is full"),
+            Self::InLine => facts("urn:holdfast:problem:in-line", 409, Futile, None, "Buyers wait in the queue for the SKU"),
+            Self::LineFixed => facts("urn:holdfast:problem:line-fixed", 409, Futile, None, "The queue does not allow this change"),
+            Self::LineFull => facts("urn:holdfast:problem:line-full", 409, Futile, None, "The queue is full"),
             Self::PlaceState => facts("urn:holdfast:problem:place-state", 409, Futile, None, "The buyer's place does not allow this"),
-            Self::NoLine => facts("urn:holdfast:problem:no-line", 404, Futile, None, "The SKU has no line"),
+            Self::NoLine => facts("urn:holdfast:problem:no-line", 404, Futile, None, "The SKU has no queue"),
             Self::UnknownPlace => facts("urn:holdfast:problem:unknown-place", 404, Futile, None, "No such place"),
             Self::Internal => facts("urn:holdfast:problem:internal", 500, Helps, Unknown, "Internal error"),
         }

@@ -10,7 +10,7 @@ use crate::order::is_false;
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct RemoveBuyers {
-    /// 1–1,000 buyers. Each loses the place, and cannot join this line again.
+    /// 1–1,000 buyers. Each loses the place, and cannot join this queue again.
     #[serde(deserialize_with = "listed")]
     #[schema(min_items = 1, max_items = 1000, pattern = "^[!-~]{1,255}$")]
     pub buyers: Vec<String>,
@@ -44,13 +44,13 @@ pub enum RemovalResult {
     Removed,
     /// The buyer has the place again.
     Restored,
-    /// The place is lost, because its draw has closed, its turn has passed, or the buyer had left it. The buyer may join again.
+    /// The place is lost, because its raffle has closed, its turn has passed, or the buyer had left it. The buyer may join again.
     MayJoin,
     /// The buyer is already removed or, with `undo`, is not removed.
     Unchanged,
     /// The place has got its order, which stays until you release or cancel it. See `keeps_served_out`.
     Served,
-    /// The buyer has never joined this line, and still may.
+    /// The buyer has never joined this queue, and still may.
     NotInLine,
     /// A value of a later release. No node sends it.
     #[serde(other)]

@@ -46,7 +46,7 @@ pub struct SaleReport {
     pub payment: Option<PaymentTimes>,
     /// The ways in which paid orders came. Their units, less `total.returned` and plus `total.changed`, are `total.sold`.
     pub channels: Vec<SalesChannel>,
-    /// The line, if there is or was one.
+    /// The queue, if there is or was one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub line: Option<LineCounts>,
     /// The newest 200 changes of stock, oldest first.
@@ -177,7 +177,7 @@ pub struct SalesChannel {
     pub units: u64,
 }
 
-/// The numbers of a line.
+/// The numbers of a queue.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct LineCounts {
@@ -185,7 +185,7 @@ pub struct LineCounts {
     pub joined: u64,
     /// Places that still wait.
     pub waiting: u64,
-    /// Tickets in the draw, once it is made.
+    /// Tickets in the raffle, once it is drawn.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drawn: Option<u64>,
     /// When that was.

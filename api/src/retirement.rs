@@ -39,7 +39,7 @@ pub struct Retirement {
     pub available: u64,
     /// Units in confirmed orders, which can still be cancelled.
     pub confirmed: u64,
-    /// Places that waited in its line, which is deleted.
+    /// Places that waited in its queue, which is deleted.
     pub waiting: u32,
     /// Log index at which the answer was true.
     pub index: u64,

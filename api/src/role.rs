@@ -14,7 +14,7 @@ pub enum AccessRole {
     Shop,
     /// All calls that only read, for dashboards and reports.
     Viewer,
-    /// Sets up and runs sales and their lines, reads, changes and cancels orders, sells at the box office. Nothing about members, keys, limits or backups.
+    /// Sets up and runs sales and their queues, reads, changes and cancels orders, sells at the box office. Nothing about members, keys, limits or backups.
     Merchant,
     /// Every call.
     Operator,

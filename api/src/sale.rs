@@ -90,7 +90,7 @@ pub struct PresaleAvailability {
     /// The only goods, or sales with their goods, that it sells. Absent if it sells all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub goods: Vec<String>,
-    /// Places that wait in its line; absent if it has none.
+    /// Places that wait in its queue; absent if it has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting: Option<u32>,
 }

@@ -134,7 +134,7 @@ pub struct SkuRow {
     /// The name of a presale that runs now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presale: Option<String>,
-    /// The order of its line, if it has one that is not ended.
+    /// The order of its queue, if it has one that is not ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub line: Option<LineOrder>,
     /// Its seats, if it has a plan itself.

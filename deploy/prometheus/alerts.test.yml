@@ -532,7 +532,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, sku: tee}
             exp_annotations:
-              summary: "The draw of tee waits for its number, and nobody is served."
+              summary: "The raffle of tee waits for its number, and nobody is served."
               manual: "docs/operating/alerts.md#holdfastdrawwaits"
       - {eval_time: 19m, alertname: HoldfastDrawWaits, exp_alerts: []}
   # A pause lasts for 62 minutes.

@@ -280,7 +280,7 @@ groups:
         for: 15m
         labels: { severity: page }
         annotations:
-          summary: "The draw of {{ $labels.sku }} waits for its number, and nobody is served."
+          summary: "The raffle of {{ $labels.sku }} waits for its number, and nobody is served."
           manual: docs/operating/alerts.md#holdfastdrawwaits
 
       - alert: HoldfastSalePaused

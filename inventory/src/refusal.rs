@@ -296,17 +296,17 @@ pub enum SkuRefusal {
         confirmed: u64,
     },
     /// The SKU has no waiting line, or its line has ended.
-    #[error("it has no line")]
+    #[error("it has no queue")]
     NoLine,
     /// The command would change something about a waiting line that buyers rely on. Once a buyer has joined, the order of serving cannot
     /// change, the maximum quantity cannot be lowered, and an ended line cannot be set up again. A completed draw cannot change either.
-    #[error("the line is fixed")]
+    #[error("the queue is fixed")]
     LineFixed,
     /// A beacon number was entered for a first-come, first-served line, or for a draw without a beacon.
-    #[error("the line names no beacon")]
+    #[error("the raffle names no beacon")]
     NoBeacon,
     /// The beacon's number, which decides the draw, was entered while buyers can still join the draw.
-    #[error("the draw has not closed yet")]
+    #[error("the raffle has not closed yet")]
     DrawEarly {
         /// When the draw closes.
         at: Stamp,
@@ -315,7 +315,7 @@ pub enum SkuRefusal {
     #[error("the time of the draw has passed")]
     DrawPast,
     /// The SKU cannot be removed: places wait in its line.
-    #[error("{waiting} places wait in its line")]
+    #[error("{waiting} places wait in its queue")]
     BuyersWait {
         /// Number of waiting places.
         waiting: u32,
@@ -329,7 +329,7 @@ pub enum SkuRefusal {
         closes_at: Stamp,
     },
     /// The command would shorten the hold time of offers after the draw has closed.
-    #[error("the time of offers cannot fall once the draw has closed")]
+    #[error("the time of offers cannot fall once the raffle has closed")]
     OfferShortened,
     /// The number that was entered for a draw is not written in the format that the draw's beacon requires.
     #[error("the number is not in the format {format}")]

@@ -204,7 +204,7 @@ def choices_for_a_line_survive_a_sign_in_in_another_tab(stage: Stage) -> None:
     tab = context.new_page()
     sign_in(tab, shop_key(stage), sub="ann")
     tab.goto(url)
-    choose(tab, "Join the line")
+    choose(tab, "Join the queue")
     says(tab, "You chose 42, or else 41.")
 
 
@@ -284,7 +284,7 @@ def a_sale_whose_items_are_closed_is_not_sold_out(stage: Stage) -> None:
     stage.run("line", "set", "halted")
     says(ann, "The sale is closed for now, but you can join.")
     pick(ann, "Front: Adult")
-    choose(ann, "Join the line")
+    choose(ann, "Join the queue")
     says(ann, "You keep your place in case it goes on.")
 
     for category in ("Front", "Back"):

@@ -106,7 +106,7 @@ def a_draw_with_choices_has_a_winner_on_a_second_device_and_losers(stage: Stage)
         pick(page, "43", "42", "44", "41")
         expect(page.get_by_role("checkbox", name="49")).to_be_disabled()
         page.get_by_role("checkbox", name="44").uncheck()
-        choose(page, "Join the draw")
+        choose(page, "Join the raffle")
         says(page, "You chose 43, or else 42, or else 41.")
         page.evaluate("window.told = new Set(); setInterval(() => told.add(document.title + document.body.innerText), 50)")
     stranger = device(stage, f"{stage.front}/shop/raffle-49", "cy")
@@ -142,7 +142,7 @@ def a_draw_with_choices_has_a_winner_on_a_second_device_and_losers(stage: Stage)
     assert not [url for url in asked if "/v1/places/" in url or "/v1/me/" in url], "a loser's page asked a node"
     assert not [text for text in lost.evaluate("[...told]") if "your turn" in text.lower().replace("if your turn comes", "")]
 
-    lost.get_by_text("Check the draw").click()
+    lost.get_by_text("Check the raffle").click()
     choose(lost, "Compute it in this browser")
     says(lost, "Correct: your receipt is in the list, and the public data give you turn 2.")
     stage.look(lost, "buyer-lost")
@@ -151,11 +151,11 @@ def a_draw_with_choices_has_a_winner_on_a_second_device_and_losers(stage: Stage)
     choose(lost, "Compute it in this browser")
     says(lost, "The public data do not agree")
     says(device(stage, url, loser), "All your choices are gone.")
-    give_up(lost, "Leave the line")
+    give_up(lost, "Leave the queue")
     for size in ("43", "42", "41"):
         lost.get_by_role("checkbox", name=size).uncheck()
     pick(lost, "49")
-    choose(lost, "Join the line")
+    choose(lost, "Join the queue")
     says(lost, "It is yours, for now")
 
 
@@ -165,11 +165,11 @@ def an_offer_in_a_hidden_tab_is_announced_and_extended(stage: Stage) -> None:
     stage.run("line", "set", "hidden", "--offer-ttl-ms", "60000")
     ann, bob = device(stage, url, "ann"), device(stage, url, "bob")
     for page in (ann, bob):
-        choose(page, "Join the line")
+        choose(page, "Join the queue")
         says(page, "You keep your place.")
     choose(ann, "Notify me")
     expect(ann.get_by_role("button", name="Notify me")).to_be_hidden()
-    choose(bob, "Leave the line")
+    choose(bob, "Leave the queue")
     says(bob, "Give up your place?")
     for page in (ann, bob):
         page.evaluate("hide(true)")
@@ -267,7 +267,7 @@ def a_paused_sale_is_not_over(stage: Stage) -> None:
     stage.look(page, "buyer-paused")
     stage.run("line", "set", "paused")
     says(page, "The sale is closed for now, but you can join.")
-    choose(page, "Join the line")
+    choose(page, "Join the queue")
     says(page, "You keep your place in case it goes on.")
     stage.run("sku", "open", "paused")
     says(page, "It is yours, for now")
@@ -329,7 +329,7 @@ def markup_stays_text_and_a_link_sets_nothing(stage: Stage) -> None:
     pick(page, "b <img")
     stage.look(page, "buyer-markup")
     expect(page.locator("#go")).to_have_css("background-color", "rgb(15, 118, 110)")
-    choose(page, "Join the line")
+    choose(page, "Join the queue")
     says(page, f"You chose b {markup}.")
     expect(page.locator("img:visible, img[src=x]")).to_have_count(0)
 

@@ -58,7 +58,7 @@ def a_traveller_pays_for_a_journey(stage: Stage) -> None:
 
 
 def a_visitor_gets_a_print_in_the_end(stage: Stage) -> None:
-    page = visit(stage, "Go to the draw")
+    page = visit(stage, "Go to the raffle")
     expect(page.locator("#go")).to_contain_text("draw")
     page.locator("#go").click()
     pay(stage, page, "draw", "1 × Harbour at Dusk", "€90")
@@ -68,7 +68,7 @@ def a_fan_waits_in_the_presale_of_the_premiere(stage: Stage) -> None:
     page = visit(stage, "Go to the presale")
     expect(page.locator("#options b")).to_have_text(["Best available", "Premium", "Front"])
     page.get_by_role("checkbox", name="Best available").check()
-    choose(page, "Join the line")
+    choose(page, "Join the queue")
     expect(page.locator("#number")).to_contain_text("ahead of you")
     stage.look(page, "demo-presale")
     pay(stage, page, "premiere", "1 × Premium", "€120")

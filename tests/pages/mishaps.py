@@ -82,8 +82,8 @@ def a_paused_line_keeps_its_offer_and_its_places(stage: Stage) -> None:
     url = sell_sizes(stage, "drop", {"42": 1})
     stage.run("line", "set", "drop")
     ann, bob, cy = (device(stage, url, name) for name in ("ann", "bob", "cy"))
-    for buyer, state in ((ann, "Your turn has come."), (bob, "You are in line")):
-        choose(buyer, "Join the line")
+    for buyer, state in ((ann, "Your turn has come."), (bob, "You are in the queue")):
+        choose(buyer, "Join the queue")
         says(buyer, state)
     page = merchant(stage, "sales/drop/line")
     act(page, "End the queue")
@@ -155,7 +155,7 @@ def a_sale_is_postponed_as_its_preview_says(stage: Stage) -> None:
     stage.run("line", "set", "gig", "--draw-at", "2040-03-09T11:00:00Z")
     ann = device(stage, url, "ann")
     pick(ann, "1")
-    choose(ann, "Join the draw")
+    choose(ann, "Join the raffle")
     says(ann, "Come back by Mar 10, 2040")
     page = merchant(stage, "sales/gig/settings")
     enter(page, {"Time zone": "Europe/Berlin", "Opens": "2040-03-12T12:00"})
@@ -182,7 +182,7 @@ def a_sale_is_postponed_as_its_preview_says(stage: Stage) -> None:
     sale = stage.call("GET", "/v1/skus/gig")
     times = [sale["opens_at"], sale["closes_at"], sale["presales"][0]["opens_at"], sale["presales"][0]["closes_at"]]
     assert [time[5:16] for time in times] == ["03-17T11:00", "03-27T11:00", "03-08T09:00", "03-09T09:00"], times
-    for text in ("You are in the draw", "Come back by Mar 17, 2040", "The shop has postponed the sale."):
+    for text in ("You are in the raffle", "Come back by Mar 17, 2040", "The shop has postponed the sale."):
         says(ann, text)
     stage.look(ann, "postpone-place")
 
@@ -202,8 +202,8 @@ def a_hundred_thousand_names_are_removed_and_one_is_let_back_in(stage: Stage) ->
     for buyer in ("bot-0", "+4930,1", "cy", "bot-99997"):
         join(stage, "raffle", buyer, "1")
     ann = device(stage, url, "ann")
-    choose(ann, "Join the draw")
-    says(ann, "You are in the draw")
+    choose(ann, "Join the raffle")
+    says(ann, "You are in the raffle")
     page = merchant(stage, "sales/raffle/line")
     follow(page, "Remove buyers")
     names = [f"bot-{number}" for number in range(99_998)] + ["ann", "'+4930,1"]
@@ -241,7 +241,7 @@ def a_hundred_thousand_names_are_removed_and_one_is_let_back_in(stage: Stage) ->
     assert waiting(stage, "raffle") == ["cy"]
     assert downloaded(page, "Save the names: Removed for good").split() == ["bot-0", "bot-99997", "ann", "+4930,1"]
     stage.look(page, "removal-done")
-    says(ann, "You were removed from the line")
+    says(ann, "You were removed from the queue")
     expect(ann.get_by_role("button")).to_have_count(0)
     stage.look(ann, "removal-buyer")
 
@@ -251,7 +251,7 @@ def a_hundred_thousand_names_are_removed_and_one_is_let_back_in(stage: Stage) ->
     office.says(page, "Not removed: 1")
     act(page, "Let 1 buyer back in", "Let them back in")
     office.says(page, "Back in place: 1")
-    says(ann, "You are in the draw")
+    says(ann, "You are in the raffle")
     follow(page, "Show the queue")
     expect(page.locator("#removed")).to_have_text("3 were removed")
 
@@ -262,7 +262,7 @@ def a_group_of_bots_is_removed_and_the_others_get_a_notice(stage: Stage) -> None
     for buyer, tag in (("bot-1", farm), ("bot-2", farm), ("cy", "home")):
         stage.run("line", "join", "raid", "--buyer", buyer, "--tag", tag)
     ann = device(stage, url, "ann", line_tag="office")
-    choose(ann, "Join the line")
+    choose(ann, "Join the queue")
     details_say(ann, "Receipt 3-")
     page = merchant(stage, "sales/raid/line")
     follow(page, "Remove buyers")
@@ -292,11 +292,11 @@ def a_removed_buyer_is_told_that_she_cannot_join_again(stage: Stage) -> None:
     url = sell(stage, "list", stock=0)
     stage.run("line", "set", "list")
     ann = device(stage, url, "ann")
-    choose(ann, "Join the line")
+    choose(ann, "Join the queue")
     details_say(ann, "Receipt 0-")
     stage.call("POST", "/v1/skus/list/line/removals", {"buyers": ["ann"]})
     choose(ann, "Ask to join again")
-    says(ann, "The shop does not let you join this line again.")
+    says(ann, "The shop does not let you join this queue again.")
     stage.look(ann, "removal-refused")
 
 
@@ -310,7 +310,7 @@ def a_called_off_show_invites_nobody(stage: Stage) -> None:
     stage.run("order", "confirm", ids["ann"])
     stage.run("line", "set", "show", "--any-name")
     cy, di = device(stage, url, "cy"), device(stage, url, "di")
-    choose(cy, "Join the line")
+    choose(cy, "Join the queue")
     details_say(cy, "Receipt 0-")
     stage.call("POST", "/v1/skus/show/call-off")
     for name, buyer in (("paid", ann), ("hold", bob), ("place", cy), ("visitor", di)):

@@ -165,7 +165,7 @@ def a_fan_goes_from_the_line_of_her_presale_to_that_of_the_general_sale(stage: S
     stage.call("POST", "/v1/skus/cup/line", {"buyer": "zoe", "choices": ["cup"], "quantity": 2, "presale": "fans"})
     says(ann, "Your presale opens on 1 Mar 2040, 10:00.")
     look(stage, ann, "presale-join")
-    choose(ann, "Join the line")
+    choose(ann, "Join the queue")
     shows_large(ann, "1", "At most 1 person ahead of you")
     says(ann, "You are in the presale, which ends on 10 Mar 2040, 10:00. You chose Best available.")
     look(stage, ann, "presale-waiting")
@@ -193,7 +193,7 @@ def a_fan_goes_from_the_line_of_her_presale_to_that_of_the_general_sale(stage: S
     look(stage, ann, "join-again", lambda tab: tab.locator("#go").click())
     # The pause keeps her second place waiting until the presale has ended.
     stage.call("POST", "/v1/skus/cup/pause")
-    choose(ann, "Join the line")
+    choose(ann, "Join the queue")
     heads(ann, "The sale is paused")
     again = holdings_of_the_fan(stage)["presale_place"]
     assert (again["status"], again["ticket"]) == ("waiting", first["ticket"] + 1), again
@@ -201,7 +201,7 @@ def a_fan_goes_from_the_line_of_her_presale_to_that_of_the_general_sale(stage: S
     patch(stage, "cup", presales=[{**presale, "closes_at": after(1)}])
     expect(ann.get_by_role("link", name="Go to the presale")).to_be_visible()
     stage.call("POST", "/v1/skus/cup/resume")
-    choose(ann, "Join the line")
+    choose(ann, "Join the queue")
     says(ann, "Come back by 10 Mar 2040, 10:00")
     assert holdings_of_the_fan(stage)["place"]["ticket"] == 0
     ann.goto(f"{url}?presale=fans")
@@ -217,8 +217,8 @@ def a_full_presale_points_to_the_general_sale(stage: Stage) -> None:
     stage.call("POST", "/v1/skus/full/line", {"buyer": "zoe", "presale": "fans", "confirm": True})
     ann = device(stage, url, "ann", "en-GB", presale="fans", presale_of="full")
     heads(ann, "The presale is sold out")
-    choose(ann, "Join the line")
-    expect(ann.get_by_role("button", name="Leave the line")).to_be_visible()
+    choose(ann, "Join the queue")
+    expect(ann.get_by_role("button", name="Leave the queue")).to_be_visible()
     says(ann, "The general sale opens on 10 Mar 2040, 10:00.")
     look(stage, ann, "presale-full")
     says(device(stage, url, "bob"), "A presale is running. Your account has no access to it.")
@@ -235,7 +235,7 @@ def a_returned_ticket_goes_to_the_buyer_who_has_asked_to_stay(stage: Stage) -> N
     stage.run("order", "confirm", zoe["order"]["id"])
     heads(ann, "The waiting list has begun")
     ann.reload()
-    says(ann, "You are not in line any more.")
+    says(ann, "You are not in the queue any more.")
     look(stage, ann, "list-lapsed")
 
     bob = device(stage, url, "bob")

@@ -218,7 +218,8 @@ test("a presale that comes first may take a winner's units", () => {
     situation.sale.presales = [{ name: "fans", state: "open", opens_at: PAST, closes_at, available }];
     return said(situation).head;
   };
-  assert.deepEqual([withPresale(999), withPresale(1000), withPresale(1000, PAST)], ["You were drawn", "You are in line", "You were drawn"]);
+  const heads = [withPresale(999), withPresale(1000), withPresale(1000, PAST)];
+  assert.deepEqual(heads, ["You were drawn", "You are in the queue", "You were drawn"]);
 });
 
 test("a winning party learns that its seats must be side by side", () => {
@@ -233,7 +234,7 @@ test("a buyer has not lost while those ahead may get another choice", () => {
   const situation = situationOf({ ...PLAIN, sale: "early", draw: "drawn", rank: 99, fridayStock: "one" });
   assert.equal(said(situation).head, "You were not drawn so far");
   for (const choice of situation.board.choices ?? []) choice.waiting = WAITING;
-  assert.equal(said(situation).head, "You are in line");
+  assert.equal(said(situation).head, "You are in the queue");
 });
 
 test("a single ticket beside a held one is offered to a pair, unless a pace or a draw may still give it away", () => {
@@ -308,7 +309,7 @@ function forTheBest(given) {
 
 test("a buyer who waits for the best that is left depends on all goods, and is offered none of them", () => {
   const next = said(forTheBest({ fridayStock: "none" }));
-  assert.deepEqual([next.head, next.number], ["You are in line", "You are next"]);
+  assert.deepEqual([next.head, next.number], ["You are in the queue", "You are next"]);
   assert.match(next.text, /you have 10 minutes to respond/);
   assert.deepEqual(said(forTheBest({ rank: 99, fridayStock: "one", saturdayStock: "none" })).ways, []);
   assert.equal(said(forTheBest({ fridayStock: "none", saturdayStock: "none" })).head, "Sold out");
@@ -322,7 +323,7 @@ test("those who wait for the best that is left may take her goods, and she can j
 
 test("a choice that a cached board lacks is not sold out", () => {
   const { place, board, ...rest } = forTheBest({});
-  assert.equal(said({ ...rest, place: { ...place, index: 10 }, board: { ...board, best: [] } }).head, "You are in line");
+  assert.equal(said({ ...rest, place: { ...place, index: 10 }, board: { ...board, best: [] } }).head, "You are in the queue");
 });
 
 test("the cutoff of a draw decides a middle rank", () => {
@@ -332,7 +333,7 @@ test("the cutoff of a draw decides a middle rank", () => {
     return said(situation);
   };
   const heads = [undefined, 51, 50].map((cutoff) => withCutoff(cutoff).head);
-  assert.deepEqual(heads, ["You are in line", "You were drawn", "You were not drawn so far"]);
+  assert.deepEqual(heads, ["You are in the queue", "You were drawn", "You were not drawn so far"]);
   assert.doesNotMatch(withCutoff(51).all, /side by side|may not be enough/);
 });
 

@@ -73,16 +73,16 @@ def her_place_and_her_offer_outlast_the_shop(stage: Stage) -> None:
     stage.run("line", "set", "alone", "--offer-ttl-ms", "60000")
     ann, bob = device(stage, url, "ann"), device(stage, url, "bob")
     for page in (ann, bob):
-        choose(page, "Join the line")
-        says(page, "You are in line")
+        choose(page, "Join the queue")
+        says(page, "You are in the queue")
     bob.evaluate("sessionStorage.clear()")
     for page in (ann, bob):
         for path in ("**/token", "**/settings.json"):
             page.route(path, lambda route: route.fulfill(status=502))
         page.reload()
-        says(page, "You are in line")
+        says(page, "You are in the queue")
         says(page, "The shop's sign-in does not answer.")
-        never_says(page, "Leave the line")
+        never_says(page, "Leave the queue")
     # After a reload, WebKit needs a new tap.
     choose(ann, "Keep the screen on")
     until("the wake lock", lambda: is_awake(ann), serving(ann))

@@ -47,7 +47,7 @@ def wait_choose_and_pay(stage: Stage, sale: str, page: Page, move: Callable[[], 
     """Every button is pressed by keyboard. `move` chooses two other seats, and returns their names."""
     page.get_by_role("checkbox").first.press("Space")
     page.get_by_role("combobox").press("ArrowDown")
-    choose(page, words.get("joinLine", "Join the line"))
+    choose(page, words.get("joinLine", "Join the queue"))
     shows_large(page, "1", "At most 1 person ahead of you")
     details_say(page, "Your turn will not come before")
     assert not is_awake(page)
@@ -199,7 +199,7 @@ def a_change_after_the_freeze_shows_even_if_it_is_set_back(stage: Stage) -> None
     page = device(stage, url, "ann")
     until("the saved board", lambda: page.evaluate("Object.keys(localStorage).some((key) => key.endsWith('board'))"), serving(page))
     stage.run("line", "draw", "lots", "--beacon", "4 8 15")
-    page.get_by_text("Check the draw").click()
+    page.get_by_text("Check the raffle").click()
     says(page, "The shop has typed in the number for the draw.")
     expect(page.locator("#changed")).to_be_empty()
     with page.expect_download() as download:
@@ -210,8 +210,8 @@ def a_change_after_the_freeze_shows_even_if_it_is_set_back(stage: Stage) -> None
     for time in (after(7200), opening):
         patch(stage, "lots", opens_at=time)
     page.goto(url)
-    says(page, "The sale was changed after the draw closed: opening hours.")
-    page.get_by_text("Check the draw").click()
+    says(page, "The sale was changed after the raffle closed: opening hours.")
+    page.get_by_text("Check the raffle").click()
     stage.look(page, "lots-changed")
     board = stage.call("GET", "/v1/skus/lots/line")
     board["draw"]["commitment"] = "00" * 32

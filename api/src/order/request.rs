@@ -37,7 +37,7 @@ macro_rules! order_requests {
             $($(#[$($attribute)*])* pub $option: $type,)*
             /// The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A held order
             /// needs a new hold. For a confirmed one, send `confirm`, or else the new order is a pending exchange: a hold that replaces it once
-            /// its surcharge is confirmed. A buyer's token can replace only her offer from a line.
+            /// its surcharge is confirmed. A buyer's token can replace only her offer from a queue.
             #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
             #[schema(value_type = Option<String>, nullable = false)]
             pub replaces: Option<Cow<'a, str>>,

@@ -12,7 +12,7 @@ use super::Shuffle;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 pub enum Flaw {
     /// The line has no draw, or the draw has not happened yet.
-    #[error("the line has no draw, or is not drawn yet")]
+    #[error("the queue is no raffle, or is not drawn yet")]
     NotDrawn,
     /// The revealed secret does not match the hash that the board published before the draw.
     #[error("the secret is not the one that the board committed to")]

@@ -24,7 +24,7 @@ pub enum SaleRefusal {
     #[error("a sale that lies in another sale can have only goods under it")]
     TooDeep,
     /// The top sale would have too many SKUs under it.
-    #[error("a sale has at most {most} SKUs under it{}", if *most == crate::MAX_LINE_SKUS { " while it has a line" } else { "" })]
+    #[error("a sale has at most {most} SKUs under it{}", if *most == crate::MAX_LINE_SKUS { " while it has a queue" } else { "" })]
     TooManySkus {
         /// The maximum number of SKUs, which is lower while the sale has a waiting line.
         most: u16,
@@ -42,13 +42,13 @@ pub enum SaleRefusal {
         skus: u16,
     },
     /// The command would move goods into a sale while they have a running waiting line of their own.
-    #[error("goods with a line of their own cannot enter a sale")]
+    #[error("goods with a queue of their own cannot enter a sale")]
     HasLine,
     /// A SKU would leave a sale, or be removed, while that sale's line runs.
-    #[error("no SKU leaves a sale while its line runs")]
+    #[error("no SKU leaves a sale while its queue runs")]
     LineRuns,
     /// The command would give a waiting line to a SKU that is in a sale. Only the top sale can have one.
-    #[error("only the top sale can have a line")]
+    #[error("only the top sale can have a queue")]
     LineInSale,
     /// A SKU in a sale would have a presale.
     #[error("only the top sale can have presales")]
@@ -57,14 +57,14 @@ pub enum SaleRefusal {
     #[error("each presale must begin before the opening")]
     PresaleWithoutOpening,
     /// A line would begin before the presales have ended.
-    #[error("a line cannot be set before all presales have ended")]
+    #[error("a queue cannot be set before all presales have ended")]
     PresaleBeforeLine {
         /// When the last presale ends.
         until: Stamp,
     },
     /// The command would extend the presales while a waiting line is running. From [`Level::L12_CHAINS`](crate::Level::L12_CHAINS) on, this
     /// applies only once somebody has joined the line.
-    #[error("no presale can run beside a line")]
+    #[error("no presale can run beside a queue")]
     PresaleWithLine,
     /// A sale that is called off would be paused or resumed.
     #[error("it is called off")]
@@ -85,7 +85,7 @@ pub enum SaleRefusal {
     #[error("it has no such presale")]
     UnknownPresale,
     /// A presale would be removed although nobody has ended its line.
-    #[error("the presale has a line")]
+    #[error("the presale has a queue")]
     PresaleHasLine,
     /// The goods of a presale, or the ranking of a line, name a SKU that is not under the sale.
     #[error("a listed SKU is not under the sale")]
@@ -94,6 +94,6 @@ pub enum SaleRefusal {
         sku: SkuId,
     },
     /// The SKU has had [`MAX_LINES_OF_SKU`](crate::MAX_LINES_OF_SKU) lines.
-    #[error("it has had too many lines")]
+    #[error("it has had too many queues")]
     TooManyLines,
 }

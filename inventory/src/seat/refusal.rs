@@ -112,6 +112,6 @@ pub enum MapRefusal {
     #[error("a seat is not blocked")]
     NotBlocked(Seat),
     /// The command would give a train a waiting line. That cannot work, because a place in a line names no journey.
-    #[error("a SKU with stops cannot be sold by a line")]
+    #[error("a SKU with stops cannot be sold by a queue")]
     LineOnTrain,
 }

@@ -9,7 +9,7 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
     let sku = problem.sku.as_deref().map_or_else(|| "SALE".into(), word);
     Some(match (problem.any_kind()?, problem.rule.as_deref().or(problem.pointer.as_deref())) {
         (ProblemKind::NotGoods, _) => format!("`holdfast sale show {sku}` lists what is in it."),
-        (ProblemKind::NotAChoice, _) => "`holdfast line show` lists the choices of a line.".to_owned(),
+        (ProblemKind::NotAChoice, _) => "`holdfast line show` lists the choices of a queue.".to_owned(),
         (ProblemKind::PresaleFull, _) => format!("`holdfast presale set {sku} NAME --up-to UNITS` raises its ceiling."),
         (ProblemKind::SaleRule, Some("not-a-sale")) => "`holdfast sale list` shows the sales.".to_owned(),
         (ProblemKind::SaleRule, Some("no-limit")) if problem.pointer.is_some() => {
@@ -22,7 +22,7 @@ pub(crate) fn of(problem: &Problem) -> Option<String> {
         (ProblemKind::SaleRule, Some("presale-without-opening")) => {
             format!("Set a later opening with `holdfast sku set {sku} --opens-at TIME`, or use `holdfast presale remove`.")
         }
-        (ProblemKind::SaleRule, Some("presale-has-line")) => format!("`holdfast line end {sku} --presale NAME` ends that line."),
+        (ProblemKind::SaleRule, Some("presale-has-line")) => format!("`holdfast line end {sku} --presale NAME` ends that queue."),
         (ProblemKind::SaleRule, Some("unknown-presale")) => format!("`holdfast presale list {sku}` shows its presales."),
         (ProblemKind::SaleRule, Some("presale-before-line")) => format!("`holdfast presale list {sku}` shows when they end."),
         (ProblemKind::SkuActive, Some("not-closed")) | (ProblemKind::SaleRule, Some("line-runs" | "leaves-rules")) => {

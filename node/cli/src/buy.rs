@@ -66,7 +66,7 @@ pub(crate) struct BuyArgs {
     #[arg(long, requires = "confirm")]
     house: bool,
     /// With --confirm, for staff: exempt the order from these rules of the sale, separated by commas: hours, limit,
-    /// presale or line. It can never exceed the stock or get a taken seat.
+    /// presale or line (the queue). It can never exceed the stock or get a taken seat.
     #[arg(long, value_name = "RULE", value_parser = read_word::<Rule>, value_delimiter = ',', requires = "confirm")]
     pass: Vec<Rule>,
     /// With --confirm, for staff: the id of the order's payment. It is refused if another order of the buyer has it, or refunds it.
@@ -77,7 +77,7 @@ pub(crate) struct BuyArgs {
     paid_with: Option<PaymentMethod>,
     #[command(flatten)]
     amounts: Amounts,
-    /// With --confirm, for staff: end the buyer's place in the line of this sale. Default: an entered order lowers it by its own units.
+    /// With --confirm, for staff: end the buyer's place in the queue of this sale. Default: an entered order lowers it by its own units.
     #[arg(long, requires = "confirm")]
     settle_place: bool,
     #[command(flatten)]

@@ -55,7 +55,7 @@ fn report(buyer: &str, erasure: &Erasure) -> Vec<String> {
     const ON_DISKS: &str = "The disks keep the texts until each node is scrubbed: `holdfast status` names those that are not. Older backups and exports keep them too.";
     let what = format!("{} and {}", counted(erasure.orders, "order"), counted(erasure.places, "place"));
     let mut lines = match (erasure.orders + erasure.places, erasure.applied) {
-        (0, false) => vec![NOT_FOUND.to_owned(), "The disks may have it from a line that is gone: repeat with --apply.".to_owned()],
+        (0, false) => vec![NOT_FOUND.to_owned(), "The disks may have it from a queue that is gone: repeat with --apply.".to_owned()],
         (0, true) => vec![NOT_FOUND.to_owned(), ON_DISKS.to_owned()],
         (_, false) => vec![format!("{what} to erase. Nothing was changed: repeat with --apply.")],
         (_, true) => vec![format!("{what} erased."), ON_DISKS.to_owned()],

@@ -142,7 +142,7 @@ pub(crate) fn table(sales: &[(&SkuInfo, Option<&AvailabilityInfo>)]) -> Vec<Stri
         ]
     };
     let rows: Vec<_> = sales.iter().flat_map(|(sale, now)| sale.presales.iter().map(|presale| row(sale, *now, presale))).collect();
-    output::table_lines(["PRESALE", "OF", "STATE", "OPENS", "CLOSES", "UP TO", "PER BUYER", "AVAILABLE", "IN LINE", "GOODS"], &rows)
+    output::table_lines(["PRESALE", "OF", "STATE", "OPENS", "CLOSES", "UP TO", "PER BUYER", "AVAILABLE", "IN QUEUE", "GOODS"], &rows)
 }
 
 impl SetArgs {

@@ -66,13 +66,13 @@ capacities! {
         fill: |read| read.state.maps,
     };
     LINES = Capacity {
-        name: "lines", counts: "running lines of buyers", refuses: "new lines", stops_sales: false,
-        way_out: "run `holdfast line end SKU` for lines that are over",
+        name: "lines", counts: "running queues", refuses: "new queues", stops_sales: false,
+        way_out: "run `holdfast line end SKU` for queues that are over",
         fill: |read| read.state.lines,
     };
     PLACES = Capacity {
-        name: "places", counts: "places in lines, waiting or not", refuses: "joins of every line", stops_sales: true,
-        way_out: "run `holdfast line end SKU` for lines that are over",
+        name: "places", counts: "places in queues, waiting or not", refuses: "joins of every queue", stops_sales: true,
+        way_out: "run `holdfast line end SKU` for queues that are over",
         fill: |read| read.state.places,
     };
     ADJUSTMENTS = Capacity {

@@ -37,7 +37,7 @@ topics! {
     "Availability": availability,
     "Seats": seats,
     "Orders": orders,
-    "Lines": line,
+    "Queues": line,
     "What a buyer has": holdings,
     "Events": feed,
     "Reports": report,

@@ -51,7 +51,7 @@ impl Lines {
                 "later joins are lost, so the winners may differ from those that the old cluster has drawn"
             };
             let presale = presale.as_ref().map_or_default(|name| format!(" --presale {name}"));
-            ("pending draw", format!("{sku}{presale} at {draw_at}, with {tickets}: {risk}"))
+            ("pending raffle", format!("{sku}{presale} at {draw_at}, with {tickets}: {risk}"))
         });
         pending.collect()
     }

@@ -103,7 +103,7 @@ impl Summary {
         };
         let mut fields = vec![
             ("backup", format!("{}, {} bytes, all checksums right", self.file, self.bytes)),
-            ("made of", format!("node {} of cluster {}, at level {}", self.node, self.cluster_id, self.level)),
+            ("made of", format!("node {} of cluster {}", self.node, self.cluster_id)),
             ("as of", format!("{}, index {}", self.as_of, self.index)),
             ("history", if gaps.is_empty() { kept } else { format!("INCOMPLETE: it lacks index {}", gaps.join(", ")) }),
         ];

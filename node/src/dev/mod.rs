@@ -46,7 +46,7 @@ type Services = JoinSet<Result<(), Failure>>;
 /// Run a cluster on this machine to try Holdfast out.
 #[derive(Debug, Args)]
 pub(crate) struct DevArgs {
-    /// Serve a page at the base port that sends a crowd, kills the leader, and leads to a drop, a draw, a theatre and a train.
+    /// Serve a page at the base port that sends a crowd, kills the leader, and leads to a drop, a raffle, a theatre and a train.
     #[arg(long)]
     demo: bool,
     /// Number of nodes. Default: 3, or that of the cluster in --data. If that has fewer, new ones join it.

@@ -30,7 +30,7 @@ pub(super) async fn by_line(session: &mut Session<'_>, plan: Plan) -> Result<Sal
     let join = Join { names: session.names(), path: paths::fill(paths::LINE, &sku) };
     let meter = Meter::start(session, plan).await;
     let crowd = Crowd { within: plan.joining, ..at_once(plan, plan.buyers) };
-    let mut places = crowd.run(session, "joining the line", &meter.traffic, join).await?;
+    let mut places = crowd.run(session, "joining the queue", &meter.traffic, join).await?;
     places.sort_unstable_by_key(|(_, place)| place.ticket);
     if !places.iter().map(|(_, place)| place.ticket).eq(0..plan.buyers) {
         return Err(BenchError::Generator("the buyers did not get one ticket each".into()));
@@ -38,7 +38,7 @@ pub(super) async fn by_line(session: &mut Session<'_>, plan: Plan) -> Result<Sal
 
     let (shuffle, drawn) = watch(session, &sku, |board| board.draw.and_then(|draw| Shuffle::of(&draw).zip(draw.drawn))).await?;
     if drawn < plan.buyers {
-        session.notes.push(format!("{} buyers joined too late for the draw: give them more --seconds", plan.buyers - drawn));
+        session.notes.push(format!("{} buyers joined too late for the raffle: give them more --seconds", plan.buyers - drawn));
     }
     let first = (0..plan.units).filter_map(|rank| places.get(shuffle.ticket(rank) as usize));
     let (winners, ids): (Vec<_>, _) = first.map(|(buyer, place)| (*buyer, place.id.clone())).unzip();
@@ -46,7 +46,7 @@ pub(super) async fn by_line(session: &mut Session<'_>, plan: Plan) -> Result<Sal
     sleep_until(opening).await;
     at_once(plan, plan.units).run(session, "the opening", &meter.traffic, Fetch(ids)).await?;
     watch(session, &sku, |board| (board.available == 0).then_some(())).await?;
-    session.notes.push("in the line, buyers without a unit read that from the cached board: up to 1 s later, and not counted".into());
+    session.notes.push("in the queue, buyers without a unit read that from the cached board: up to 1 s later, and not counted".into());
     meter.finish(session, &sku, opening, &winners).await
 }
 
@@ -77,7 +77,7 @@ async fn watch<T>(session: &Session<'_>, sku: &str, shows: impl Fn(Board) -> Opt
         }
         sleep(CONNECT_PAUSE).await;
     }
-    Err(BenchError::Generator(format!("the line of {sku} does not move")))
+    Err(BenchError::Generator(format!("the queue of {sku} does not move")))
 }
 
 struct Meter {

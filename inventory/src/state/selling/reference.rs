@@ -17,8 +17,8 @@ const FOOT: &str = "
   key cannot override `presale` or `line`, nor `hours` before the opening.
 * Waiting buyers stop a late confirm or an entered order only if they wait for its goods, or for capacity or seats that those goods share, and
   if too few units would be left for all of them. A pending draw always stops both.
-* The line of a presale stops the same calls while that presale runs, except for new orders and exchanges in another presale.
-* *By rank*: only buyers with an earlier rank come first. A line makes no offer before its draw, or of goods that it holds back.
+* The queue of a presale stops the same calls while that presale runs, except for new orders and exchanges in another presale.
+* *By rank*: only buyers with an earlier rank come first. A queue makes no offer before its draw, or of goods that it holds back.
 * Goods are *over* once they are called off or past their closing time. A closing time that passes during a pause counts when the pause ends.
 ";
 
@@ -41,7 +41,7 @@ fn title(caller: Caller) -> &'static str {
         Caller::ChangedOffer => "changed offer",
         Caller::Entered => "entered order",
         Caller::Join => "join",
-        Caller::Line => "offer of the line",
+        Caller::Line => "offer of the queue",
     }
 }
 
@@ -53,8 +53,8 @@ fn label(reason: Reason) -> &'static str {
         Reason::Shortfall => "short of stock",
         Reason::Closed => "closed",
         Reason::NotOpen => "not open yet",
-        Reason::Draw => "a draw is pending, or the line cannot be joined yet",
-        Reason::HeldBack => "only a pause keeps the line from serving a buyer",
+        Reason::Draw => "a draw is pending, or the queue cannot be joined yet",
+        Reason::HeldBack => "only a pause keeps the queue from serving a buyer",
         Reason::Queue => "buyers wait for goods that are not over",
         Reason::Turn => "the free units suffice for a waiting buyer",
         Reason::LeftWaiting => "buyers wait only for goods that are over",

@@ -11,7 +11,7 @@ use crate::output::{self, or_dash};
 
 #[derive(Debug, Args)]
 pub(super) struct LineSale {
-    /// Run the same sale twice: with direct orders at the opening, and with a draw that the buyers join within --seconds.
+    /// Run the same sale twice: with direct orders at the opening, and with a raffle that the buyers join within --seconds.
     #[arg(long, conflicts_with_all = ["plateau", "requests", "stock", "threads", "check", "report", "hold_ms"])]
     line: bool,
     /// With --line: number of buyers.
@@ -20,7 +20,7 @@ pub(super) struct LineSale {
     /// With --line: units on sale. Default: one for 100 buyers.
     #[arg(long, requires = "line")]
     units: Option<u32>,
-    /// With --line: run only the draw, and skip the sale with direct orders.
+    /// With --line: run only the raffle, and skip the sale with direct orders.
     #[arg(long, requires = "line")]
     no_button: bool,
 }
@@ -48,7 +48,7 @@ pub(super) fn report(both: &Comparison, json: bool) -> Result<(), Failure> {
             row("processor time a buyer", |sale| or_dash(sale.cpu_us_per_buyer.map(|us| format!("{us:.0} µs")))),
             row("SKU", |sale| sale.sku.clone()),
         ];
-        output::table([&format!("{} buyers, {}", both.buyers, output::counted(both.units.into(), "unit")), "button", "line"], &rows)?;
+        output::table([&format!("{} buyers, {}", both.buyers, output::counted(both.units.into(), "unit")), "button", "raffle"], &rows)?;
         both.notes.iter().try_for_each(|note| output::line(&format!("note: {note}")))?;
     }
     both.button.iter().chain([&both.line]).find_map(|sale| sale.violation.clone()).map_or(Ok(()), |found| Err(Failure::Unsound(found)))

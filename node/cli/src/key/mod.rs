@@ -41,7 +41,7 @@ enum KeyCommand {
 struct CreateArgs {
     /// Name of the holder: small letters, digits, hyphens and underscores.
     name: String,
-    /// What the key allows: shop (all calls about orders), viewer (all that only read), merchant (sales, lines, reading and
+    /// What the key allows: shop (all calls about orders), viewer (all that only read), merchant (sales, queues, reading and
     /// cancelling orders), door (sells at the box office, finds an order), backup (takes backups, nothing else) or operator (everything).
     #[arg(long, value_parser = read_word::<AccessRole>)]
     role: AccessRole,

@@ -55,7 +55,7 @@ impl DrawArgs {
 
     async fn signature(&self) -> Result<String, Failure> {
         let board = self.endpoints.admin_client()?.line_board(self.line.name()).await?;
-        let round = Round::of(&board).ok_or_else(|| Failure::usage("drand does not decide this line: give its number with --beacon"))?;
+        let round = Round::of(&board).ok_or_else(|| Failure::usage("drand does not decide this raffle: give its number with --beacon"))?;
         let (source, bytes) = if let Some(file) = &self.round_file {
             let bytes = bounded_file::read(file, MAX_SMALL_FILE_BYTES);
             (file.display().to_string(), bytes.map_err(|error| Failure::Failed(format!("cannot read {}: {error}", file.display())))?)

@@ -51,7 +51,7 @@ pub(super) fn counts(examined: &Examined, has_choices: bool) -> Vec<(&'static st
 
 /// Describes the units that staff sold without going through the waiting line.
 pub(super) fn passed(units: u64) -> String {
-    format!("{} went past the line, in orders that staff entered", counted(units, "unit"))
+    format!("{} went past the queue, in orders that staff entered", counted(units, "unit"))
 }
 
 /// Describes one count of what has changed a frozen draw.
@@ -59,7 +59,7 @@ pub(super) fn change(kind: &str, count: u64) -> String {
     let (units, times) = (counted(count, "unit"), counted(count, "time"));
     match kind {
         "units" => format!("after the freeze, {units} left the sale other than by an offer"),
-        "returns" => format!("after the freeze, the shop or an operator gave back {units} that the line had not offered"),
+        "returns" => format!("after the freeze, the shop or an operator gave back {units} that the queue had not offered"),
         "halts" => format!("after the freeze, the sale or an item was closed, paused, called off or opened {times}"),
         "removals" => format!("after the freeze, buyers were removed or put back {times}"),
         _ => format!("after the freeze, the {} changed {times}", kind.escape_debug()),

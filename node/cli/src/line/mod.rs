@@ -20,7 +20,7 @@ use self::which::{WhichLine, arguments};
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
 
-/// Run a waiting room: a queue that is first come first served, or a raffle (draw) that anybody can check.
+/// Run a queue that is first come first served, or a raffle that anybody can check.
 #[derive(Debug, Args)]
 pub(crate) struct LineArgs {
     #[command(subcommand)]
@@ -29,19 +29,19 @@ pub(crate) struct LineArgs {
 
 #[derive(Debug, Subcommand)]
 enum LineCommand {
-    /// Give a SKU, a sale or a presale a line, or change its line. Settings that you leave out stay as they are.
+    /// Give a SKU, a sale or a presale a queue, or change its queue. Settings that you leave out stay as they are.
     Set(set::SetArgs),
-    /// Show the board of a line, or one place.
+    /// Show the board of a queue, or one place.
     Show(ShowArgs),
-    /// Join a line. A buyer who has a place gets that place again.
+    /// Join a queue. A buyer who has a place gets that place again.
     Join(JoinArgs),
-    /// Leave a line. A paid order stays, and its buyer can then join again.
+    /// Leave a queue. A paid order stays, and its buyer can then join again.
     Leave(LeaveArgs),
     /// Lower the quantity of a waiting place. It keeps its turn.
     Lower(LowerArgs),
-    /// List the places of a line by ticket, or find a buyer's place.
+    /// List the places of a queue by ticket, or find a buyer's place.
     List(list::ListArgs),
-    /// Write the places of a line as a spreadsheet: buyers, their choices, and who has won or lost.
+    /// Write the places of a queue as a spreadsheet: buyers, their choices, and who has won or lost.
     Export(list::ExportArgs),
     /// Show the largest groups of places that share a tag, to find bots.
     Tags(list::TagsArgs),
@@ -51,9 +51,9 @@ enum LineCommand {
     Remove(remove::RemoveArgs),
     /// Hold the draw, with its round of drand or the public number that its beacon names. This cannot be undone.
     Draw(draw::DrawArgs),
-    /// Recompute a draw from public data, check who was served, and show how each turn ended. Needs only --api, and no key.
+    /// Recompute a raffle from public data, check who was served, and show how each turn ended. Needs only --api, and no key.
     Verify(verify::VerifyArgs),
-    /// End a line: deletes its places, and direct orders are accepted again. Orders stay; `verify` works no more.
+    /// End a queue: deletes its places, and direct orders are accepted again. Orders stay; `verify` works no more.
     End(EndArgs),
 }
 
@@ -62,7 +62,7 @@ struct ShowArgs {
     /// Name of the SKU.
     #[arg(required_unless_present = "place")]
     sku: Option<String>,
-    /// The line of this presale, instead of the SKU's own.
+    /// The queue of this presale, instead of the SKU's own.
     #[arg(long, value_name = "NAME", conflicts_with = "place")]
     presale: Option<String>,
     /// Id of a place to show instead.
@@ -80,7 +80,7 @@ struct JoinArgs {
     /// Id of the buyer.
     #[arg(long)]
     buyer: String,
-    /// In the line of a sale: a SKU that the buyer would take, or a sale for the best that is left of it. Give it up to four times, best
+    /// In the queue of a sale: a SKU that the buyer would take, or a sale for the best that is left of it. Give it up to four times, best
     /// first.
     #[arg(long = "choice", value_name = "SKU")]
     choices: Vec<String>,
@@ -93,7 +93,7 @@ struct JoinArgs {
     /// Groups places so that you can find bots, such as a hash of the buyer's network.
     #[arg(long)]
     tag: Option<String>,
-    /// With a token that names a presale: join the line of the public sale.
+    /// With a token that names a presale: join the queue of the public sale.
     #[arg(long, conflicts_with = "presale")]
     public: bool,
     /// Stay for the waiting list. A buyer who has a place keeps its rank.
@@ -208,7 +208,7 @@ async fn end(client: &Client, args: &EndArgs) -> Result<LineBoard, Failure> {
     if !args.drop_waiting
         && let waiting @ 1.. = client.line_board(args.line.name()).await?.board.waiting
     {
-        return Err(Failure::would_drop(waiting, "ends the line"));
+        return Err(Failure::would_drop(waiting, "ends the queue"));
     }
     Ok(Holdfast::from(client.clone()).lines().end(args.line.name()).await?)
 }

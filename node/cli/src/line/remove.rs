@@ -22,19 +22,19 @@ use crate::progress::Progress;
 pub(super) struct RemoveArgs {
     #[command(flatten)]
     line: WhichLine,
-    /// Id of one buyer to remove. The buyer can join again at the end of the line. In a line with a draw, that is possible only after the
-    /// draw has closed.
+    /// Id of one buyer to remove. The buyer can join again at the end of the queue. In a raffle, that is possible only after the
+    /// raffle has closed.
     #[arg(long, required_unless_present_any = ["file", "tag"], conflicts_with_all = ["file", "tag", "undo", "apply"])]
     buyer: Option<String>,
-    /// File of buyers to ban from this waiting line: a text file with one name per row, or a spreadsheet with a column of buyers. `-` reads
+    /// File of buyers to ban from this queue: a text file with one name per row, or a spreadsheet with a column of buyers. `-` reads
     /// standard input. Shows what it would do until you add --apply.
     #[arg(long)]
     file: Option<PathBuf>,
     /// Ban every buyer who has joined with this tag by now. Shows what it would do until you add --apply.
     #[arg(long, conflicts_with = "file")]
     tag: Option<String>,
-    /// With --file or --tag: undo the removal. In a draw, buyers get their old places back only if the draw has not closed yet. Without a
-    /// draw, they do only if their turn has not come yet.
+    /// With --file or --tag: undo the removal. In a raffle, buyers get their old places back only if the raffle has not closed yet.
+    /// Without a raffle, they do only if their turn has not come yet.
     #[arg(long)]
     undo: bool,
     /// With --file or --tag: make the changes.
@@ -109,7 +109,7 @@ impl RemoveArgs {
             (RemovalResult::Unchanged, _) => "removed already",
             (RemovalResult::Served, true) => "kept from joining again, whose orders stay until you release or cancel them",
             (RemovalResult::Served, false) => "to keep from joining again, whose orders stay until you release or cancel them",
-            (RemovalResult::NotInLine, _) => "never in this line, and free to join it",
+            (RemovalResult::NotInLine, _) => "never in this queue, and free to join it",
             _ => "with a result that this program does not know",
         }
     }

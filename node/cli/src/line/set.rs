@@ -60,7 +60,7 @@ pub(super) struct SetArgs {
     /// How long an offer of the waiting list is held, if that is longer than --offer-ttl-ms: milliseconds, or a time such as 1h.
     #[arg(long, value_name = "MS", value_parser = read_millis)]
     waiting_list_offer_ttl_ms: Option<u64>,
-    /// Allow a draw outside mode `keys`, although one person can then join under many names.
+    /// Allow a raffle outside mode `keys`, although one person can then join under many names.
     #[arg(long)]
     any_name: bool,
     #[command(flatten)]
@@ -112,7 +112,7 @@ impl SetArgs {
     fn list(&self, old: Option<WaitingListSettings>) -> Result<Option<WaitingListSettings>, Failure> {
         let opens_at = self.waiting_list.map_or(old.map(|list| list.opens_at), |when| when.0);
         if opens_at.is_none() && self.waiting_list_offer_ttl_ms.is_some() {
-            return Err(Failure::usage("the line has no waiting list: add --waiting-list"));
+            return Err(Failure::usage("the queue has no waiting list: add --waiting-list"));
         }
         Ok(opens_at.map(|opens_at| {
             let mut list = old.unwrap_or_default();
@@ -132,7 +132,7 @@ pub(crate) async fn warn_of_presales(client: &Client, sale: &str) {
     let board = board_if_running(client, sale.into()).await.ok().flatten();
     for presale in board.map_or_default(|board| board.presales_without_line) {
         output::warning(&format!(
-            "warning: the presale {presale} has no line, so its quickest buyers win. To give it one: holdfast line set {}",
+            "warning: the presale {presale} has no queue, so its quickest buyers win. To give it one: holdfast line set {}",
             arguments(LineName::new(sale, Some(&presale)))
         ));
     }

@@ -32,7 +32,7 @@ pub(super) fn board(shown: &LineBoard, json: bool) -> Result<(), Failure> {
     fields.extend(shown.closes_at.map(|at| ("closes at", at.to_string())));
     fields.extend((!shown.ranking.is_empty()).then(|| ("ranking", words(&shown.ranking))));
     fields.extend(shown.waiting_list.map(|list| ("then", waiting_list(list))));
-    fields.extend((!shown.presales_without_line.is_empty()).then(|| ("no line", words(&shown.presales_without_line))));
+    fields.extend((!shown.presales_without_line.is_empty()).then(|| ("no queue", words(&shown.presales_without_line))));
     fields.extend(shown.passed.map(|units| ("staff", fates::passed(units))));
     fields.extend(shown.changes.iter().flatten().map(|(kind, count)| ("changed", fates::change(kind, *count))));
     fields.extend(shown.choices_changed.map(|count| ("choices", format!("changed {} by buyers or their shops", counted(count, "time")))));
@@ -93,7 +93,7 @@ fn moment(shown: &LineBoard) -> String {
         }
         (_, SaleState::Closed) => format!("the {} is closed", if shown.presale.is_some() { "presale" } else { "sale" }),
         _ if shown.joins_at.is_some_and(|at| board.as_of_ms < at.0) => "nobody can join yet".into(),
-        (Some(_), _) => "buyers join for the draw".into(),
+        (Some(_), _) => "buyers join the raffle".into(),
         (None, SaleState::NotOpen) => format!("waits for the opening at {}", or_dash(board.opens_at)),
         _ if board.is_final && board.available > 0 => "nothing that is left fits a waiting place".into(),
         _ if board.is_final => "sold out: only cancellations or new stock can help".into(),

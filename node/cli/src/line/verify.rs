@@ -21,7 +21,7 @@ use crate::output::{self, counted};
 pub(super) struct VerifyArgs {
     #[command(flatten)]
     line: WhichLine,
-    /// A board that you saved with `line show --json` after the draw closed and before its public number was known. It proves that the
+    /// A board that you saved with `line show --json` after the raffle closed and before its public number was known. It proves that the
     /// participants have not changed since.
     #[arg(long, value_name = "FILE")]
     frozen: Option<PathBuf>,

@@ -9,7 +9,7 @@ use crate::output::word;
 pub(super) struct WhichLine {
     /// Name of the SKU, or of a sale that is in no other.
     pub(super) sku: String,
-    /// The line of this presale, instead of the SKU's own.
+    /// The queue of this presale, instead of the SKU's own.
     #[arg(long, value_name = "NAME")]
     pub(super) presale: Option<String>,
 }

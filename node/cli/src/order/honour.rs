@@ -20,14 +20,15 @@ pub(super) struct HonourArgs {
     payment: String,
     #[command(flatten)]
     amounts: Amounts,
-    /// Exempt the order from these rules of the sale, separated by commas: hours, limit, presale or line. A closed sale needs none.
+    /// Exempt the order from these rules of the sale, separated by commas: hours, limit, presale or line (the queue). A closed sale needs
+    /// none.
     #[arg(long, value_name = "RULE", value_parser = read_word::<Rule>, value_delimiter = ',')]
     pass: Vec<Rule>,
     /// If its seats are taken, give it the best other seats side by side.
     #[arg(long)]
     reseat: bool,
     /// You have checked at your payment provider that the payment is not refunded. Required if the order has any refund due, for which a
-    /// terminal is asked instead, if it expired before level 15, or if its history is lost.
+    /// terminal is asked instead, if it expired before release 0.8.0, or if its history is lost.
     #[arg(long)]
     not_refunded: bool,
     #[command(flatten)]

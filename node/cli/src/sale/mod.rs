@@ -37,7 +37,7 @@ enum SaleCommand {
     TakeOut(GoodsArgs),
     /// Show a sale, everything in it and its presales, with the units that buyers can get.
     Show(ShowArgs),
-    /// Show how a sale went: units over time, holds and payments, presales, the line, and the orders that one node has refused.
+    /// Show how a sale went: units over time, holds and payments, presales, the queue, and the orders that one node has refused.
     Report(ReportArgs),
     /// List all sales.
     List(Endpoints),

@@ -98,7 +98,7 @@ fn outcomes(SaleReport { total, rush, holds, payment, channels, line, .. }: &Sal
     for channel in channels {
         let name = match channel.channel.as_str() {
             "presale" => "by presale",
-            "line" => "by line",
+            "line" => "by queue",
             "moved" => "moved here",
             "box_office" => "box office",
             "import" => "imported",
@@ -111,9 +111,9 @@ fn outcomes(SaleReport { total, rush, holds, payment, channels, line, .. }: &Sal
         fields.push(("afterwards", format!("{} returned, {:+} by changes of orders", counted(total.returned, "unit"), total.changed)));
     }
     if let Some(line) = line {
-        let drawn = line.drawn.map_or_default(|drawn| format!(", {drawn} in the draw"));
+        let drawn = line.drawn.map_or_default(|drawn| format!(", {drawn} in the raffle"));
         let ends = format!("{} paid, {} expired, {} released", line.paid, line.expired, line.released);
-        fields.push(("line", format!("{} joined{drawn}, {} waiting, {} served: {ends}", line.joined, line.waiting, line.served)));
+        fields.push(("queue", format!("{} joined{drawn}, {} waiting, {} served: {ends}", line.joined, line.waiting, line.served)));
     }
     output::field_lines(&fields)
 }

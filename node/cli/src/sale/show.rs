@@ -83,7 +83,7 @@ pub(super) fn fields(sale: &SkuInfo, availability: Option<&AvailabilityInfo>) ->
     if let Some(now) = availability {
         fields.push(("available", units(now.available, now.unlimited)));
         fields.extend([("held", sale.held.to_string()), ("confirmed", sale.confirmed.to_string())]);
-        fields.extend(now.waiting.map(|waiting| ("in line", waiting.to_string())));
+        fields.extend(now.waiting.map(|waiting| ("in queue", waiting.to_string())));
     }
     fields.extend([("per buyer", or_dash(sale.per_buyer_limit)), ("opens", or_dash(sale.opens_at)), ("closes", or_dash(sale.closes_at))]);
     fields

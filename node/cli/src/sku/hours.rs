@@ -49,7 +49,7 @@ pub(super) fn ask(overrun: &[MovedTime]) -> Vec<String> {
 /// After a pause, names the commands that move the hours that it has overrun.
 pub(super) fn offer(overrun: &[MovedTime]) {
     for times in by_sku(overrun) {
-        let unless = if times.iter().any(|time| time.presale.is_some()) { ", unless buyers have joined its line" } else { "" };
+        let unless = if times.iter().any(|time| time.presale.is_some()) { ", unless buyers have joined its queue" } else { "" };
         output::warning(&format!("warning: {} has passed during the pause. To give that time back{unless}:", end_of(times)));
         for one in times.chunk_by(|one, next| one.presale == next.presale) {
             output::warning(&format!("  {}", command(one)));

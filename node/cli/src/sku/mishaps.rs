@@ -46,7 +46,7 @@ pub(super) async fn pause(client: &Client, name: &str, json: bool) -> Result<(),
     let sku = client.pause_sku(name).await?;
     show(&sku, json)?;
     if let Some(sale) = &sku.sale {
-        output::warning(&format!("note: while buyers wait for {name}, a line also holds back the goods of {sale} that compete with it"));
+        output::warning(&format!("note: while buyers wait for {name}, a queue also holds back the goods of {sale} that compete with it"));
     }
     hours::note_next_end(client, sku).await;
     Ok(())
@@ -99,10 +99,10 @@ async fn note_lines(client: &Client, sku: &SkuInfo) {
     for shown in boards::running(client, &sku.sku).await.unwrap_or_default() {
         let of = shown.presale.as_ref().map_or_default(|name| format!(" of the presale {name}"));
         if let Some(at) = shown.joins_at.filter(|at| at.0 > shown.board.as_of_ms) {
-            output::warning(&format!("note: buyers can still join the line{of} from {at}"));
+            output::warning(&format!("note: buyers can still join the queue{of} from {at}"));
         }
         if let Some(draw) = shown.board.draw.filter(|draw| draw.drawn.is_none()) {
-            output::warning(&format!("note: the draw{of} still closes at {}", draw.draw_at));
+            output::warning(&format!("note: the raffle{of} still closes at {}", draw.draw_at));
         }
     }
 }

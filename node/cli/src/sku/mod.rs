@@ -77,11 +77,11 @@ pub(crate) enum SkuCommand {
     Pause(OneSku),
     /// End a pause. Each hold and offer gets back the time that it had left.
     Resume(ResumeArgs),
-    /// Put a sale off: its opening, closing and presales move together, unless they have passed. Its line keeps every place, and the
+    /// Put a sale off: its opening, closing and presales move together, unless they have passed. Its queue keeps every place, and the
     /// clock of each offer stands still until the new opening. The time of a draw does not move.
     Postpone(PostponeArgs),
     /// Remove a SKU with all its stock, for example one that was created by mistake. Refused while held or confirmed orders have units of
-    /// it, or buyers wait in its line. A sale must be empty. For a SKU that has sold, see `retire`.
+    /// it, or buyers wait in its queue. A sale must be empty. For a SKU that has sold, see `retire`.
     Remove(RemoveSkuArgs),
     /// Retire a SKU whose sale is over, for good: its name becomes free, and its orders stay. It must be closed and have no holds. Shows
     /// what it would do until you add --apply.

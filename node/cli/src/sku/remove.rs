@@ -12,7 +12,7 @@ use crate::{boards, output, seats};
 pub(super) struct RemoveSkuArgs {
     /// Name of the SKU.
     sku: String,
-    /// Remove it although buyers wait in its line. They lose their places.
+    /// Remove it although buyers wait in its queue. They lose their places.
     #[arg(long)]
     drop_waiting: bool,
     #[command(flatten)]

@@ -69,7 +69,7 @@ impl RetireArgs {
             return output::line(&format!("{skus} retired.{rest}"));
         }
         output::lines(&[
-            "--apply frees each name for good. Unsold units are gone, and so is a line with the record of its draw.".to_owned(),
+            "--apply frees each name for good. Unsold units are gone, and so is a queue with the record of its draw.".to_owned(),
             format!("Orders are then no longer found by SKU. To keep a list: holdfast order export --sku {}", word(&self.name)),
             format!("{skus} to retire. Nothing was changed: repeat with --apply."),
         ])

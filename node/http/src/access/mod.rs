@@ -28,7 +28,7 @@ endpoints! {
     }
     /// Revokes a key for ever. When this returns, every node refuses it.
     REVOKE_KEY = "revokeKey" DELETE ACCESS_KEY => keys::revoke_key { guard: Guard::ChangesPolicy, answer: json::<AccessInfo>(), problems: PROBLEMS }
-    /// Lists what staff did, newest first. A merchant sees the entries of SKUs, plans, lines and orders.
+    /// Lists what staff did, newest first. A merchant sees the entries of SKUs, plans, queues and orders.
     READ_ACTS = "readActs" GET ACCESS_LOG => acts::list_acts {
         may: Permission::ReadSales, query: query::<ActQuery>(), answer: json::<ActPage>(), problems: &[P::Stale],
     }

@@ -34,7 +34,7 @@ impl<P: Port> Caller<P> {
 
     /// Checks that the caller may replace an order that is not an offer, or sell house seats. A buyer's token may do neither.
     pub(crate) fn may_change(&self) -> Result<(), Reply> {
-        if self.token_of().is_none() { Ok(()) } else { self.breach(Refusal::ShopsOnly("Any change but that of a line's offer")) }
+        if self.token_of().is_none() { Ok(()) } else { self.breach(Refusal::ShopsOnly("Any change but that of a queue's offer")) }
     }
 
     /// Checks that the caller may extend a hold until a time. A buyer could otherwise keep units for the longest hold.

@@ -29,7 +29,7 @@ impl<P: Port> Caller<P> {
         };
         self.not_at_door(
             || options.is_house() || passes(Passes::LINE | Passes::PRESALE) || (passes(Passes::HOURS) && is_early()),
-            "A door key cannot sell house seats, past a line, or before the opening. Ask a merchant.",
+            "A door key cannot sell house seats, past a queue, or before the opening. Ask a merchant.",
         )
     }
 

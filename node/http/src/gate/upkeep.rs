@@ -34,7 +34,7 @@ impl<P: Port> Caller<P> {
         match refusal {
             UpkeepRefusal::Param(flaw) => Reply::malformed_at(format!("/{}", flaw.name()), format!("{} {flaw}.", flaw.name())),
             UpkeepRefusal::HoldLowered { now } => {
-                let detail = format!("max_hold_ttl_ms can only rise, because SKUs and lines may use it. It is {}.", now.0);
+                let detail = format!("max_hold_ttl_ms can only rise, because SKUs and queues may use it. It is {}.", now.0);
                 Reply::malformed_at("/max_hold_ttl_ms", detail).with(|problem| problem.limit = Some(now.0))
             }
             UpkeepRefusal::BuyerActive { order } => {

@@ -18,7 +18,7 @@ pub(crate) fn of_draws<P: Port>(app: &App<P>) -> Vec<String> {
         inventory.pending_draws().filter(|&(line, at)| closes_first(&inventory, line, at).is_some() || is_overdue(&inventory, line, now));
     let mut alarms: Vec<String> = late.by_ref().take(MAX_DRAW_ALARMS).map(|(line, at)| sentence(&inventory, line, at)).collect();
     if let more @ 1.. = late.count() {
-        alarms.push(format!("further draws that are overdue or can serve nobody: {more}"));
+        alarms.push(format!("further raffles that are overdue or can serve nobody: {more}"));
     }
     alarms
 }
@@ -39,8 +39,8 @@ fn is_overdue(inventory: &Inventory, line: LineId, now: Stamp) -> bool {
 fn sentence(inventory: &Inventory, line: LineId, draw_at: Stamp) -> String {
     let (name, at) = (name_of(inventory, line.sku), Time(draw_at.0));
     if let Some(closes_at) = closes_first(inventory, line, draw_at) {
-        return format!("the draw of {name} at {at} can serve nobody, because the sale closes at {}: move closes_at", Time(closes_at.0));
+        return format!("the raffle of {name} at {at} can serve nobody, because the sale closes at {}: move closes_at", Time(closes_at.0));
     }
     let option = inventory.presale_of_line(line).map_or_default(|presale| format!(" --presale {presale}"));
-    format!("the draw of {name} is overdue: it closed at {at}, and nobody is served until `holdfast line draw{option}` enters its number")
+    format!("the raffle of {name} is overdue: it closed at {at}, and nobody is served until `holdfast line draw{option}` enters its number")
 }

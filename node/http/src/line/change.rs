@@ -77,7 +77,7 @@ pub(crate) async fn choose<P: Port>(caller: Caller<P>, id: PathParam, request: H
         let names = json::parse::<ChangeChoices>(&bytes)?.choices;
         choices::check_count(&names)?;
         if names.is_empty() {
-            return Err(Reply::malformed_at("/choices", "A place needs at least one choice. To give it up, leave the line."));
+            return Err(Reply::malformed_at("/choices", "A place needs at least one choice. To give it up, leave the queue."));
         }
         let place = PlaceView::named(&caller, id.text()?).await?.place;
         let goods = choices::find(&caller, &names).await?;

@@ -119,7 +119,7 @@ fn explain<P: Port>(app: &App<P>, line: LineId, answer: &Answer, reply: Reply) -
     let is_past = |presale: &&str| inventory.sku(line.sku).is_some_and(|sku| hours(sku, Some(*presale)).1 <= Some(stamp));
     let detail = match (refusal, inventory.presale_of_line(line).filter(is_past)) {
         (Refusal::NotOpen { sku, opens_at }, _) if sku == line.sku => {
-            format!("The line of {} can be joined from {}. Join it then.", name_of(&inventory, sku), Time(opens_at.0))
+            format!("The queue of {} can be joined from {}. Join it then.", name_of(&inventory, sku), Time(opens_at.0))
         }
         (Refusal::NotOpen { sku, opens_at }, _) => {
             format!("The presale does not sell {}, which opens for everybody at {}.", name_of(&inventory, sku), Time(opens_at.0))
@@ -137,7 +137,7 @@ fn checked(body: &[u8]) -> Result<NewPlace, Reply> {
     tags::check(asked.tag.as_deref(), "/tag")?;
     check_presale(asked.presale.as_deref(), "/presale")?;
     if asked.public && asked.presale.is_some() {
-        return Err(Reply::malformed_at("/public", "A join is for one line. Send either public or presale."));
+        return Err(Reply::malformed_at("/public", "A join is for one queue. Send either public or presale."));
     }
     if (1..=MAX_PLACE_QUANTITY).contains(&asked.quantity) { Ok(asked) } else { Err(problems::too_many_units(MAX_PLACE_QUANTITY)) }
 }

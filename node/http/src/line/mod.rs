@@ -28,33 +28,33 @@ use crate::spec::response_headers::{LOCATION, RATE_LIMIT, RATE_POLICY, STAMP};
 use crate::spec::{Header, Permission, json, query, takes};
 
 endpoints! {
-    /// Gives a SKU or one of its presales a line, or replaces the settings of that line. After its end, this begins a new one.
+    /// Gives a SKU or one of its presales a queue, or replaces the settings of that queue. After its end, this begins a new one.
     SET_LINE = "setLine" PUT LINE => operate::set {
         may: Permission::Manage, query: query::<LineQuery>(), headers: &[Header::IfMatchOptional],
         body: takes::<LineSettings>(), answer: json::<LineBoard>(), sends: &[STAMP],
         problems: &[P::UnknownSku, P::LineFixed], newer_problems: &[K::SaleRule],
     }
-    /// Draws a line with the public number that its beacon names.
+    /// Draws a raffle with the public number that its beacon names.
     DRAW_LINE = "drawLine" POST DRAW => operate::draw {
         may: Permission::Manage, query: query::<LineQuery>(), headers: &[Header::IfMatchOptional],
         body: takes::<DrawLine>(), answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::LineFixed],
     }
-    /// Ends a line and forgets its places. Orders stay.
+    /// Ends a queue and forgets its places. Orders stay.
     END_LINE = "endLine" DELETE LINE => operate::end {
         may: Permission::Manage, query: query::<LineQuery>(), headers: &[Header::IfMatchOptional],
         answer: json::<LineBoard>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine],
     }
-    /// Reads the public board of a line. Caches may keep it for a second.
+    /// Reads the public board of a queue. Caches may keep it for a second.
     READ_BOARD = "readBoard" GET LINE => board::board {
         listener: Both, may: Permission::Anyone, query: query::<LineQuery>(), answer: json::<LineBoard>(), sends: &[STAMP],
         problems: &[P::UnknownSku, P::NoLine, P::Overloaded],
     }
-    /// Lists the receipts of a line by ticket, and what became of each ticket.
+    /// Lists the receipts of a queue by ticket, and what became of each ticket.
     READ_ROLL = "readRoll" GET ROLL => board::roll {
         listener: Both, may: Permission::Anyone, query: query::<RollQuery>(), answer: json::<RollPage>(),
         problems: &[P::UnknownSku, P::NoLine, P::Overloaded],
     }
-    /// Joins a line. A buyer who has a place gets that place again.
+    /// Joins a queue. A buyer who has a place gets that place again.
     JOIN_LINE = "joinLine" POST LINE => join::join {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore, Header::Solution], body: takes::<NewPlace>(),
         status: 202, answer: json::<LinePlace>(), sends: &[STAMP, RATE_LIMIT, RATE_POLICY, LOCATION],
@@ -64,12 +64,12 @@ endpoints! {
         ],
         newer_problems: &[K::NotGoods, K::NotAChoice, K::SaleRule], counter: Some(|metrics| &metrics.joins),
     }
-    /// Reads a place in a line. With `wait_ms`, waits until it stops waiting or becomes final.
+    /// Reads a place in a queue. With `wait_ms`, waits until it stops waiting or becomes final.
     READ_PLACE = "readPlace" GET PLACE => place::read {
         listener: Both, may: Permission::ReadOrders, query: query::<PlaceQuery>(), answer: json::<LinePlace>(), sends: &[STAMP],
         problems: &[P::UnknownPlace, P::NoLeader, P::Overloaded, P::Draining],
     }
-    /// Leaves a line. A buyer who has paid keeps her order, and can then join again.
+    /// Leaves a queue. A buyer who has paid keeps her order, and can then join again.
     LEAVE_LINE = "leaveLine" DELETE PLACE => change::leave {
         listener: Both, may: Permission::Order, query: query::<LeaveQuery>(), headers: &[Header::ApplyBefore],
         answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState],
@@ -79,13 +79,13 @@ endpoints! {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], body: takes::<LowerPlace>(), answer: json::<LinePlace>(),
         sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState],
     }
-    /// Lets a waiting place of a sale's line take other goods too. It keeps its turn.
+    /// Lets a waiting place of a sale's queue take other goods too. It keeps its turn.
     CHANGE_CHOICES = "changeChoices" POST PLACE_CHOICES => change::choose {
         listener: Both, may: Permission::Order, headers: &[Header::ApplyBefore], body: takes::<holdfast_api::ChangeChoices>(),
         answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownPlace, P::PlaceState, P::UnknownSku, P::NotOpen, P::BuyerLimit],
         newer_problems: &[K::NotGoods],
     }
-    /// Lists the places of a line by ticket, or finds that of a buyer.
+    /// Lists the places of a queue by ticket, or finds that of a buyer.
     LIST_PLACES = "listPlaces" GET PLACES => list::all | on api list::own {
         listener: Both, may: Permission::ReadOrders, query: query::<PlacesQuery>(), answer: json::<PlacePage>(), sends: &[STAMP],
         problems: &[P::UnknownSku, P::NoLine, P::NoLeader, P::Overloaded, P::Draining],
@@ -95,22 +95,22 @@ endpoints! {
         listener: Both, may: Permission::Cancel, query: query::<RemovePlaceQuery>(), headers: &[Header::ApplyBefore],
         answer: json::<LinePlace>(), sends: &[STAMP], problems: &[P::UnknownSku, P::NoLine, P::UnknownPlace, P::PlaceState],
     }
-    /// Removes up to 1,000 buyers from a line, so that they cannot join it again, or takes that back. The public record shows it.
+    /// Removes up to 1,000 buyers from a queue, so that they cannot join it again, or takes that back. The public record shows it.
     REMOVE_BUYERS = "removeBuyers" POST REMOVALS => removals::remove {
         may: Permission::Manage, query: query::<LineQuery>(), body: takes::<RemoveBuyers>(), answer: json::<Removals>(),
         problems: &[P::UnknownSku, P::NoLine, P::Stale],
     }
-    /// Lists the largest groups of places in a line that share a tag.
+    /// Lists the largest groups of places in a queue that share a tag.
     READ_TAGS = "readTags" GET TAGS => tags::groups {
         may: Permission::ReadSales, query: query::<LineQuery>(), answer: json::<TagGroups>(),
         problems: &[P::UnknownSku, P::NoLine, P::NoLeader, P::Overloaded, P::Draining],
     }
-    /// Posts a notice on the public board of a line, in place of any earlier one.
+    /// Posts a notice on the public board of a queue, in place of any earlier one.
     SET_NOTICE = "setNotice" PUT NOTICE => notice::set {
         may: Permission::Manage, query: query::<LineQuery>(), body: takes::<SetNotice>(), answer: json::<LineBoard>(), sends: &[STAMP],
         problems: &[P::UnknownSku, P::NoLine, P::Stale],
     }
-    /// Takes the notice off the board of a line.
+    /// Takes the notice off the board of a queue.
     CLEAR_NOTICE = "clearNotice" DELETE NOTICE => notice::clear {
         may: Permission::Manage, query: query::<LineQuery>(), answer: json::<LineBoard>(), sends: &[STAMP],
         problems: &[P::UnknownSku, P::NoLine, P::Stale],

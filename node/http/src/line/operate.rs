@@ -104,7 +104,7 @@ pub(super) async fn command_for<P: Port>(
     if app.has_level(command.level()).await? {
         return Ok(OperatorCommand::Line(command));
     }
-    command.older_form().ok_or_else(|| sale_problems::needs_level(name, "A presale's line, joins_at, a ranking or a waiting list"))
+    command.older_form().ok_or_else(|| sale_problems::needs_level(name, "A presale's queue, joins_at, a ranking or a waiting list"))
 }
 
 /// The board of the line of `presale`, or else of the SKU's own, unless it has ended.
@@ -125,13 +125,13 @@ fn check_new_draw<P: Port>(caller: &Caller<P>, (sku, presale): (SkuId, Option<&s
         return Ok(());
     }
     let detail =
-        "Outside mode keys, one person can join a draw under many names. Change the mode, or accept that with any_name (--any-name).";
+        "Outside mode keys, one person can join a raffle under many names. Change the mode, or accept that with any_name (--any-name).";
     Err(Reply::malformed_at("/any_name", detail))
 }
 
 fn terms(asked: &LineSettings, inventory: &Inventory, sku: SkuId, presale: Option<&str>) -> Result<LineTerms, Reply> {
     if asked.beacon_format.is_some() && asked.beacon.is_none() {
-        return Err(Reply::malformed_at("/beacon_format", "Only a draw with a beacon has a beacon_format."));
+        return Err(Reply::malformed_at("/beacon_format", "Only a raffle with a beacon has a beacon_format."));
     }
     // Keep the beacon's current format if the request has none: older clients omit it when they write the settings back.
     let kept = running(inventory, sku, presale).map(|board| board.terms.order).filter(|order| order.beacon() == asked.beacon.as_deref());
@@ -140,9 +140,11 @@ fn terms(asked: &LineSettings, inventory: &Inventory, sku: SkuId, presale: Optio
     let order = match (asked.order, asked.draw_at, asked.beacon.as_deref()) {
         (LineOrder::Arrival, None, None) => core::LineOrder::Arrival,
         (LineOrder::Arrival, ..) => {
-            return Err(Reply::malformed_at("/order", "Only a draw has draw_at and a beacon, and it needs draw_at."));
+            return Err(Reply::malformed_at("/order", "Only a raffle has draw_at and a beacon, and it needs draw_at."));
         }
-        (LineOrder::Draw, None, _) => return Err(Reply::malformed_at("/draw_at", "A draw needs draw_at: until when buyers can join it.")),
+        (LineOrder::Draw, None, _) => {
+            return Err(Reply::malformed_at("/draw_at", "A raffle needs draw_at: until when buyers can join it."));
+        }
         (LineOrder::Draw, Some(at), text) => match (text.map(beacon).transpose()?, format) {
             (Some(beacon), Some(format)) => core::LineOrder::DrawWithFormat { at: Stamp(at.0), beacon, format },
             (beacon, _) => core::LineOrder::Draw { at: Stamp(at.0), beacon },
@@ -159,12 +161,12 @@ fn terms(asked: &LineSettings, inventory: &Inventory, sku: SkuId, presale: Optio
 
 async fn more_terms<P: Port>(app: &App<P>, asked: &LineSettings, presale: Option<&str>) -> Result<MoreTerms, Reply> {
     if asked.joins_at.zip(asked.draw_at).is_some_and(|(joins_at, draw_at)| draw_at <= joins_at) {
-        return Err(Reply::malformed_at("/joins_at", "joins_at must be before draw_at, or nobody could join the draw."));
+        return Err(Reply::malformed_at("/joins_at", "joins_at must be before draw_at, or nobody could join the raffle."));
     }
     if presale.is_some() && asked.waiting_list.is_some() {
         return Err(Reply::malformed_at(
             "/waiting_list",
-            "The line of a presale ends with it. Give the waiting list to the SKU's own line.",
+            "The queue of a presale ends with it. Give the waiting list to the SKU's own queue.",
         ));
     }
     let longest = app.port.inventory().params().max_hold_ttl.0;

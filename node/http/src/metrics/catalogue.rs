@@ -42,7 +42,7 @@ metrics! {
     TRANSITIONS = "holdfast_transitions_total", Counter, "outcome",
         "Answered confirm, release, cancel and extend requests, by outcome: `changed`, `unchanged`, or as in `holdfast_problems_total`.";
     JOINS = "holdfast_joins_total", Counter, "outcome",
-        "Answered requests to join a line, by outcome: `joined`, `repeated` (the buyer had that place), or as in `holdfast_problems_total`.";
+        "Answered requests to join a queue, by outcome: `joined`, `repeated` (the buyer had that place), or as in `holdfast_problems_total`.";
     PLACE_POLLS = "holdfast_place_polls", Gauge, "",
         "Requests that wait for the turn of a place.";
     PROBLEMS = "holdfast_problems_total", Counter, "type",
@@ -58,11 +58,11 @@ metrics! {
     DELAY_SECONDS = "holdfast_delay_seconds", Gauge, "",
         "Time that a new order waits for a processor and for admission, in the longest queue.";
     ADMISSION_IN_PROGRESS = "holdfast_admission_in_progress", Gauge, "",
-        "New orders and joins of a line that are admitted and have no answer yet.";
+        "New orders and joins of a queue that are admitted and have no answer yet.";
     ADMISSION_LIMIT = "holdfast_admission_limit", Gauge, "",
         "The number of those from which further ones wait. The node adapts it.";
     ADMISSION_WAITING = "holdfast_admission_waiting", Gauge, "",
-        "New orders and joins of a line that wait for admission.";
+        "New orders and joins of a queue that wait for admission.";
     ADMISSION_WAITING_BYTES = "holdfast_admission_waiting_bytes", Gauge, "",
         "Bytes that are counted for their requests. One API key gets half of `http.max_request_memory_bytes` at most.";
     ADMISSION_BOTTLENECK = "holdfast_admission_bottleneck", Gauge, "cause",
@@ -140,13 +140,13 @@ metrics! {
     SALE_CONFIRMED = "holdfast_sale_confirmed_units", Gauge, "sale",
         "Units in confirmed orders of the goods under a sale.";
     LINE_WAITING = "holdfast_line_waiting_places", Gauge, "sku",
-        "Places that wait in the line of a SKU.";
+        "Places that wait in the queue of a SKU.";
     CLOSED = "holdfast_sku_closed", Gauge, "sku",
         "1 if goods or a sale are closed, paused or past their closing time, also by a sale above them, else 0.";
     LINE_AWAITS_NUMBER = "holdfast_line_awaits_number", Gauge, "sku",
-        "1 from a line's `draw_at` until an operator enters its number, else 0. Nobody is served meanwhile.";
+        "1 from a queue's `draw_at` until an operator enters its number, else 0. Nobody is served meanwhile.";
     PLACES = "holdfast_places", Gauge, "",
-        "Places of all lines in memory, waiting or not. Ending a line frees them.";
+        "Places of all queues in memory, waiting or not. Ending a queue frees them.";
     FREE_SEATS = "holdfast_free_seats", Gauge, "sku",
         "Seats of a SKU with a plan that can be sold for its whole route.";
     BLOCKED_SEATS = "holdfast_blocked_seats", Gauge, "sku",

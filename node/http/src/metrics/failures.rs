@@ -18,7 +18,7 @@ const STRANGERS: &str = "unauthorized";
 
 /// Each counter, its name for operators, and whether a node sheds such requests to protect the others.
 const CALLS: [(&Metric, &str, bool); 3] =
-    [(&ORDERS, "orders", true), (&TRANSITIONS, "confirms and other steps", false), (&JOINS, "joins of a line", true)];
+    [(&ORDERS, "orders", true), (&TRANSITIONS, "confirms and other steps", false), (&JOINS, "joins of a queue", true)];
 
 /// For each of the [`CALLS`], since when too many have failed.
 #[derive(Default)]

@@ -60,11 +60,9 @@ impl Metrics {
 
 fn remedy(bottleneck: Option<Bottleneck>) -> &'static str {
     match bottleneck {
-        Some(Bottleneck::Processor) => ". Orders last waited for processor time: add cores, or sell by a waiting line",
-        Some(Bottleneck::Batches | Bottleneck::Commits) => {
-            ". Orders last waited for commits: run `holdfast doctor`, or sell by a waiting line"
-        }
-        Some(Bottleneck::History) => ". Orders last waited for history to be written: use a faster disk, or sell by a waiting line",
+        Some(Bottleneck::Processor) => ". Orders last waited for processor time: add cores, or sell by a queue",
+        Some(Bottleneck::Batches | Bottleneck::Commits) => ". Orders last waited for commits: run `holdfast doctor`, or sell by a queue",
+        Some(Bottleneck::History) => ". Orders last waited for history to be written: use a faster disk, or sell by a queue",
         None => ": docs/operating/sizing.md#what-limits-what",
     }
 }

@@ -196,7 +196,7 @@ endpoints! {
         may: Permission::ReadSales, query: query::<RefundQuery>(), answer: json::<RefundPage>(),
         problems: &[P::UnknownSku, P::NoLeader, P::Stale, P::Overloaded, P::Draining],
     }
-    /// Erases a buyer from all orders and lines, for good. The units stay sold.
+    /// Erases a buyer from all orders and queues, for good. The units stay sold.
     ERASE_BUYER = "eraseBuyer" POST ERASURES => erase::erase {
         body: takes::<EraseBuyer>(), answer: json::<Erasure>(), problems: &[P::Capacity], newer_problems: &[K::BuyerActive],
     }

@@ -35,7 +35,7 @@ fn named_as_line<P: Port>(app: &App<P>, sku: SkuId, stamp: Stamp, reply: Reply) 
         return reply;
     }
     reply.with(|problem| {
-        problem.detail = format!("{} That is the line of the presale: name the presale in the join.", problem.detail).into();
+        problem.detail = format!("{} That is the queue of the presale: name the presale in the join.", problem.detail).into();
         problem.rule = Some("presale".to_owned());
     })
 }

@@ -124,7 +124,7 @@ pub(super) async fn submit<P: Port>(caller: &Caller<P>, submitted: BuyerRequest,
             }
             (Answer::Refused { refusal: Refusal::InLine { .. }, .. }, _) if is_offer => {
                 let detail =
-                    "A buyer who is earlier in the line waits for that. The offer is unchanged: keep it, or choose something else.";
+                    "A buyer who is earlier in the queue waits for that. The offer is unchanged: keep it, or choose something else.";
                 return Err(refusal::refused(caller, &answered.answer).with(|problem| problem.detail = detail.into()));
             }
             _ => return Ok(Changed { answered, is_offer, added: read.shown }),

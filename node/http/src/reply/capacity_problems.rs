@@ -58,7 +58,7 @@ pub(crate) fn of_return(of_buyer: bool, by_token: bool) -> Reply {
 }
 
 pub(crate) fn tickets_of_line() -> Reply {
-    let detail = "The line has given out all its tickets. To make room, run `holdfast line set SKU --max-places NUMBER`.";
+    let detail = "The queue has given out all its tickets. To make room, run `holdfast line set SKU --max-places NUMBER`.";
     named(ProblemType::LineFull, "max-places", detail.to_owned())
 }
 

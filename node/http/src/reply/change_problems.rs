@@ -12,7 +12,7 @@ pub(super) fn of(refusal: Refusal, name: impl Fn(SkuId) -> String) -> Reply {
     match refusal {
         Refusal::Offered => Reply::new(
             ProblemType::OrderState,
-            "A line has offered this order. Its replacement must have the same buyer, only goods of that line, and no more units than \
+            "A queue has offered this order. Its replacement must have the same buyer, only goods of that queue, and no more units than \
              were offered and not taken away since. Leave out confirm and hold_ttl_ms. The offer of a removed buyer cannot be changed.",
         )
         .with(|problem| (problem.order_status, problem.rule) = (Some(OrderStatus::Held), Some("offer".into()))),

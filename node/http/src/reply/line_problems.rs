@@ -14,7 +14,7 @@ fn about(kind: ProblemType, name: &str, detail: String) -> Reply {
 }
 
 pub(crate) fn no_line(name: &str) -> Reply {
-    about(ProblemType::NoLine, name, format!("{name} has no line, or its line has ended."))
+    about(ProblemType::NoLine, name, format!("{name} has no queue, or its queue has ended."))
 }
 
 /// The problem `no-line` for a line that has ended.
@@ -26,9 +26,9 @@ pub(crate) fn no_line_at(inventory: &Inventory, line: LineId) -> Reply {
 pub(crate) fn no_line_in(inventory: &Inventory, sku: SkuId, presale: Option<&str>) -> Reply {
     let name = |sku| inventory.sku_or_removed(sku).map_or("?", |sku| sku.name.as_str());
     let reply = match inventory.path(sku).last().filter(|top| **top != sku) {
-        Some(top) => about(ProblemType::NoLine, name(sku), format!("The SKU is in a sale, so only {} can have a line.", name(*top))),
+        Some(top) => about(ProblemType::NoLine, name(sku), format!("The SKU is in a sale, so only {} can have a queue.", name(*top))),
         None if let Some(presale) = presale => {
-            about(ProblemType::NoLine, name(sku), format!("The presale {presale} has no line, or its line has ended."))
+            about(ProblemType::NoLine, name(sku), format!("The presale {presale} has no queue, or its queue has ended."))
         }
         None => no_line(name(sku)),
     };
@@ -37,14 +37,14 @@ pub(crate) fn no_line_in(inventory: &Inventory, sku: SkuId, presale: Option<&str
 
 pub(crate) fn in_line(name: &str, waiting: u32) -> Reply {
     let detail = match waiting {
-        0 => format!("Units of {name} are kept for its draw. Join the line instead."),
-        _ => format!("Units of {name} go to its line, which has {waiting} waiting. Join the line instead."),
+        0 => format!("Units of {name} are kept for its raffle. Join that instead."),
+        _ => format!("Units of {name} go to its queue, which has {waiting} waiting. Join the queue instead."),
     };
     about(ProblemType::InLine, name, detail).with(|problem| problem.waiting = Some(waiting))
 }
 
 pub(crate) fn tickets_used(name: &str, most: u32) -> Reply {
-    let detail = format!("This buyer has had all the tickets of the line of {name} that one buyer gets: {most}.");
+    let detail = format!("This buyer has had all the tickets of the queue of {name} that one buyer gets: {most}.");
     about(ProblemType::LineFull, name, detail).with(|problem| problem.limit = Some(most.into()))
 }
 
@@ -66,7 +66,7 @@ pub(crate) fn served() -> Reply {
 }
 
 pub(crate) fn over() -> Reply {
-    Reply::new(ProblemType::PlaceState, "The place does not wait any more. Join the line again.")
+    Reply::new(ProblemType::PlaceState, "The place does not wait any more. Join the queue again.")
 }
 
 pub(crate) fn choice_stays(name: &str) -> Reply {
@@ -79,52 +79,52 @@ pub(crate) fn choice_stays(name: &str) -> Reply {
 
 pub(crate) fn removed(for_good: bool) -> Reply {
     let detail = if for_good {
-        "This buyer was removed from the line, and cannot join it again."
+        "This buyer was removed from the queue, and cannot join it again."
     } else {
-        "This buyer was removed from the draw, and can join the line again after the draw has closed."
+        "This buyer was removed from the raffle, and can join the queue again after the raffle has closed."
     };
     Reply::new(ProblemType::PlaceState, detail).with(|problem| problem.rule = Some("removed".to_owned()))
 }
 
 pub(crate) fn never_joined() -> Reply {
-    Reply::new(ProblemType::UnknownPlace, "This buyer has no place in the line. Check the buyer's id.")
+    Reply::new(ProblemType::UnknownPlace, "This buyer has no place in the queue. Check the buyer's id.")
 }
 
 pub(crate) fn unknown_place() -> Reply {
-    Reply::new(ProblemType::UnknownPlace, "This place does not exist, or its line has ended. Check the id.")
+    Reply::new(ProblemType::UnknownPlace, "This place does not exist, or its queue has ended. Check the id.")
 }
 
 pub(crate) fn fixed() -> Reply {
     let detail = "Once somebody has joined, order, draw_at, beacon and beacon_format stay, max_quantity cannot fall, joins cannot be put \
-                  off, and a waiting list that has begun stays. A line is drawn only once. For other terms, end the line and set a new one.";
+                  off, and a waiting list that has begun stays. A raffle is drawn only once. For other terms, end the queue and set a new one.";
     Reply::new(ProblemType::LineFixed, detail)
 }
 
 pub(crate) fn draw_past() -> Reply {
-    Reply::malformed_at("/draw_at", "draw_at has passed, so nobody could join the draw. Check its date and its time zone.")
+    Reply::malformed_at("/draw_at", "draw_at has passed, so nobody could join the raffle. Check its date and its time zone.")
 }
 
 pub(crate) fn draw_after_close(draw_at: Stamp, closes_at: Stamp) -> Reply {
     let (draw_at, closes_at) = (Time(draw_at.0), Time(closes_at.0));
     let detail =
-        format!("The sale would close at {closes_at}, so its draw at {draw_at} could serve nobody. closes_at must be after draw_at.");
+        format!("The sale would close at {closes_at}, so its raffle at {draw_at} could serve nobody. closes_at must be after draw_at.");
     Reply::malformed_at("", detail)
 }
 
 pub(crate) fn offer_shortened() -> Reply {
-    let detail = "From draw_at on, the time for which an offer is held cannot fall. That is the line's offer_ttl_ms, or without one \
+    let detail = "From draw_at on, the time for which an offer is held cannot fall. That is the queue's offer_ttl_ms, or without one \
                   the SKU's hold_ttl_ms. If it is 0, it stays so.";
     Reply::new(ProblemType::LineFixed, detail)
 }
 
 pub(crate) fn misspelled(format: BeaconFormat) -> Reply {
     let words = format.to_string().parse().map_or_else(|_| format.to_string(), api::BeaconFormat::in_words);
-    Reply::malformed_at("/beacon", format!("The number must be {words}. The line is not drawn."))
+    Reply::malformed_at("/beacon", format!("The number must be {words}. The raffle is not drawn."))
 }
 
 pub(crate) fn buyers_wait(name: &str, waiting: u32) -> Reply {
     let detail = format!(
-        "The line of {name} has {waiting} waiting, who would lose their places. Close {name} to stop selling and keep them, or end the line first."
+        "The queue of {name} has {waiting} waiting, who would lose their places. Close {name} to stop selling and keep them, or end the queue first."
     );
     about(ProblemType::SkuInUse, name, detail).with(|problem| problem.waiting = Some(waiting))
 }

@@ -197,9 +197,9 @@ pub(crate) fn of_sku_refusal(refusal: SkuRefusal, name: &str, name_of: impl Fn(S
         SkuRefusal::KeyReused => key_reused(),
         SkuRefusal::NoLine => line::no_line(name),
         SkuRefusal::LineFixed => line::fixed(),
-        SkuRefusal::NoBeacon => Reply::new(ProblemType::LineFixed, "This line has no beacon, so it takes no number."),
+        SkuRefusal::NoBeacon => Reply::new(ProblemType::LineFixed, "This queue has no beacon, so it takes no number."),
         SkuRefusal::DrawEarly { at } => {
-            Reply::new(ProblemType::LineFixed, format!("Buyers can join the draw until {}. Enter the number after that.", Time(at.0)))
+            Reply::new(ProblemType::LineFixed, format!("Buyers can join the raffle until {}. Enter the number after that.", Time(at.0)))
         }
         SkuRefusal::DrawPast => line::draw_past(),
         SkuRefusal::BuyersWait { waiting } => line::buyers_wait(name, waiting),
@@ -234,7 +234,7 @@ pub(crate) fn of_retirement(refusal: SkuRefusal, name: &str, name_of: impl Fn(Sk
             active("has-skus", format!("The sale {name} has SKUs under it: {skus}. Retire them first."))
         }
         SkuRefusal::Sale(SaleRefusal::LineRuns) => {
-            active("line-runs", format!("The sale above {name} has a line. Leave {name} closed until that has ended."))
+            active("line-runs", format!("The sale above {name} has a queue. Leave {name} closed until that has ended."))
         }
         SkuRefusal::InUse { confirmed, .. } => active(
             "called-off",

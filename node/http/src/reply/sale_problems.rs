@@ -23,7 +23,7 @@ pub(crate) fn not_goods(name: &str) -> Reply {
 }
 
 pub(crate) fn not_a_choice(name: &str, line: &str) -> Reply {
-    about(ProblemKind::NotAChoice, name, format!("{name} is not under {line}. Choose among the goods on the board of the line."))
+    about(ProblemKind::NotAChoice, name, format!("{name} is not under {line}. Choose among the goods on the board of the queue."))
 }
 
 pub(crate) fn no_choice(name: &str) -> Reply {
@@ -152,7 +152,7 @@ fn presale_with_line(name: &str) -> Reply {
         "presale-with-line",
         name,
         format!(
-            "Buyers may have joined the line of {name}, so its presales cannot last longer than now set. Put the whole sale off in one \
+            "Buyers may have joined the queue of {name}, so its presales cannot last longer than now set. Put the whole sale off in one \
              step with `holdfast sku postpone`, or first give each presale its present end as closes_at. Every place stays."
         ),
     )
@@ -170,7 +170,7 @@ pub(crate) fn of_settings(refusal: SaleRefusal, name: &str, name_of: impl Fn(Sku
             broken("too-deep", name, format!("{name} would be a sale under two others. At most two sales are above goods."))
         }
         SaleRefusal::TooManySkus { most } => {
-            let way = if usize::from(most) < MAX_SALE_SKUS { " with a line, until the upgrade has finished" } else { ". Split the sale" };
+            let way = if usize::from(most) < MAX_SALE_SKUS { " with a queue, until the upgrade has finished" } else { ". Split the sale" };
             let detail = format!("A topmost sale can have {most} SKUs under it{way}.");
             broken("too-many-skus", name, detail).with(|problem| problem.limit = Some(most.into()))
         }
@@ -182,20 +182,20 @@ pub(crate) fn of_settings(refusal: SaleRefusal, name: &str, name_of: impl Fn(Sku
         SaleRefusal::HasLine => broken(
             "has-line",
             name,
-            format!("{name} has a line, so it cannot enter a sale. Ending the line would allow that, but deletes every place."),
+            format!("{name} has a queue, so it cannot enter a sale. Ending the queue would allow that, but deletes every place."),
         ),
         SaleRefusal::LineRuns => broken(
             "line-runs",
             name,
-            format!("{name} cannot leave its sale while that or a presale has a line. To stop selling it, close it."),
+            format!("{name} cannot leave its sale while that or a presale has a queue. To stop selling it, close it."),
         ),
-        SaleRefusal::LineInSale => broken("line-in-sale", name, format!("{name} is in a sale. Give the line to the topmost sale.")),
+        SaleRefusal::LineInSale => broken("line-in-sale", name, format!("{name} is in a sale. Give the queue to the topmost sale.")),
         SaleRefusal::PresaleInSale => presale_in_sale(name),
         SaleRefusal::PresaleWithoutOpening => presale_without_opening(name),
         SaleRefusal::PresaleBeforeLine { until } => {
             let until = Time(until.0);
             let detail = format!(
-                "A presale of {name} lasts until {until}, and a line would refuse its orders. Set the line then, or end the presale."
+                "A presale of {name} lasts until {until}, and a queue would refuse its orders. Set the queue then, or end the presale."
             );
             broken("presale-before-line", name, detail).with(|problem| problem.opens_at = Some(until))
         }
@@ -204,14 +204,14 @@ pub(crate) fn of_settings(refusal: SaleRefusal, name: &str, name_of: impl Fn(Sku
             broken("unknown-presale", name, format!("{name} has no presale of this name. Set the presale first."))
         }
         SaleRefusal::PresaleHasLine => {
-            let ways = "To stop it, give it an earlier closes_at. To remove it, end its line first, which deletes every place";
-            broken("presale-has-line", name, format!("A presale of {name} that would be removed has a line. {ways}."))
+            let ways = "To stop it, give it an earlier closes_at. To remove it, end its queue first, which deletes every place";
+            broken("presale-has-line", name, format!("A presale of {name} that would be removed has a queue. {ways}."))
         }
         SaleRefusal::NotUnder { sku } => {
             broken("not-under", name, format!("{} is not under {name}. Name only its goods and sales.", name_of(sku)))
         }
         SaleRefusal::TooManyLines => {
-            let detail = format!("{name} has had {MAX_LINES_OF_SKU} lines. Create a new SKU with the unsold units.");
+            let detail = format!("{name} has had {MAX_LINES_OF_SKU} queues. Create a new SKU with the unsold units.");
             broken("too-many-lines", name, detail).with(|problem| problem.limit = Some(MAX_LINES_OF_SKU.into()))
         }
         SaleRefusal::CalledOff => broken("called-off", name, format!("{name} is called off, so it cannot be paused or resumed.")),

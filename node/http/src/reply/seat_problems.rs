@@ -129,6 +129,6 @@ pub(crate) fn of_command(refusal: MapRefusal, sku: &str, name: impl Fn(Seat) -> 
         MapRefusal::SameSeat(seat) => same_seat(sku, &name(seat), ""),
         MapRefusal::NotFree(seat) => taken(format!("The seat {} is held, sold or blocked. No seat was blocked.", name(seat))),
         MapRefusal::NotBlocked(seat) => taken(format!("The seat {} is not blocked. No seat was unblocked.", name(seat))),
-        MapRefusal::LineOnTrain => broken("line-on-train", sku, format!("A line cannot sell a train, so this is not possible for {sku}.")),
+        MapRefusal::LineOnTrain => broken("line-on-train", sku, format!("A queue cannot sell a train, so this is not possible for {sku}.")),
     }
 }

@@ -160,7 +160,7 @@ async fn of_stock<P: Port>(caller: &Caller<P>, query: StockExportQuery) -> Resul
 
 async fn of_places<P: Port>(caller: &Caller<P>, query: PlaceExportQuery) -> Result<Response, Reply> {
     let PlaceExportQuery { sku, presale, separator, cursor, .. } = query;
-    let sku = sku.ok_or_else(|| Reply::malformed_at("query/sku", "The SKU that has the line is missing. Add ?sku=… to the URL."))?;
+    let sku = sku.ok_or_else(|| Reply::malformed_at("query/sku", "The SKU that has the queue is missing. Add ?sku=… to the URL."))?;
     // Look the SKU up here, so that a problem points at the query parameter instead of the path.
     skus::known_sku(caller, &sku, "query/sku").await?;
     let mut query = PlacesQuery::default();

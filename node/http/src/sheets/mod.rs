@@ -47,7 +47,7 @@ endpoints! {
         may: ReadSales, query: query::<RefundExportQuery>(), answer: json::<ExportPage>(),
         problems: &[P::UnknownSku, P::NoLeader, P::Stale, P::Overloaded, P::Draining],
     }
-    /// Exports the places of a line as CSV, a page at a time.
+    /// Exports the places of a queue as CSV, a page at a time.
     EXPORT_PLACES = "exportPlaces" GET PLACES_EXPORT => export::places {
         may: ReadSales, query: query::<PlaceExportQuery>(), answer: json::<ExportPage>(),
         problems: &[P::UnknownSku, P::NoLine, P::NoLeader, P::Overloaded, P::Draining],

@@ -62,7 +62,7 @@ endpoints! {
         problems: &[P::UnknownSku, P::Stale, P::IfMatchRequired, P::VersionStale, P::LineFixed, P::SkuInUse],
         newer_problems: &[K::SaleRule, K::UnknownPlan],
     }
-    /// Removes a SKU of which no order has units, and for which nobody waits in line. Its name is free again.
+    /// Removes a SKU of which no order has units, and for which nobody waits in the queue. Its name is free again.
     REMOVE_SKU = "removeSku" DELETE SKU => remove::remove {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], status: 204, sends: &[STAMP],
         problems: &[P::UnknownSku, P::Stale, P::SkuInUse], newer_problems: &[K::SaleRule],
@@ -103,7 +103,7 @@ endpoints! {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],
         problems: &[P::UnknownSku, P::Stale], newer_problems: &[K::SaleRule],
     }
-    /// Puts a sale off: its opening, closing and presales move together, and its line keeps every place.
+    /// Puts a sale off: its opening, closing and presales move together, and its queue keeps every place.
     POSTPONE_SKU = "postponeSku" POST POSTPONE => halt::postpone {
         may: Permission::Manage, headers: &[Header::IfMatchOptional], body: takes::<Postpone>(),
         answer: json::<SkuInfo>(), sends: &[STAMP, ETAG],

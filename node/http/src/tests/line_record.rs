@@ -130,7 +130,7 @@ async fn a_draw_keeps_its_stock_and_its_buyers_and_is_an_alarm_when_it_is_overdu
     assert_eq!(alarms().await, value!([]));
     shop.node.pass(1_000);
     let overdue = alarms().await[0].clone();
-    assert!(overdue.as_str().unwrap().starts_with("the draw of tee is overdue"), "{overdue}");
+    assert!(overdue.as_str().unwrap().starts_with("the raffle of tee is overdue"), "{overdue}");
     assert!(shop.get("/v1/overview").await.body["alarms"].as_array().unwrap().contains(&overdue));
     shop.admin(number("7")).await;
     assert_eq!(alarms().await, value!([]));

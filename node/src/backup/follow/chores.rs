@@ -35,7 +35,7 @@ pub(super) async fn take_base(client: &Client, nodes: &Nodes, folder: &Folder) -
     let path = folder.base(manifest.index);
     checked.keep(&path)?;
     record(client, &manifest).await;
-    output::line(&format!("{}: as of {}, at level {}", path.display(), Time(manifest.clock.0), manifest.level))
+    output::line(&format!("{}: as of {}", path.display(), Time(manifest.clock.0)))
 }
 
 /// Gives up the oldest base and its log files, but only if the newest ones are still sound.

@@ -91,7 +91,7 @@ pub(super) struct ImportArgs {
     /// Default: nothing is imported.
     #[arg(long, value_name = "WHAT", hide_possible_values = true)]
     doubles: Option<Doubles>,
-    /// For a buyer who waits in the sale's line: `lower` her place by the order's units of the goods that it has chosen, or `end` it
+    /// For a buyer who waits in the sale's queue: `lower` her place by the order's units of the goods that it has chosen, or `end` it
     /// whole. Default: lower, but end for a file that Holdfast has written.
     #[arg(long, value_name = "WHAT", hide_possible_values = true)]
     places: Option<Share>,

@@ -129,7 +129,7 @@ impl<'a> Report<'a> {
 
     fn place_lines(&self) -> Vec<String> {
         let (rows, count) = &self.places;
-        let table = (*count > 0).then(|| output::table_lines(["WAITING BUYER", "LINE", "TICKET", "PLACE", "BY ORDER"], rows));
+        let table = (*count > 0).then(|| output::table_lines(["WAITING BUYER", "QUEUE", "TICKET", "PLACE", "BY ORDER"], rows));
         let more = (*count > rows.len()).then(|| format!("and {} more: the notes in --out FILE mark their orders", count - rows.len()));
         table.into_iter().flatten().chain(more).collect()
     }

@@ -117,9 +117,7 @@ async function list(query) {
     }
     await items.learn(refunds.flatMap(({ lines }) => lines));
     const found = cursor ? `${counted(refunds.length, "refund")} so far.` : `${counted(refunds.length, "refund")}.`;
-    const older = keptFrom
-      ? ` Nothing from before ${moment(keptFrom)} is kept any more.`
-      : " Those from before the cluster reached level 15 have no record.";
+    const older = keptFrom && ` Nothing from before ${moment(keptFrom)} is kept any more.`;
     patch(
       body,
       hasGaps && notice("warn", h("p", {}, "A part of the history is lost, so refunds may be missing.")),

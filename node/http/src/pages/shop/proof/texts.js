@@ -3,7 +3,7 @@
 export const PROOF_TEXTS = {
   proofTurn: "You got turn {turn} of {count}.",
   proofBeacon: "The order follows from a public number ({beacon}). Look up that it was: {number}",
-  proofNoBeacon: "The draw used no public number, so you must trust the shop not to have steered it.",
+  proofNoBeacon: "The raffle used no public number, so you must trust the shop not to have steered it.",
   checkHere: "Compute it in this browser",
   checking: "Reading ticket {done} of {count} …",
   checkPassed: "Correct: your receipt is in the list, and the public data give you turn {turn}.",
@@ -11,8 +11,8 @@ export const PROOF_TEXTS = {
   checkUnanswered: "The list could not be read. Please try again.",
   checkCommand: "To check the winners too, without trusting this page:",
   savedBoard: "Download what this browser saw before the draw, for the option --frozen",
-  boardDiffers: "The public data of this draw contradict what this browser saved earlier. Please tell the shop.",
-  drawChanged: "The sale was changed after the draw closed: {names}. That can affect who wins.",
+  boardDiffers: "The public data of this raffle contradict what this browser saved earlier. Please tell the shop.",
+  drawChanged: "The sale was changed after the raffle closed: {names}. That can affect who wins.",
   changedHours: "opening hours",
   changedStock: "stock",
   changedItems: "items",
@@ -20,6 +20,6 @@ export const PROOF_TEXTS = {
   changedLimits: "limits",
   changedHalts: "pauses or stops",
   changedRemovals: "removed buyers",
-  changedUnits: "orders that bypassed the line",
+  changedUnits: "orders that bypassed the queue",
   changedOther: "other terms",
 };
