@@ -21,15 +21,22 @@ pub fn headings(out: &mut String, headings: &[impl AsRef<str>], separator: u8) {
 /// Appends a row with every cell in quotation marks.
 pub fn row(out: &mut String, cells: &[Cell<'_>], separator: u8) {
     for (column, cell) in cells.iter().enumerate() {
-        let text = match cell {
-            Cell::Text(text) => guarded(text).replace('"', "\"\""),
-            Cell::Number(number) => number.to_string(),
-            Cell::Time(time) => time.to_string(),
-            Cell::Empty => String::new(),
-        };
-        out.extend(["\"", &text, "\""]);
+        out.push('"');
+        match cell {
+            Cell::Text(text) if is_plain(text) => out.push_str(text),
+            Cell::Text(text) => out.push_str(&guarded(text).replace('"', "\"\"")),
+            Cell::Number(number) => out.push_str(&number.to_string()),
+            Cell::Time(time) => out.push_str(std::str::from_utf8(&time.to_ascii()).unwrap_or_default()),
+            Cell::Empty => {}
+        }
+        out.push('"');
         out.push(if column + 1 == cells.len() { '\n' } else { separator.into() });
     }
+}
+
+/// Whether a text is one word that needs neither a guard nor escapes, like nearly every id, status and buyer.
+fn is_plain(text: &str) -> bool {
+    !text.starts_with(FORMULA_SIGNS) && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b'@'))
 }
 
 /// The text with an apostrophe at each start of a cell that could be a formula.

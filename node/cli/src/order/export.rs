@@ -1,5 +1,7 @@
 //! `holdfast order export`: writes all orders as a spreadsheet, a page at a time.
 
+use std::io;
+
 use clap::Args;
 use holdfast_client::Client;
 use holdfast_client::api::limits::MAX_PAGE;
@@ -53,20 +55,24 @@ impl ExportArgs {
         // a confirmed order can have a cancelled row. To find cancelled or released rows, orders of every status must be listed.
         query.status = if self.endpoints.json { self.status } else { orders.listed_status() };
         let mut gaps = Vec::new();
+        let mut page = client.search_orders(&query).await?;
         loop {
-            let page = client.search_orders(&query).await?;
+            query.cursor = page.next.take().filter(|_| !orders.ends_with(&page));
+            // The node reads the next page while this one is written.
+            let next = query.cursor.is_some().then(|| {
+                let (client, query) = (client.clone(), query.clone());
+                tokio::spawn(async move { client.search_orders(&query).await })
+            });
             orders.records(&page).try_for_each(|(order, rows)| export.record(&order, rows))?;
-            let is_last = export.is_unread() || orders.ends_with(&page);
             history::gather(&mut gaps, page.gaps);
-            query.cursor = page.next;
-            if is_last || query.cursor.is_none() {
-                export.finish("order")?;
-                history::passed(&gaps, "orders").inspect(|passed| output::warning(passed));
-                let begin = page.history_begin.filter(|begin| orders.since.is_none_or(|since| since < begin.at));
-                history::begins(begin).inspect(|begins| output::warning(begins));
-                return Ok(());
-            }
+            let Some(next) = next.filter(|_| !export.is_unread()) else { break };
+            page = next.await.map_err(io::Error::from)??;
         }
+        export.finish("order")?;
+        history::passed(&gaps, "orders").inspect(|passed| output::warning(passed));
+        let begin = page.history_begin.filter(|begin| orders.since.is_none_or(|since| since < begin.at));
+        history::begins(begin).inspect(|begins| output::warning(begins));
+        Ok(())
     }
 }
 

@@ -83,6 +83,13 @@ fn only_an_earlier_export_is_replaced() {
 
 proptest! {
     #[test]
+    fn a_cell_is_its_guarded_text_in_quotation_marks(text in "[a1=@;\" ._-]{0,4}") {
+        let mut row = String::new();
+        csv::row(&mut row, &[Cell::text(&text)], b',');
+        prop_assert_eq!(row, format!("\"{}\"\n", csv::guarded(&text).replace('"', "\"\"")));
+    }
+
+    #[test]
     fn no_reader_finds_a_formula(texts in prop::collection::vec("[a1=+@,;|\t\r\n\" -]{0,8}", 1..4), written in 0..3_usize) {
         let mut file = String::new();
         csv::row(&mut file, &texts.iter().map(Cell::text).collect::<Vec<_>>(), b",;\t"[written]);
