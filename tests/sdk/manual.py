@@ -48,7 +48,8 @@ def output(installed: Installed, language: str, program: str, env: dict[str, str
 
 
 def prepare(site: Site, page: str, heading: str) -> None:
-    run("bash", "-ec", f'holdfast() {{ "$0" "$@"; }}\n{blocks(page, heading)[0]}', site.program, cwd=TOP, env=site.environment())
+    commands = "\n".join(re.findall(r"^holdfast .*", blocks(page, heading)[0], re.MULTILINE))
+    run("bash", "-ec", f'holdfast() {{ "$0" "$@"; }}\n{commands}', site.program, cwd=TOP, env=site.environment())
 
 
 def first_example(site: Site, installed: Installed, checks: Checks) -> None:
@@ -71,12 +72,15 @@ def page_of_the_sdks(site: Site, installed: Installed, checks: Checks, env: dict
         checks.that(printed == promised, f"the examples of docs/sdk.md in {language} print {promised}: {printed}")
 
 
-def page_of_the_queue(site: Site, installed: Installed, checks: Checks, env: dict[str, str]) -> None:
-    page = (TOP / "docs/line.md").read_text()
-    prepare(site, "docs/line.md", "A queue (waiting room)")
+def page_of_the_tickets(site: Site, installed: Installed, checks: Checks, env: dict[str, str]) -> None:
+    """Like the page of the SDKs. Each language has a buyer of its own."""
+    page = (TOP / "docs/tickets.md").read_text()
+    for heading in ("The hall", "A presale with a queue (waiting room)"):
+        prepare(site, "docs/tickets.md", heading)
     for language in ("js", "python"):
-        printed = output(installed, language, examples(page, language, site)[0], env)
-        checks.that(printed == examples(page, "text", site)[0].strip(), f"the queue's example in {language} prints {printed}")
+        program = re.sub(r"\bann\b", language, "".join(examples(page, language, site)))
+        printed, promised = output(installed, language, program, env).splitlines(), re.findall(r" prints: (.*)", program)
+        checks.that(printed == promised, f"the examples of docs/tickets.md in {language} print {promised}: {printed}")
 
 
 def with_require(site: Site, installed: Installed, checks: Checks) -> None:
@@ -181,7 +185,7 @@ def main() -> None:
         site.run("access", "keys")
         env = site.environment() | {"HOLDFAST_KEY": shop_key}
         page_of_the_sdks(site, installed, checks, env)
-        page_of_the_queue(site, installed, checks, env)
+        page_of_the_tickets(site, installed, checks, env)
 
         site.run("limit", "buyer", "1/600s")
         site.run("limit", "puzzle", 8)
