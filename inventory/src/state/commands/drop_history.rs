@@ -35,20 +35,16 @@ impl Inventory {
             return Ok(UpkeepDone::default());
         }
         // Validation is done: change the state.
-        self.begin_history(HistoryBegin { index, at, dropped_at: cx.clock });
+        self.history_begin = Some(HistoryBegin { index, at, dropped_at: cx.clock });
+        if self.level >= Level::DROPS_KEEP_PAYMENTS {
+            self.erased.drop_keeping_payments(index);
+        } else {
+            self.erased.drop_before(index);
+        }
         let kept = Gap { from: index, through: cx.index };
         let gaps: Vec<Gap> = self.gaps.iter().filter_map(|(gap, _)| gap.common(kept)).collect();
         self.gaps = Arc::new(self.gaps.replaced(&gaps, cx.index, cx.clock));
         self.latest.erasure = Some(EntryAt { index: cx.index, stamp: cx.clock });
         Ok(UpkeepDone { changed: true, ..UpkeepDone::default() })
-    }
-
-    pub(in crate::state) fn begin_history(&mut self, begin: HistoryBegin) {
-        self.history_begin = Some(begin);
-        if self.level >= Level::DROPS_KEEP_PAYMENTS {
-            self.erased.drop_keeping_payments(begin.index);
-        } else {
-            self.erased.drop_before(begin.index);
-        }
     }
 }

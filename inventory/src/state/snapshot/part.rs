@@ -77,6 +77,7 @@ const REMEDY: u8 = 29;
 const CLOCK_STOPS: u8 = 30;
 const REFUNDS_BEGIN: u8 = 31;
 const RESTORES: u8 = 32;
+const PAYMENTS_FROM: u8 = 33;
 const KEYS: u8 = 128;
 const BUYERS: u8 = 129;
 const ORDERS: u8 = 130;
@@ -137,6 +138,7 @@ pub(in crate::state) enum Part {
     ClockStops(ClockStopPart),
     RefundsBegin(LogIndex),
     Restores(RestoresPart),
+    PaymentsFrom(LogIndex),
     Marks(Packed, Vec<(Packed, Marks)>),
     Pending(Packed, Vec<(Packed, Arc<Pending>)>),
 }
@@ -163,6 +165,7 @@ impl Part {
             CLOCK_STOPS => Self::ClockStops(codec::decode(rest)?),
             REFUNDS_BEGIN => Self::RefundsBegin(codec::decode(rest)?),
             RESTORES => Self::Restores(codec::decode(rest)?),
+            PAYMENTS_FROM => Self::PaymentsFrom(codec::decode(rest)?),
             IMPORTS_END => Self::ImportsEnd(codec::decode(rest)?),
             RETIRED => Self::Retired(codec::decode(rest)?),
             SHORT => Self::Short(codec::decode(rest)?),

@@ -228,9 +228,11 @@ impl Inventory {
                 self.level >= Level::MORE_PARAMS && before.if_changed().is_none() && more.if_changed().is_some()
             }
             Part::HistoryBegin(begin) if self.level >= Level::DROP_HISTORY && self.erased.is_empty() => {
-                self.begin_history(begin);
+                self.history_begin = Some(begin);
+                self.erased.drop_before(begin.index);
                 true
             }
+            Part::PaymentsFrom(index) => self.level >= Level::DROPS_KEEP_PAYMENTS && self.erased.fill_payments_from(index),
             Part::Monitors(monitors) if self.level >= Level::MONITORS && self.monitors.is_empty() && !monitors.is_empty() => {
                 self.monitors = monitors.into();
                 Monitor::are_valid(&self.monitors)

@@ -22,6 +22,7 @@ enum PendingPart {
     Years,
     MoreParams,
     HistoryBegin(HistoryBegin),
+    PaymentsFrom(LogIndex),
     Monitors,
     Skus(usize),
     Keys(usize),
@@ -99,6 +100,7 @@ impl Inventory {
         pending.extend((self.level >= Level::CANCEL_AT_ANY_AGE).then_some(PendingPart::Years));
         pending.extend(self.more_params.if_changed().map(|_| PendingPart::MoreParams));
         pending.extend(self.history_begin.map(PendingPart::HistoryBegin));
+        pending.extend(self.erased.payments_from().map(PendingPart::PaymentsFrom));
         pending.extend((!self.monitors.is_empty()).then_some(PendingPart::Monitors));
         pending.extend(self.refunds_begin.map(PendingPart::RefundsBegin));
         pending.extend((0..self.skus.chunks()).map(PendingPart::Skus));
@@ -144,6 +146,7 @@ impl Inventory {
             PendingPart::Years => parts.years(&self.slots, self.latest),
             PendingPart::MoreParams => parts.more_params(self.more_params),
             PendingPart::HistoryBegin(begin) => parts.history_begin(begin),
+            PendingPart::PaymentsFrom(index) => parts.payments_from(index),
             PendingPart::Monitors => parts.monitors(&self.monitors),
             PendingPart::Skus(at) if self.level >= Level::OPTION_LISTS => parts.skus_with_options(all(self.skus.chunk(at))),
             PendingPart::Skus(at) if self.level >= Level::LEVEL_IS_STORED => parts.skus_with_more(all(self.skus.chunk(at))),

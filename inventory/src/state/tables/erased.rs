@@ -17,19 +17,23 @@ pub struct ErasedOrders {
     dropped_before: LogIndex,
     /// How many of `listed` are dropped.
     listed_dropped: usize,
-    /// Whether the refund records that are kept still name the payments of dropped orders.
-    keeps_payments: bool,
+    /// The refund records that are kept still name the payments of the dropped orders from this index on.
+    payments_from: LogIndex,
 }
 
 impl ErasedOrders {
     /// Whether the order is erased, or is in the part of history that an operator has dropped.
     pub fn contains(&self, order: OrderRef) -> bool {
-        order.index < self.dropped_before || Packed::try_new(order).is_some_and(|at| self.listed.get(at).is_some())
+        order.index < self.dropped_before || self.is_listed(order)
     }
 
     /// Whether a refund record must not name the order's payment.
     pub(crate) fn hides_payment(&self, order: OrderRef) -> bool {
-        if self.keeps_payments { Packed::try_new(order).is_some_and(|at| self.listed.get(at).is_some()) } else { self.contains(order) }
+        order.index < self.payments_from || self.is_listed(order)
+    }
+
+    fn is_listed(&self, order: OrderRef) -> bool {
+        Packed::try_new(order).is_some_and(|at| self.listed.get(at).is_some())
     }
 
     /// The number of erased orders, without those in the dropped part of history.
@@ -59,20 +63,35 @@ impl ErasedOrders {
     /// stop counting towards the limit on erased orders.
     pub fn drop_before(&mut self, index: LogIndex) {
         self.dropped_before = self.dropped_before.max(index);
-        let needless: Vec<Packed> = self.all().take_while(|order| order.index < index).filter_map(Packed::try_new).collect();
-        // Remove the newest first, so that the pages shift as few records as possible.
-        for at in needless.into_iter().rev() {
-            self.pages_mut().remove(at);
-        }
+        self.payments_from = self.dropped_before;
+        self.unlist_before(index);
         self.listed_dropped = self.count_dropped();
     }
 
     /// Like [`drop_before`](Self::drop_before), but the records that are kept keep their payments. A node may not have scrubbed those of
     /// erased orders from its files yet, so such orders stay listed until the next drop. They no longer count towards the limit.
     pub(in crate::state) fn drop_keeping_payments(&mut self, index: LogIndex) {
-        self.drop_before(self.dropped_before);
-        (self.dropped_before, self.keeps_payments) = (self.dropped_before.max(index), true);
+        self.unlist_before(self.dropped_before);
+        self.dropped_before = self.dropped_before.max(index);
         self.listed_dropped = self.count_dropped();
+    }
+
+    fn unlist_before(&mut self, index: LogIndex) {
+        let needless: Vec<Packed> = self.all().take_while(|order| order.index < index).filter_map(Packed::try_new).collect();
+        // Remove the newest first, so that the pages shift as few records as possible.
+        for at in needless.into_iter().rev() {
+            self.pages_mut().remove(at);
+        }
+    }
+
+    /// The index from which dropped orders have kept their payments, if any have.
+    pub(in crate::state) fn payments_from(&self) -> Option<LogIndex> {
+        (self.payments_from < self.dropped_before).then_some(self.payments_from)
+    }
+
+    /// Loads that index from a snapshot, after the begin of history. Returns false if it is invalid or repeated.
+    pub(in crate::state) fn fill_payments_from(&mut self, index: LogIndex) -> bool {
+        std::mem::replace(&mut self.payments_from, index) == self.dropped_before && index < self.dropped_before
     }
 
     /// Loads a page of a snapshot. Returns false if it is out of order.
@@ -106,7 +125,7 @@ impl ErasedOrders {
 impl Default for ErasedOrders {
     /// An empty set. It hashes with a zero secret, because its checksum only has to show whether two sets differ.
     fn default() -> Self {
-        Self { listed: Arc::new(Pages::new(Secret([0; 16]))), dropped_before: LogIndex(0), listed_dropped: 0, keeps_payments: false }
+        Self { listed: Arc::new(Pages::new(Secret([0; 16]))), dropped_before: LogIndex(0), listed_dropped: 0, payments_from: LogIndex(0) }
     }
 }
 
@@ -120,7 +139,7 @@ impl FromIterator<OrderRef> for ErasedOrders {
 
 impl PartialEq for ErasedOrders {
     fn eq(&self, other: &Self) -> bool {
-        (self.version(), self.listed.sum()) == (other.version(), other.listed.sum())
+        (self.version(), self.payments_from, self.listed.sum()) == (other.version(), other.payments_from, other.listed.sum())
     }
 }
 

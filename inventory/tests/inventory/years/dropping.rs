@@ -50,6 +50,24 @@ fn erased_orders_and_accepted_gaps_of_dropped_history_are_forgotten() {
 }
 
 #[test]
+fn payments_that_a_lower_level_has_dropped_stay_hidden() {
+    let (mut world, _, [first, second, _]) = with_past();
+    let named = |world: &mut World| {
+        world.go_on_from_a_snapshot();
+        [first, second].map(|order| {
+            let payments = vec![Paid { order, payment: "card".into() }];
+            let refund = RefundDue { payments, ..RefundDue::new(RefundId(1), order, RefundReason::Late) };
+            !mask_refund(&mut refund.into(), world.state.erased())
+        })
+    };
+    drop_before(&mut world, behind(first)).unwrap();
+    world.raise(Level::DROPS_KEEP_PAYMENTS);
+    assert_eq!(named(&mut world), [false, true]);
+    drop_before(&mut world, behind(second)).unwrap();
+    assert_eq!(named(&mut world), [false, true]);
+}
+
+#[test]
 pub(super) fn a_cancel_that_was_read_before_the_drop_returns_nothing() {
     let (mut world, tee, [first, second, _]) = with_past();
     let (dropped, kept) = (world.read_for_cancel(first, None), world.read_for_cancel(second, None));

@@ -80,6 +80,10 @@ impl PartsOnto<'_> {
         self.by_serde(HISTORY_BEGIN, &begin);
     }
 
+    pub(in crate::state) fn payments_from(&mut self, index: LogIndex) {
+        self.by_serde(PAYMENTS_FROM, &index);
+    }
+
     pub(in crate::state) fn line(&mut self, part: &LinePart) {
         self.by_serde(LINE, part);
     }
