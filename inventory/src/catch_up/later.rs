@@ -8,8 +8,8 @@ use crate::history::{Ending, StockMove};
 use crate::planted::planted;
 use crate::{
     AdjustStock, Applied, AuditAction, AuditResult, BY_THE_LINE, Block, BuyerHash, Command, CommandOutcome, Entry, EntryAt, Erasure,
-    EventKind, Halt, Inventory, Journey, LogIndex, Millis, OperatorCommand, Order, OrderOption, OrderOptions, OrderRef, RefundDue,
-    RefundReason, Seated, Settled, SkuId, Status, Who,
+    EventKind, Halt, Inventory, Journey, LogIndex, Millis, OperatorCommand, Order, OrderLine, OrderOption, OrderOptions, OrderRef,
+    RefundDue, RefundReason, Seated, Settled, SkuId, Status, Who,
 };
 
 /// What a backup has after the point that is restored.
@@ -127,20 +127,27 @@ impl Later {
         };
         let entry = source.applied.index;
         let event = options.repeats().flatten().unwrap_or(OrderRef { index: entry, position: events[at].position });
-        self.steps.push(Step { event, entry, call_off: None, change });
-        self.blame_call_off(source, &events[at].kind);
+        let call_off = self.call_off_behind(source, &events[at].kind);
+        self.steps.push(Step { event, entry, call_off, change });
     }
 
-    /// Finds the call-off of a cancel that has no record, because the cluster's level had none. The event has no lines, but the entry has
-    /// touched their SKUs.
-    fn blame_call_off(&mut self, source: Source<'_>, event: &EventKind) {
-        let is_cancel =
-            matches!(event, EventKind::Changed { status: Status::Cancelled, .. } | EventKind::Reduced { status: Status::Confirmed, .. });
-        if is_cancel && source.state.refunds_begin().is_none() {
-            let cause = source.applied.touched.iter().find_map(|sku| self.call_off_of(source.state, *sku));
-            if let Some(step) = self.steps.last_mut() {
-                step.call_off = cause;
+    /// The call-off that has caused an event. A cancel learns it from its record, if the cluster's level had records. Otherwise its event
+    /// has no lines, but the entry has touched their SKUs.
+    fn call_off_behind(&self, Source { applied, state }: Source<'_>, event: &EventKind) -> Option<LogIndex> {
+        let of_lines = |lines: &[OrderLine]| lines.iter().find_map(|line| self.call_off_of(state, line.sku));
+        match event {
+            EventKind::Changed { status: Status::Released, content: Some(hold), .. } => of_lines(&hold.lines),
+            EventKind::RefundDue(refund) | EventKind::RefundWithSums(refund)
+                if refund.is_whole && refund.earlier.is_empty() && refund.reason == RefundReason::CallOff =>
+            {
+                of_lines(&refund.lines)
             }
+            EventKind::Changed { status: Status::Cancelled, .. } | EventKind::Reduced { status: Status::Confirmed, .. }
+                if state.refunds_begin().is_none() =>
+            {
+                applied.touched.iter().find_map(|sku| self.call_off_of(state, *sku))
+            }
+            _ => None,
         }
     }
 
@@ -204,20 +211,20 @@ impl Later {
 
     fn take_command(&mut self, Source { applied, state }: Source<'_>, command: &OperatorCommand) {
         let (entry, is_upkeep_done) = (applied.index, matches!(applied.outcome, CommandOutcome::Upkeep(Ok(_))));
-        let (event, command) = match command {
+        let (event, at, command) = match command {
             OperatorCommand::Erase(erasure) if is_upkeep_done => {
                 return self.erasures.push(LaterErasure { erasure: erasure.clone(), buyer: None });
             }
             OperatorCommand::EraseBuyer(erasure) if is_upkeep_done => {
                 return self.erasures.push(LaterErasure { erasure: erasure.erasure.clone(), buyer: Some(erasure.buyer) });
             }
-            OperatorCommand::CatchUp(CatchUpCommand::Repeat { event, change }) => (*event, change.command(state.level())),
-            command => (OrderRef { index: entry, position: u16::MAX }, Some(command.clone())),
+            OperatorCommand::CatchUp(CatchUpCommand::Repeat { event, change }) => (*event, change.at, change.command(state.level())),
+            command => (OrderRef { index: entry, position: u16::MAX }, applied.stamp, Some(command.clone())),
         };
         let act = applied.events.iter().find_map(|event| if let EventKind::Acted(act) = &event.kind { Some(act) } else { None });
         let result = act.map_or_else(|| AuditResult::of(&applied.outcome, false), |act| act.result);
         let Some(command) = command.filter(|_| result == AuditResult::Done) else { return };
-        let Some(change) = Operated::new(&command, state.sku_numbers()) else { return };
+        let Some(change) = Operated::new(&command, state.sku_numbers(), at) else { return };
         let call_off = if let OperatorCommand::DecideCallOff { sku, .. } = command { self.call_off_of(state, sku) } else { None };
         self.acts.push(LaterAct {
             at: EntryAt { index: entry, stamp: applied.stamp },

@@ -103,6 +103,11 @@ pub enum CatchUpCommand {
         /// Whether to end it although later entries of a backup are not repeated.
         discard_later: bool,
     },
+    /// Note in the audit log that an operator enters payments of the shop.
+    NotePayments {
+        /// How many.
+        count: u64,
+    },
 }
 
 impl CatchUpCommand {
@@ -111,6 +116,7 @@ impl CatchUpCommand {
         match self {
             Self::Repeat { .. } | Self::Expire { .. } | Self::Extend { .. } => AuditAction::new("catch-up step", "", ""),
             Self::Finish { .. } => AuditAction::new("catch-up run", "", ""),
+            Self::NotePayments { count } => AuditAction::new("catch-up run", "", &format!("payments={count}")),
             Self::End { discard_later } => AuditAction::new("catch-up end", "", if *discard_later { "discard_later=true" } else { "" }),
         }
     }

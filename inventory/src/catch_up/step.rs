@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Level, LineCommand, LogIndex, Millis, OperatorCommand, OrderLines, OrderOptions, OrderRef, PhaseChange, RefundDue, Seats, Settled,
-    Sums, codec,
+    Stamp, Sums, codec,
 };
 
 /// One thing that happened after the restored point.
@@ -18,7 +18,7 @@ pub struct Step {
     pub event: OrderRef,
     /// The backup's entry that has it.
     pub entry: LogIndex,
-    /// The entry of the call-off that has caused it.
+    /// The entry of the call-off that has caused it: a cancel, the release of a hold, or the refusal of a payment.
     pub call_off: Option<LogIndex>,
     /// What happened.
     pub change: Change,
@@ -96,12 +96,14 @@ pub struct Operated {
     pub(crate) skus: u32,
     /// It is encoded, so that commands cannot nest.
     command: Vec<u8>,
+    /// The cluster time at which it was made, and by which it is judged again.
+    pub(crate) at: Stamp,
 }
 
 impl Operated {
     /// None unless a catch-up repeats such a command.
-    pub fn new(command: &OperatorCommand, skus: u32) -> Option<Self> {
-        is_repeated(command).then(|| Self { skus, command: codec::encode(command) })
+    pub fn new(command: &OperatorCommand, skus: u32, at: Stamp) -> Option<Self> {
+        is_repeated(command).then(|| Self { skus, command: codec::encode(command), at })
     }
 
     /// None unless a cluster at `level` can repeat it.

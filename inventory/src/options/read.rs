@@ -104,6 +104,11 @@ impl OrderOptions {
         self.iter().find_map(|option| if let OrderOption::Repeats(event) = option { Some(*event) } else { None })
     }
 
+    /// Whether a catch-up repeats an event of its backup. An erasure does not stop that: the restore has applied it ahead of its turn.
+    pub fn repeats_event(&self) -> bool {
+        self.repeats().flatten().is_some()
+    }
+
     /// See [`OrderOption::Was`].
     #[inline]
     pub fn was(&self) -> Option<OrderRef> {

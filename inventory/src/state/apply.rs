@@ -69,8 +69,10 @@ impl Inventory {
         // A catch-up keeps the keys of its partial returns, because it may be repeated however long it takes.
         let unless_catching_up = if self.restores.is_catching_up() { 0 } else { most };
         self.expire_holds(cx, unless_catching_up);
-        self.forget_keys(cx, most);
-        self.forget_orders(cx, most);
+        if !self.keeps_orders_for_steps() {
+            self.forget_keys(cx, most);
+            self.forget_orders(cx, most);
+        }
         self.forget_adjustments(cx, most);
         self.forget_parts(cx, unless_catching_up);
     }

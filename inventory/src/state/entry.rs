@@ -18,6 +18,8 @@ pub(super) struct EntryContext {
     /// How many requests of this entry so far were [changes](OrderOptions::is_change): requests that replace an order, take house seats or
     /// keep returned units off sale.
     pub(super) changes: usize,
+    /// Whether a catch-up repeats the entry's command.
+    pub(super) is_repeated: bool,
 }
 
 /// A SKU that this entry changed.
@@ -29,7 +31,7 @@ pub(super) struct Touched {
 
 impl EntryContext {
     pub(super) fn new(index: LogIndex, clock: Stamp) -> Self {
-        Self { index, clock, events: Vec::new(), touched: Vec::new(), scanned: 0, changes: 0 }
+        Self { index, clock, events: Vec::new(), touched: Vec::new(), scanned: 0, changes: 0, is_repeated: false }
     }
 
     /// Marks a SKU as touched by this entry. Call it before changing the SKU, because it records the units that were available before.

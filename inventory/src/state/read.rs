@@ -289,8 +289,8 @@ impl Inventory {
     /// The earliest cluster time at which an entry would forget an idempotency key, an order or an adjustment.
     pub fn next_forgetting(&self) -> Option<Stamp> {
         let firsts = [
-            self.ledger.key_deadlines().next(),
-            self.ledger.order_deadlines().next(),
+            self.ledger.key_deadlines().next().filter(|_| !self.keeps_orders_for_steps()),
+            self.ledger.order_deadlines().next().filter(|_| !self.keeps_orders_for_steps()),
             self.adjustment_deadlines.next(),
             self.ledger.part_deadlines().next().filter(|_| !self.restores.is_catching_up()),
         ];

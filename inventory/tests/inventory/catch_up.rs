@@ -236,6 +236,27 @@ fn a_line_serves_only_after_the_end_and_not_those_whose_offers_came_back() {
 }
 
 #[test]
+fn an_operators_change_is_judged_by_its_own_time() {
+    let (venue, cap) = Venue::caps(5);
+    let mut venue = venue.with_catch_ups();
+    let (backup, soon) = (venue.state().clone(), venue.state().clock() + Millis(HOUR / 2));
+    venue.world.later = Some(Later::default());
+    venue.open_line(cap, LineOrder::Draw { at: soon, beacon: None }, None);
+    venue.operate(Command::Operate(Box::new(OperatorCommand::Postpone { sku: cap, opens_at: soon, if_version: None }))).unwrap();
+    let steps = venue.world.later.take().unwrap().steps;
+
+    venue.world.state = backup;
+    venue.world.restore(true);
+    venue.pass(HOUR);
+    for step in &steps {
+        venue.repeat(step);
+    }
+    let state = venue.state();
+    assert_eq!((state.has_open_line(cap), state.sku(cap).unwrap().settings.opens_at), (true, Some(soon)));
+    assert!(state.clock() > soon, "the clock is put back only for the change");
+}
+
+#[test]
 fn only_a_lost_position_comes_back_and_only_holds_in_the_way_are_named() {
     let (venue, cap) = Venue::caps(5);
     let mut venue = venue.with_catch_ups();

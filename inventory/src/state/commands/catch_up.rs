@@ -21,6 +21,11 @@ impl Inventory {
         &self.restores
     }
 
+    /// Whether no order is forgotten for now, because the steps that a catch-up has yet to repeat may give it a late payment.
+    pub(in crate::state) fn keeps_orders_for_steps(&self) -> bool {
+        self.restores.has_pending() && !self.fill_of_orders().is_full()
+    }
+
     /// The id by which shops and buyers know the order.
     pub fn order_id(&self, order: OrderRef) -> String {
         seal(self.secret(), self.epoch, self.restores.public(order))
@@ -81,6 +86,7 @@ impl Inventory {
                 }
                 changed
             }
+            CatchUpCommand::NotePayments { .. } => true,
             CatchUpCommand::Finish { digest } => Arc::make_mut(&mut self.restores).note_repeated(digest),
             CatchUpCommand::End { discard_later: false } if self.restores.has_pending() => {
                 return CommandOutcome::Upkeep(Err(UpkeepRefusal::LaterEntriesPending));
@@ -93,7 +99,8 @@ impl Inventory {
         CommandOutcome::Upkeep(Ok(UpkeepDone { changed, ..UpkeepDone::default() }))
     }
 
-    /// What the operator had read is outdated if a change was left out, and nodes have other slices now. Neither stops the command.
+    /// What the operator had read is outdated if a change was left out, and nodes have other slices now. Neither stops the command. It runs at
+    /// its own time, because its draw or its opening may be past by now.
     fn repeat(&mut self, cx: &mut EntryContext, event: OrderRef, change: &Operated) -> CommandOutcome {
         let Some(mut command) = change.command(self.level).filter(|_| Packed::try_new(event).is_some() && !self.restores.is_full()) else {
             return CommandOutcome::Upkeep(Err(UpkeepRefusal::OutOfBounds));
@@ -114,7 +121,10 @@ impl Inventory {
             OperatorCommand::AdjustStock(adjust) if adjust.delta < 0 => self.pool_slices(cx, adjust.sku),
             _ => {}
         }
+        let (now, then) = (self.clock, change.at.min(self.clock));
+        (self.clock, cx.clock, cx.is_repeated) = (then, then, true);
         let outcome = self.by(cx, &Who::new("catch-up"), &command);
+        (self.clock, cx.clock) = (now, now);
         planted!(CatchUpRepeatsTwice => return outcome);
         if AuditResult::of(&outcome, false).refusal().is_none() {
             Arc::make_mut(&mut self.restores).note_back(event, None);

@@ -16,7 +16,7 @@ impl Inventory {
         id: SkuId,
         if_version: Option<Version>,
     ) -> Result<SkuDone, SkuRefusal> {
-        let sku = self.validate_removal(id, if_version)?;
+        let sku = self.validate_removal(cx, id, if_version)?;
         let done = SkuDone { sku: id, version: sku.version, replayed: false, index: cx.index };
         let stock = sku.stock;
         // Validation is done: change the state.
@@ -50,14 +50,15 @@ impl Inventory {
         Ok(sku)
     }
 
-    fn validate_removal(&self, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
+    /// A catch-up does not repeat that buyers have left a line.
+    fn validate_removal(&self, cx: &EntryContext, id: SkuId, if_version: Option<Version>) -> Result<&Sku, SkuRefusal> {
         let sku = self.sku_of_version(id, if_version)?;
         if sku.held + sku.confirmed > 0 {
             return Err(SkuRefusal::InUse { held: sku.held, confirmed: sku.confirmed });
         }
         self.validate_removal_by_sales(sku)?;
         match self.waiting_in_all_phases(id) {
-            waiting @ 1.. if self.level >= Level::LINE_GUARDS_REMOVAL => Err(SkuRefusal::BuyersWait { waiting }),
+            waiting @ 1.. if self.level >= Level::LINE_GUARDS_REMOVAL && !cx.is_repeated => Err(SkuRefusal::BuyersWait { waiting }),
             _ => Ok(sku),
         }
     }

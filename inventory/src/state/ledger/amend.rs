@@ -32,7 +32,12 @@ impl Inventory {
         reduction: &Reduction<'_>,
     ) -> Option<Arc<Order>> {
         let (at, &Reduction { returned, left, seats, until }) = (found.at, reduction);
+        // Only a catch-up reduces an erased order, whose other units still count for its buyer.
+        let erased_buyer = self.ledger.erased_buyers.get(at).copied();
         self.put_back(cx, at, &content.buyer, returned, if found.held.is_some() { Taken::Held } else { Taken::Confirmed });
+        if let Some(buyer) = erased_buyer {
+            self.ledger.erased_buyers.insert(at, buyer);
+        }
         let fingerprint = hashing::content_fingerprint(self.secret(), &Content { lines: left.clone(), ..content.clone() }, seats);
         self.ledger.orders.update(at, |record| record.content = fingerprint);
 

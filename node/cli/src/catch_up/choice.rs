@@ -1,4 +1,5 @@
-//! Which of a backup's later steps are repeated. Only operators' changes can be left out, and with a call-off its cancels.
+//! Which of a backup's later steps are repeated. Only operators' changes can be left out, and with a call-off what it has done
+//! to orders.
 
 use std::num::ParseIntError;
 
@@ -21,6 +22,9 @@ pub(super) fn read_without(text: &str) -> Result<Without, ParseIntError> {
 pub(super) struct Choice {
     #[serde(skip)]
     pub(super) chosen: Vec<Step>,
+    /// The refusals of payments by a call-off that is left out. They follow the shop's payments, and refund only those that it has not named.
+    #[serde(skip)]
+    pub(super) refusals: Vec<Step>,
     pub(super) steps: Counts,
     pub(super) acts: Vec<Act>,
     /// The cancels of paid units that are left out with their call-off.
@@ -82,11 +86,15 @@ impl Choice {
         for step in later.steps {
             // The entry of a change also has the expiries and offers of that moment, on which later steps build.
             let is_act = matches!(step.change, Change::Operate(_));
-            if (is_act && without.contains(&step.entry)) || step.call_off.is_some_and(|cause| without.contains(&cause)) {
-                choice.cancels_left_out += u64::from(!is_act);
-            } else {
-                choice.steps.count(&step.change);
-                choice.chosen.push(step);
+            let is_out = (is_act && without.contains(&step.entry)) || step.call_off.is_some_and(|cause| without.contains(&cause));
+            match &step.change {
+                change if !is_out => {
+                    choice.steps.count(change);
+                    choice.chosen.push(step);
+                }
+                Change::Record(_) => choice.refusals.push(step),
+                Change::Return(returned) => choice.cancels_left_out += u64::from(returned.is_cancel),
+                _ => {}
             }
         }
         Ok(choice)
@@ -108,8 +116,8 @@ impl Counts {
 
 #[cfg(test)]
 mod tests {
-    use holdfast_inventory::catch_up::LaterAct;
-    use holdfast_inventory::{AuditAction, EntryAt, OrderRef, Stamp};
+    use holdfast_inventory::catch_up::{LaterAct, Returned};
+    use holdfast_inventory::{AuditAction, EntryAt, OrderOptions, OrderRef, RefundDue, RefundId, RefundReason, Stamp};
 
     use super::*;
 
@@ -123,6 +131,21 @@ mod tests {
         };
         assert_eq!([chosen(7, &[]), chosen(5, &[Some(8)])], [Some((true, false)); 2]);
         assert_eq!([chosen(5, &[]), chosen(7, &[None])], [Some((false, true)), Some((false, false))]);
+    }
+
+    #[test]
+    fn a_call_off_is_left_out_with_its_returns_and_its_refusals_come_last() {
+        let (at, action) = (EntryAt { index: LogIndex(8), stamp: Stamp(1) }, AuditAction::new("sku call-off", "gig", ""));
+        let [order, event] = [3, 9].map(|index| OrderRef { index: LogIndex(index), position: 0 });
+        let returned =
+            |is_cancel| Change::Return(Box::new(Returned { order, is_cancel, part: None, options: OrderOptions::NONE, settled: None }));
+        let refusal = Change::Record(RefundDue::new(RefundId(1), order, RefundReason::CallOff).into());
+        let mut later = Later::default();
+        later.acts.push(LaterAct { at, who: None, action, may_be_left_out: true, call_off: None });
+        let step = |change| Step { event, entry: event.index, call_off: Some(at.index), change };
+        later.steps.extend([returned(true), returned(false), refusal].map(step));
+        let choice = Choice::new(later, 7, &[]).unwrap();
+        assert_eq!((choice.chosen.len(), choice.refusals.len(), choice.cancels_left_out), (0, 1, 1));
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! `holdfast catch-up run`. It keeps no progress of its own: the cluster knows what it has, so a second run sends everything again.
 //!
-//! Order: the backup's steps, the shop's payments, and then the mark that the backup is repeated. So `catch-up end` is refused after a run
-//! that was broken off.
+//! Order: the backup's steps, the shop's payments, the refusals of a call-off that is left out, and then the mark that the backup is
+//! repeated. So `catch-up end` is refused after a run that was broken off.
 
 use std::path::PathBuf;
 
@@ -138,7 +138,7 @@ fn choose(args: &RunArgs, state: &CatchUp, read_later: ReadLater) -> Result<(Opt
 
 impl Report {
     async fn send(&mut self, client: &Client, digest: Option<&str>, payments: Vec<ShopPayment>) -> Result<(), ClientError> {
-        let steps = std::mem::take(&mut self.choice.chosen);
+        let (steps, refusals) = (std::mem::take(&mut self.choice.chosen), std::mem::take(&mut self.choice.refusals));
         let progress = Progress::of_items("catching up", Some((steps.len() + payments.len()) as u64));
         let request = |steps: &[Step], last| LaterSteps::new(digest.unwrap_or_default().to_owned(), &codec::encode(&steps), last);
         for steps in pieces(&steps, |step| codec::encode(step).len()) {
@@ -150,6 +150,9 @@ impl Report {
             (request.payments, request.ignore_pending) = (payments.to_vec(), true);
             self.count(client.catch_up_payments(&request).await?.results);
             progress.add(payments.len());
+        }
+        for refusals in pieces(&refusals, |step| codec::encode(step).len()) {
+            self.count(client.catch_up_steps(&request(refusals, false)).await?.results);
         }
         if digest.is_some() {
             client.catch_up_steps(&request(&[], true)).await?;

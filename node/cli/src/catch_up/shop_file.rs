@@ -47,7 +47,8 @@ fn read_table(path: &Path) -> Result<Vec<ShopPayment>, TableError> {
         added.map_err(|fault| TableError::Line { line: row.line, fault })
     })?;
     let mut payments: Vec<(u64, ShopPayment)> = payments.into_values().collect();
-    payments.sort_by(|(line, one), (other_line, other)| (&one.order, one.refunded, line).cmp(&(&other.order, other.refunded, other_line)));
+    // Of several payments for one order, the first buys it. One with a partial refund had done so.
+    payments.sort_by_cached_key(|(line, payment)| (payment.order.clone(), payment.refunded, payment.returns.is_empty(), *line));
     Ok(with_resold_last(payments.into_iter().map(|(_, payment)| payment).collect()))
 }
 

@@ -145,6 +145,7 @@ impl<'a> Confirm<'a> {
     /// Reads the books. If it `searches`, it also looks for a payment that they do not know among the buyer's other orders.
     async fn read<P: Port>(self, caller: &Caller<P>, searches: bool) -> Result<Reading, Reply> {
         let mut reading = Reading::for_payment(caller, self.order).await?;
+        reading.books.may_have_lost &= !self.body.has_not_bought;
         if let Some(payment) = self.body.options.payment().filter(|payment| searches && reading.books.is_new(payment)) {
             reading.books.is_entered_elsewhere = buyer_orders::is_entered(caller, &reading.chain.own, payment).await?;
         }

@@ -142,7 +142,7 @@ pub(super) async fn submit<P: Port>(
 ) -> Result<bool, Reply> {
     let found = &reading.chain.own;
     let instead = |refusal| refusal::refused(caller, &Answer::Refused { refusal, index: found.index, stamp: found.stamp });
-    if found.order.is_erased() {
+    if found.order.is_erased() && !options.repeats_event() {
         return Err(
             instead(Refusal::Erased).with(|problem| problem.detail = "The buyer of this order was erased. Enter a new order.".into())
         );

@@ -76,6 +76,8 @@ pub(crate) struct StepBody {
     pub(super) if_units: Option<u32>,
     /// The amounts of a confirm.
     pub(super) paid: Option<Paid>,
+    /// Set if no time that a restore has lost can have sold the order for the payment of this confirm.
+    pub(super) has_not_bought: bool,
     pub(super) money: Money,
     /// The time until which an extension is to last.
     pub(super) until: Option<Stamp>,

@@ -1,15 +1,16 @@
 //! A restored cluster catches up from its backup and from the shop's payments.
 
 use holdfast_api::LaterSteps;
-use holdfast_inventory::catch_up::Step;
+use holdfast_inventory::catch_up::{Change, Step};
 use holdfast_inventory::{LogIndex, codec};
 use serde_json::{Value, json as value};
 
+use super::any_age::{age, bought};
 use super::chains::pay;
 use super::paying::{MINUTE, hold, post, shop};
 use super::refund_records::{events, listed};
-use super::sales::{basket, fields, rows};
-use super::{Reply, Shop, json};
+use super::sales::{basket, create, fields, rows};
+use super::{Reply, Shop, call_offs, json};
 use crate::HttpLimits;
 use crate::port::Port as _;
 
@@ -33,6 +34,11 @@ async fn results(shop: &Shop, what: &str, body: &Value) -> Vec<String> {
     let mut results: Vec<String> = all.iter().map(|it| it["detail"].as_str().or(it["result"].as_str()).unwrap().to_owned()).collect();
     results.dedup();
     results
+}
+
+async fn repeat(shop: &Shop, steps: &[Step]) -> Vec<String> {
+    let digest = shop.get("/v1/cluster").await.body["catch_up"]["pending"][0]["digest"].as_str().unwrap().to_owned();
+    results(shop, "steps", &value!(LaterSteps::new(digest, &codec::encode(&steps), false))).await
 }
 
 async fn shown(shop: &Shop, id: &str, names: &str) -> Value {
@@ -142,4 +148,72 @@ async fn the_shops_payments_get_their_goods_and_its_refunds_are_not_due_again() 
         assert!(refusal["refund"]["check"].is_string() && refusal["refund_required"].is_null(), "{refusal}");
     }
     assert_eq!(send(&shop, "payments", &payments).await.problem(), "catch-up-state");
+}
+
+#[tokio::test]
+async fn steps_are_repeated_although_their_orders_are_due_to_be_forgotten_or_were_erased() {
+    let lost = shop();
+    let (ann, bob) = (bought(&lost, "ann", "cap", 1).await, bought(&lost, "bob", "cap", 3).await);
+    let point = last_index(&lost);
+    let mut exchange = basket("ann", &[("cap", 2)]);
+    (exchange["replaces"], exchange["confirm"]) = (value!(ann), value!(true));
+    assert_eq!(lost.buy("more", &exchange.to_string()).await.status, 201);
+    pay(&lost, &ann, "late").await;
+    post(&lost, &bob, "cancel", &value!({ "lines": [{ "sku": "cap", "quantity": 1 }] })).await;
+    age(&lost);
+    assert_eq!(lost.admin(json("POST", "/v1/erasures", &[], r#"{"buyer":"bob","dry_run":false}"#)).await.body["orders"], 1);
+
+    let (shop, steps) = restored(&lost, point, true);
+    let first = repeat(&shop, &steps).await;
+    assert!(first.iter().all(|result| result == "done" || result == "known"), "{first:?}");
+    assert_eq!(repeat(&shop, &steps).await, ["known"]);
+    assert_eq!(shown(&shop, &ann, "payment").await, value!(["late"]));
+    assert_eq!(shown(&shop, &bob, "buyer lines").await, shown(&lost, &bob, "buyer lines").await);
+    assert_eq!(shop.get("/v1/skus/cap").await.body["confirmed"], 4);
+}
+
+#[tokio::test]
+async fn a_payment_that_a_left_out_call_off_has_refused_buys_its_hold_or_else_is_refunded() {
+    let lost = shop();
+    let (ann, bob) = (hold(&lost, "ann", 1).await, hold(&lost, "bob", 1).await);
+    let point = last_index(&lost);
+    assert_eq!(call_offs::send(&lost, "cap", "call-off", r#"{"orders":"refund"}"#).await.status, 200);
+    pay(&lost, &ann, "p-ann").await;
+    pay(&lost, &bob, "p-bob").await;
+
+    let (shop, mut steps) = restored(&lost, point, true);
+    assert!(steps[1..].iter().all(|step| step.call_off == Some(steps[0].entry)), "{steps:?}");
+    let payments = value!({ "payments": [{ "order": ann, "payment": "p-ann" }], "ignore_pending": true });
+    assert_eq!(results(&shop, "payments", &payments).await, ["done"]);
+    steps.retain(|step| matches!(step.change, Change::Record(_)));
+    assert_eq!(repeat(&shop, &steps).await, ["known", "done"]);
+    assert_eq!(shown(&shop, &ann, "status").await, value!(["confirmed"]));
+    assert_eq!(rows(&listed(&shop, "").await.into(), "payments"), value!([[["p-bob"]]]));
+}
+
+#[tokio::test]
+async fn a_second_payment_and_a_late_one_for_a_resold_seat_are_refunded_without_a_person() {
+    let lost = shop();
+    let plan = lost.admin(json("POST", "/v1/plans", &[], r#"{"rows":[{"name":"A","seats":["1"]}]}"#)).await;
+    assert_eq!(lost.admin(create(&value!({ "sku": "hall", "plan": plan.body["id"], "hold_ttl_ms": MINUTE }))).await.status, 201);
+    let seated =
+        async |buyer: &str| lost.buy("k", &basket(buyer, &[("hall", 1)]).to_string()).await.body["id"].as_str().unwrap().to_owned();
+    let ann = seated("ann").await;
+    lost.node.pass(2 * MINUTE);
+    let bob = seated("bob").await;
+    pay(&lost, &bob, "first").await;
+
+    let (shop, _) = restored(&lost, last_index(&lost), false);
+    let lines = value!([{ "sku": "hall", "quantity": 1, "seats": ["A-1"], "amount": 500 }]);
+    let refused = [(&ann, "late"), (&bob, "second")];
+    let payments = refused.map(|(order, payment)| value!({ "order": order, "payment": payment, "lines": lines }));
+    for result in ["done", "known"] {
+        assert_eq!(results(&shop, "payments", &value!({ "payments": payments })).await, [result]);
+    }
+    assert!(shop.get("/v1/access/log").await.body.to_string().contains("payments=2"));
+    send(&shop, "end", &value!({})).await;
+    for (order, payment) in refused {
+        let refusal = pay(&shop, order, payment).await.body;
+        assert_eq!((&refusal["refund_required"], fields(&refusal["refund"], "amount check")), (&value!(true), value!([500, null])));
+    }
 }

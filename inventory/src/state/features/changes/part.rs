@@ -138,7 +138,7 @@ impl Inventory {
         if phase == Phase::Confirmed && self.is_too_old(cx, &found, options) {
             return Err(Refusal::UnknownOrder);
         }
-        if self.erased.contains(part.step.order) {
+        if self.erased.contains(part.step.order) && !options.repeats_event() {
             return Err(Refusal::Erased);
         }
         // Only the order's own lines can be returned. Returning the implied line of a sale would lower the buyer's count but leave the

@@ -36,7 +36,7 @@ impl Inventory {
         RequestHashes { key, buyer: hash, fingerprint }: RequestHashes,
     ) -> Result<Outcome, Refusal> {
         let Old { found, former } = self.validate_old(cx, old, request, options)?;
-        if *former.buyer != *request.buyer || self.pending_exchange_of(old).is_some() {
+        if *former.buyer != *request.buyer && !options.repeats_event() || self.pending_exchange_of(old).is_some() {
             return Err(self.wrong_state(&found));
         }
         let credit = self.credit(&request.lines, &former.lines, &[], true, options);
@@ -62,7 +62,10 @@ impl Inventory {
         for (sku, units) in units.iter().filter_map(|line| Some((self.skus.get(line.sku)?, line.units))) {
             validate_units(sku, Some(proposer.session), units.into())?;
         }
-        let asked = options.hold_ttl().map(|ttl| self.validate_hold(&request.lines, ttl)).transpose()?.flatten();
+        let asked = match options.hold_ttl() {
+            Some(ttl) if !options.is_brought_back() => self.validate_hold(&request.lines, ttl)?,
+            ttl => ttl,
+        };
         let hold = asked.or_else(|| self.shortest_hold(&request.lines)).unwrap_or(self.params().default_hold_ttl);
 
         // Validation is done: change the state. History links the two orders only with the confirm.
@@ -121,7 +124,9 @@ impl Inventory {
         pending: &Pending,
         options: &'a OrderOptions,
     ) -> Result<Option<Old<'a>>, Refusal> {
-        let Some(former) = options.former().filter(|_| !self.erased.contains(pending.old)) else { return Ok(None) };
+        let Some(former) = options.former().filter(|_| !self.erased.contains(pending.old) || options.repeats_event()) else {
+            return Ok(None);
+        };
         let (content, of_step) = former.as_step();
         let of_old = Transition { order: pending.old, content: Some(content), apply_before: step.apply_before };
         let found = match self.find_for_return(cx, &of_old, &of_step) {

@@ -221,7 +221,7 @@ impl Inventory {
             }
             (Phase::Held, Some(held)) if !needs_paid && *held.order.buyer != *former.buyer => return Err(Refusal::OrderChanged),
             (Phase::Held, Some(_)) if !needs_paid => {}
-            (Phase::Confirmed, _) if needs_paid && self.erased.contains(order) => return Err(Refusal::Erased),
+            (Phase::Confirmed, _) if needs_paid && self.erased.contains(order) && !options.repeats_event() => return Err(Refusal::Erased),
             (Phase::Confirmed, _) if needs_paid && self.is_too_old(cx, &found, &of_step) => return Err(Refusal::UnknownOrder),
             (Phase::Confirmed, _) if needs_paid => self.validate_cancel(&former.lines, &former.seats)?,
             _ => return Err(self.wrong_state(&found)),

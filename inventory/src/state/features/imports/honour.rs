@@ -32,7 +32,7 @@ impl Inventory {
         let was_refused = payment.is_some() && self.kept_payment(found.at, &found.record) == payment;
         planted!(HonourRefused => let was_refused = false);
         match found.record.phase {
-            Phase::Expired if self.erased.contains(step.order) => return Err(Refusal::Erased),
+            Phase::Expired if self.erased.contains(step.order) && !options.repeats_event() => return Err(Refusal::Erased),
             Phase::Expired if was_refused => {
                 return Err(Refusal::HoldExpired { refund_required: true });
             }

@@ -3,7 +3,8 @@
 use holdfast_api::{NewLine, ProblemKind};
 use holdfast_inventory::catch_up::{Begun, CatchUpCommand};
 use holdfast_inventory::{
-    Answer, Command, CommandOutcome, OperatorCommand, OrderLine, OrderOption, OrderOptions, OrderRef, Passes, Seated, Status, Who,
+    Answer, Command, CommandOutcome, OperatorCommand, OrderLine, OrderOption, OrderOptions, OrderRef, Passes, SeatPreference, Seated,
+    Status, Who,
 };
 
 use super::Brought;
@@ -76,15 +77,25 @@ pub(super) async fn pay<P: Port>(caller: &Caller<P>, order: OrderRef, mut option
             }
             _ => {
                 let options = options.only(|option| !matches!(option, OrderOption::SeatPreferences(_)));
-                let body = StepBody { options, if_units: found.units().try_into().ok(), ..StepBody::default() };
-                let confirmed = transition::take(caller, order, deadline, Step::Confirm, &body).await;
-                // An order that was replaced or cancelled records its first payment, and refuses the confirm nevertheless.
-                let has_it = || body.options.payment().is_some_and(|id| caller.port.inventory().is_paid_by(order, id) == Some(true));
-                return confirmed.map(|_| true).or_else(|refusal| if has_it() { Ok(true) } else { Err(refusal) });
+                return confirm(caller, &found, StepBody { options, ..StepBody::default() }).await;
             }
         }
     }
     Err(find::behind())
+}
+
+/// The ordinary confirm. A refusal succeeds too if the order has the payment now, or a record refunds it that needs no person.
+pub(super) async fn confirm<P: Port>(caller: &Caller<P>, found: &Found, mut body: StepBody) -> Brought {
+    let order = found.order.at;
+    body.if_units = found.units().try_into().ok();
+    let Err(refusal) = Box::pin(transition::take(caller, order, caller.deadline(None)?, Step::Confirm, &body)).await else {
+        return Ok(true);
+    };
+    let is_refunded = body.has_not_bought && refusal.refund.as_ref().is_some_and(|record| record.check.is_none() && !record.only_here);
+    // An order that was replaced or cancelled records its first payment, and refuses the confirm nevertheless. An expired one notes the
+    // payment that it has refused.
+    let has_it = |id| found.status != Status::Expired && caller.port.inventory().is_paid_by(order, id) == Some(true);
+    if is_refunded || body.options.payment().is_some_and(has_it) { Ok(true) } else { Err(refusal) }
 }
 
 /// Releases or cancels an order, or the part of it that `body` names.
@@ -95,8 +106,13 @@ pub(super) async fn give_back<P: Port>(
     mut body: StepBody,
     event: Option<OrderRef>,
 ) -> Brought {
-    let status = read(caller, order).await?.status;
-    if body.part.is_none() && !status.is_live() && (step == Step::Release || status == Status::Cancelled) {
+    let (found, hashes) = (read(caller, order).await?, caller.id_codec()?.hashes);
+    let is_known = match &body.part {
+        // The names of its seats may be gone by now.
+        Some(part) => event.is_some() && caller.port.inventory().find_part_key(part.key_hash(&hashes, &found.order.buyer)).is_some(),
+        None => !found.status.is_live() && (step == Step::Release || found.status == Status::Cancelled),
+    };
+    if is_known {
         return Ok(false);
     }
     body.options.set(OrderOption::Repeats(event));
@@ -104,9 +120,11 @@ pub(super) async fn give_back<P: Port>(
     Ok(transition::take(caller, order, caller.deadline(None)?, step, &body).await?.changed)
 }
 
-/// The partial return of these units.
+/// The partial return of these units. Without its plan, a return has named no seats.
 pub(super) fn part<P: Port>(app: &App<P>, key: String, lines: &[OrderLine], seats: &[Seated]) -> Returned {
-    let named = lines_to_api(lines, seats, &app.names.covering(lines, seats, || app.port.inventory())).into_iter().map(|shown| {
+    let has_plan = |seated: &&Seated| app.names.seating(seated.map, || app.port.inventory()).is_some_and(|it| !it.plan.is_removed());
+    let seats: Vec<Seated> = seats.iter().filter(has_plan).cloned().collect();
+    let named = lines_to_api(lines, &seats, &app.names.covering(lines, &seats, || app.port.inventory())).into_iter().map(|shown| {
         let mut line = NewLine::new(shown.sku, shown.quantity);
         line.seats = shown.seats.into_iter().map(Into::into).collect();
         line
@@ -116,6 +134,20 @@ pub(super) fn part<P: Port>(app: &App<P>, key: String, lines: &[OrderLine], seat
 
 pub(super) fn is_held<P: Port>(app: &App<P>, order: OrderRef) -> bool {
     app.port.inventory().order(order).is_some_and(|now| now.content.is_some())
+}
+
+/// Lets the holds expire that keep an order from these `lines` and `named` seats.
+pub(super) async fn make_room<P: Port>(
+    caller: &Caller<P>,
+    lines: &[OrderLine],
+    named: &[SeatPreference],
+    except: Option<OrderRef>,
+) -> Result<(), Reply> {
+    let holds = caller.port.inventory().holds_in_the_way(lines, named, except);
+    for hold in holds {
+        expire(caller, hold, None).await?;
+    }
+    Ok(())
 }
 
 /// Lets an order expire if it is held.

@@ -16,7 +16,9 @@ mod steps;
 use axum::extract::Request;
 use axum::response::Response;
 use holdfast_api::limits::MAX_CATCH_UP_ITEMS;
-use holdfast_api::{CatchUpEnded, CatchUpOutcome, CatchUpResult, CatchUpResults, EndCatchUp, LaterSteps, ProblemType, ShopPayments};
+use holdfast_api::{
+    CatchUpEnded, CatchUpOutcome, CatchUpResult, CatchUpResults, EndCatchUp, LaterSteps, ProblemKind, ProblemType, ShopPayments,
+};
 use holdfast_inventory::catch_up::{CatchUpCommand, Step};
 use holdfast_inventory::{OperatorCommand, OrderRef, UpkeepRefusal, codec};
 use http::StatusCode;
@@ -57,6 +59,9 @@ async fn payments_in<P: Port>(caller: &Caller<P>, request: Request) -> Result<Ve
     let has_pending = caller.port.inventory().restores().has_pending();
     if has_pending && !ignore_pending {
         return Err(caller.upkeep_refused(UpkeepRefusal::LaterEntriesPending));
+    }
+    if !payments.is_empty() {
+        caller.upkeep(OperatorCommand::CatchUp(CatchUpCommand::NotePayments { count: payments.len() as u64 })).await?;
     }
     payments::take(&caller.unnamed(), &payments).await
 }
@@ -117,6 +122,10 @@ fn result<P: Port>(caller: &Caller<P>, order: Option<OrderRef>, brought: Brought
             Ok(CatchUpResult { result: CatchUpOutcome::Failed, order, detail: Some(reply.problem.detail.to_string()) })
         }
     }
+}
+
+fn lacks_room(reply: &Reply) -> bool {
+    reply.kind == ProblemType::SoldOut || reply.kind == ProblemType::InsufficientStock || reply.kind == ProblemKind::SeatTaken
 }
 
 /// Splits `items` into *waves*: runs in which each item `may_join` all earlier ones. The items of a wave go into the log together.

@@ -2,16 +2,19 @@
 //! is not asked for that money again.
 //!
 //! The shop does not know which unpaid holds of the backup had ended in the lost time. One that is in the way of a paid order must have.
+//!
+//! A payment that can get no goods is refunded by a record if the lost time cannot have sold them for it either. Otherwise its item fails.
 
 use futures_util::future::join_all;
 use holdfast_api::limits::MAX_TEXT_CHARS;
-use holdfast_api::{CatchUpOutcome, CatchUpResult, NewLine, Paid, PaidLine, ProblemKind, ProblemType, ShopLine, ShopPayment, ShopReturn};
+use holdfast_api::{CatchUpOutcome, CatchUpResult, NewLine, Paid, PaidLine, ProblemKind, ShopLine, ShopPayment, ShopReturn};
 use holdfast_inventory::catch_up::Begun;
 use holdfast_inventory::{
-    Millis, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, RefundDue, RefundReason, SeatList, Seated, SkuId, Status,
+    LateConfirm, Millis, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, RefundDue, RefundReason, SeatList, Seated, SkuId,
+    Status,
 };
 
-use super::{Brought, acts, result, waves};
+use super::{Brought, acts, lacks_room, result, waves};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::orders::find::Found;
@@ -55,10 +58,6 @@ fn may_join(earlier: &ShopPayment, later: &ShopPayment) -> bool {
         && later.replaces.is_none()
         && earlier.payment != later.payment
         && !later.lines.iter().flat_map(|line| &line.seats).any(has_seat)
-}
-
-fn lacks_room(reply: &Reply) -> bool {
-    reply.kind == ProblemType::SoldOut || reply.kind == ProblemType::InsufficientStock || reply.kind == ProblemKind::SeatTaken
 }
 
 fn order_of<P: Port>(app: &App<P>, item: &ShopPayment) -> Result<OrderRef, Reply> {
@@ -109,11 +108,46 @@ async fn with_room<P: Port>(caller: &Caller<P>, item: &ShopPayment) -> Brought {
     for line in &mut lines {
         line.units = line.units.saturating_sub(old.as_ref().map_or(0, |old| units_in(&old.order.lines, line.sku)));
     }
-    let holds = caller.port.inventory().holds_in_the_way(&lines, options.seat_preferences(), old.map(|old| old.order.at));
-    for hold in holds {
-        acts::expire(caller, hold, None).await?;
+    acts::make_room(caller, &lines, options.seat_preferences(), old.map(|old| old.order.at)).await?;
+    let brought = Box::pin(take_one(caller, item)).await;
+    if brought.as_ref().is_err_and(|reply| reply.kind == ProblemKind::SeatTaken) && !is_lost(caller, order) {
+        let found = acts::read(caller, order).await?;
+        if came_too_late(caller, &found, item)? {
+            return Box::pin(offer(caller, &found, item, payment::options(Some(&item.payment))?)).await;
+        }
     }
-    take_one(caller, item).await
+    brought
+}
+
+/// Whether the backup has the order as expired, and the lost time has refused the payment if its notice came. Staff could have honoured
+/// it, but not with these seats: another buyer has paid for one of them.
+fn came_too_late<P: Port>(app: &App<P>, found: &Found, item: &ShopPayment) -> Result<bool, Reply> {
+    let paid_for = goods(app, item)?.options;
+    let is_named = |own: &Seated| {
+        paid_for.seat_preferences().iter().any(|named| named.sku == own.sku && own.seats.iter().all(|seat| named.seats.contains(seat)))
+    };
+    let inventory = app.port.inventory();
+    let refuses = |line: &OrderLine| inventory.sku(line.sku).is_some_and(|sku| sku.settings.late_confirm == LateConfirm::Refuse);
+    Ok(found.status == Status::Expired && found.seats.iter().all(is_named) && found.order.lines.iter().any(refuses))
+}
+
+/// Offers the payment to an order that is no longer open. Its refusal needs a person if the shop has used the payment for a return, or if
+/// only the shop's other rows have ended the order.
+async fn offer<P: Port>(caller: &Caller<P>, found: &Found, item: &ShopPayment, mut options: OrderOptions) -> Brought {
+    options.set(OrderOption::Repeats(None));
+    let has_not_bought = item.returns.is_empty() && (found.status == Status::Confirmed || found.options().repeats() != Some(None));
+    // The amounts are for its record. An order that was sold without a payment takes this one, whatever its lines.
+    let may_take_it = matches!(found.status, Status::Confirmed | Status::Cancelled) && found.options().payment().is_none();
+    let paid = amounts(item)?.filter(|_| !may_take_it && found.pending().is_none() && found.replaces().is_none());
+    acts::confirm(caller, found, StepBody { options, paid, has_not_bought, ..StepBody::default() }).await
+}
+
+/// The amounts of a payment, if each of its lines has one. Those of an exchange are not the prices of its lines.
+fn amounts(item: &ShopPayment) -> Result<Option<Paid>, Reply> {
+    let priced = item.lines.iter().map(|line| Some(PaidLine::new(&line.sku, line.quantity, line.amount?))).collect::<Option<Vec<_>>>();
+    let Some(priced) = priced.filter(|priced| !priced.is_empty()) else { return Ok(None) };
+    let paid = Paid::new(priced.iter().fold(item.fee.unwrap_or(0), |sum, line| sum.saturating_add(line.amount)), priced);
+    payment::check_bounds("", &paid).map(|()| Some(paid))
 }
 
 /// The order that this one has replaced, unless that was a cart which has ended anyway.
@@ -168,7 +202,15 @@ fn asked(lines: &[ShopLine]) -> Vec<NewLine<'static>> {
 /// Confirms the order. In the lost time its hold may have given units back, or it may have expired and got other seats.
 async fn buy<P: Port>(caller: &Caller<P>, found: &Found, item: &ShopPayment, mut options: OrderOptions) -> Brought {
     let (order, is_held) = (found.order.at, matches!(found.status, Status::Held { .. }));
-    if item.lines.is_empty() || !is_held && found.status != Status::Expired {
+    if !is_held && found.status != Status::Expired {
+        // An erased order cannot tell its own payment from another.
+        return if found.order.is_erased() && found.status != Status::Released {
+            Ok(false)
+        } else {
+            offer(caller, found, item, options).await
+        };
+    }
+    if item.lines.is_empty() {
         return acts::pay(caller, order, options, None).await;
     }
     let paid_for = goods(caller, item)?;
@@ -191,11 +233,7 @@ async fn buy<P: Port>(caller: &Caller<P>, found: &Found, item: &ShopPayment, mut
         acts::expire(caller, order, None).await?;
         options.extend(paid_for.options.iter().cloned());
     }
-    // The amounts of an exchange are not those of its lines.
-    let priced = item.lines.iter().map(|line| Some(PaidLine::new(&line.sku, line.quantity, line.amount?))).collect::<Option<Vec<_>>>();
-    if let Some(priced) = priced.filter(|_| found.pending().is_none()) {
-        let paid = Paid::new(priced.iter().fold(item.fee.unwrap_or(0), |sum, line| sum.saturating_add(line.amount)), priced);
-        payment::check_bounds("", &paid)?;
+    if let Some(paid) = amounts(item)?.filter(|_| found.pending().is_none()) {
         options.set(OrderOption::Paid(payment::amounts(caller, &paid, &paid_for.lines).into()));
     }
     acts::pay(caller, order, options, None).await

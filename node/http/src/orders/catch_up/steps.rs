@@ -6,9 +6,9 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use holdfast_api::CatchUpResult;
 use holdfast_inventory::catch_up::{CatchUpCommand, Change, Returned, Step};
-use holdfast_inventory::{OrderOption, OrderOptions, OrderRef, RefundDue};
+use holdfast_inventory::{OrderOption, OrderOptions, OrderRef, RefundDue, Seated};
 
-use super::{Brought, acts, result, waves};
+use super::{Brought, acts, lacks_room, result, waves};
 use crate::gate::Caller;
 use crate::limits::MAX_ANY_AGE_TRIES;
 use crate::orders::refunds::Reading;
@@ -21,7 +21,10 @@ pub(super) async fn take<P: Port>(caller: &Caller<P>, steps: &[Step]) -> Result<
     let mut results = Vec::with_capacity(steps.len());
     for wave in waves(steps, may_join) {
         let repeated: Vec<_> = wave.iter().map(|step| Box::pin(repeat(caller, step))).collect();
-        for (step, brought) in wave.iter().zip(join_all(repeated).await) {
+        for (step, mut brought) in wave.iter().zip(join_all(repeated).await) {
+            if brought.as_ref().is_err_and(lacks_room) {
+                brought = Box::pin(with_room(caller, step)).await;
+            }
             results.push(result(caller, order_of(step).map(|order| caller.port.restores().current(order)), brought)?);
         }
     }
@@ -60,7 +63,10 @@ async fn repeat<P: Port>(caller: &Caller<P>, step: &Step) -> Brought {
         Change::Expire(order) => acts::expire(caller, restores.current(*order), Some(event)).await,
         Change::Return(returned) => Box::pin(give_back(caller, returned, event)).await,
         Change::TakeBack(order) => Box::pin(undo_import(caller, restores.current(*order), event)).await,
-        Change::Record(refund) => Box::pin(record(caller, refund.with_orders(|order| restores.current(order)).into())).await,
+        Change::Record(refund) => {
+            let refund = refund.with_orders(|order| restores.current(order));
+            Box::pin(record(caller, refund.into(), step.call_off.is_some())).await
+        }
         Change::Operate(change) => {
             if caller.port.inventory().restores().has(event) {
                 return Ok(false);
@@ -69,6 +75,24 @@ async fn repeat<P: Port>(caller: &Caller<P>, step: &Step) -> Brought {
             repeated.map_err(|reply| reply.with(|problem| problem.detail = format!("index {}: {}", step.entry, problem.detail).into()))
         }
     }
+}
+
+/// Lets the holds expire that are in the way of the step, such as those that a left-out call-off had released, and repeats it.
+async fn with_room<P: Port>(caller: &Caller<P>, step: &Step) -> Brought {
+    match &step.change {
+        Change::Begin(begun) if begun.replaces.is_none() => {
+            acts::make_room(caller, &begun.lines, begun.options.seat_preferences(), None).await?;
+        }
+        Change::Pay { order, options, is_exchange: false } => {
+            let order = caller.port.restores().current(*order);
+            let found = acts::read(caller, order).await?;
+            let own: Vec<_> = found.seats.iter().map(Seated::as_preference).collect();
+            let named = if options.seat_preferences().is_empty() { &own[..] } else { options.seat_preferences() };
+            acts::make_room(caller, &found.order.lines, named, None).await?;
+        }
+        _ => {}
+    }
+    Box::pin(repeat(caller, step)).await
 }
 
 async fn give_back<P: Port>(caller: &Caller<P>, returned: &Returned, event: OrderRef) -> Brought {
@@ -92,10 +116,12 @@ async fn undo_import<P: Port>(caller: &Caller<P>, order: OrderRef, event: OrderR
     take_back::undo(caller, order, caller.deadline(None)?, (false, true), &options).await.map(|_| true)
 }
 
-async fn record<P: Port>(caller: &Caller<P>, refund: Arc<RefundDue>) -> Brought {
+/// A payment that a call-off has refused may have bought its order by now, if that call-off is left out.
+async fn record<P: Port>(caller: &Caller<P>, refund: Arc<RefundDue>, is_of_call_off: bool) -> Brought {
     for _ in 0..MAX_ANY_AGE_TRIES {
         let reading = Reading::of(caller, refund.order).await?;
-        if reading.books.records.iter().any(|known| known.id == refund.id) {
+        let has_bought = is_of_call_off && refund.payments.iter().any(|paid| !reading.books.is_new(&paid.payment));
+        if has_bought || reading.books.records.iter().any(|known| known.id == refund.id) {
             return Ok(false);
         }
         if reading.write(caller, caller.deadline(None)?, Arc::clone(&refund), None).await?.is_some() {

@@ -20,9 +20,12 @@ impl Fake {
             let applied = state.apply(LogIndex(index), entry);
             later.take(Some(entry), &applied, &state);
         }
+        later.mask(&state);
         let (at, founders) = (LogIndex(entries.len() as u64 + 9), [FirstMember { node: NODE, disk: DiskId(2), weight: 1, votes: true }]);
         let restoring = Restoring { cluster: 8, pending: has_later.then(|| state.last_index()), ..Restoring::new(at, &founders) };
         let stamp = fake.inventory.write().unwrap().restore(&restoring).stamp;
+        let read = |order| fake.orders.order(order).map(|stored| stored.map(|stored| (stored.order, stored.options.seats().to_vec())));
+        fake.inventory.write().unwrap().erase_again(&later.erasures, read).unwrap();
         for index in point.0 + 1..=at.0 {
             fake.orders.append(LogIndex(index), stamp, &[]).unwrap();
         }
