@@ -8,8 +8,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    AuditEntry, Level, Optional, Order, OrderLines, OrderOption, OrderOptions, OrderRef, PlaceRef, RefundDue, SaleState, Seat, SkuId,
-    Stamp, Status,
+    AuditEntry, InlineText, Level, Optional, Order, OrderLines, OrderOption, OrderOptions, OrderRef, PlaceRef, RefundDue, SaleState, Seat,
+    SkuId, Stamp, Status,
 };
 
 /// One of the events that applying a log entry has produced.
@@ -79,9 +79,9 @@ pub enum EventKind {
         /// The order that the reference and the metadata belong to.
         order: OrderRef,
         /// See [`OrderOption::Reference`].
-        reference: Option<Arc<str>>,
+        reference: Option<InlineText>,
         /// See [`OrderOption::Metadata`].
-        metadata: Option<Arc<str>>,
+        metadata: Option<InlineText>,
     },
     /// Part of an order was returned. The rest of the order stays valid.
     Reduced {
@@ -188,7 +188,7 @@ impl EventKind {
         Self::annotated_with(order, options.iter())
     }
 
-    /// Like [`annotated`](Self::annotated), but takes borrowed options. Their texts are reference-counted, so the event does not copy them.
+    /// Like [`annotated`](Self::annotated), but takes borrowed options.
     #[inline]
     pub(crate) fn annotated_with<'a>(order: OrderRef, options: impl Iterator<Item = &'a OrderOption> + Clone) -> Self {
         if options.clone().any(|option| option.level() > Level::ORDER_OPTIONS) {
@@ -197,8 +197,8 @@ impl EventKind {
         let (mut reference, mut metadata) = (None, None);
         for option in options {
             match option {
-                OrderOption::Reference(text) => reference = Some(Arc::clone(text)),
-                OrderOption::Metadata(text) => metadata = Some(Arc::clone(text)),
+                OrderOption::Reference(text) => reference = Some(text.clone()),
+                OrderOption::Metadata(text) => metadata = Some(text.clone()),
                 _ => {}
             }
         }
@@ -214,9 +214,7 @@ impl EventKind {
     /// If this event adds options to an order, returns that order and the options.
     pub fn options(&self) -> Option<(OrderRef, OrderOptions)> {
         match self {
-            Self::Noted { order, reference, metadata } => {
-                Some((*order, OrderOptions::of_order(None, reference.as_deref(), metadata.as_deref())))
-            }
+            Self::Noted { order, reference, metadata } => Some((*order, OrderOptions::of_texts(None, reference.clone(), metadata.clone()))),
             Self::Annotated { order, options } | Self::Amended { order, options, .. } => Some((*order, options.clone())),
             _ => None,
         }

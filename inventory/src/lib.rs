@@ -13,7 +13,7 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `ids`, `name`, `buyer_name`, `time` | ids, names and times, each a type of its own |
+//! | `ids`, `name`, `inline_text`, `time` | ids, names and times, each a type of its own |
 //! | `level` | the cluster's version: which formats it may write, and which rules `apply` follows |
 //! | `params` | the replicated parameters, which `apply` reads |
 //! | `command`, `request` | what the log holds |
@@ -44,7 +44,6 @@
 mod access;
 mod amounts;
 pub mod books;
-mod buyer_name;
 mod call_off;
 pub mod catch_up;
 pub mod codec;
@@ -58,6 +57,7 @@ mod gaps;
 mod halt;
 pub mod history;
 mod ids;
+mod inline_text;
 mod level;
 mod line;
 mod members;
@@ -84,7 +84,6 @@ mod with;
 
 pub use access::*;
 pub use amounts::*;
-pub use buyer_name::BuyerName;
 pub use call_off::*;
 pub use command::*;
 pub use desk::{Answer, BuyerRequest, ClusterTime, Desk, DeskConfig, Effect, NodeRecords, Records, SessionNow, SkuDemand};
@@ -93,6 +92,7 @@ pub use gaps::*;
 pub use halt::*;
 pub(crate) use history::stock::{HOUSE_SEATS_SOLD, IMPORTED_UNITS, SKU_REMOVED, WRITTEN_OFF};
 pub use ids::*;
+pub use inline_text::{BuyerName, InlineText};
 pub use level::*;
 pub use line::*;
 pub use members::*;

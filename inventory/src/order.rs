@@ -48,7 +48,7 @@ pub struct Order {
 impl Order {
     /// Whether this order's buyer was erased, that is, [`mask`](crate::mask) has removed the buyer's name from it.
     pub fn is_erased(&self) -> bool {
-        self.buyer.as_bytes().is_empty()
+        self.buyer.is_empty()
     }
 }
 
@@ -88,7 +88,7 @@ impl Rest<'_> {
     /// Decodes an order from the same bytes as `OrderV1`, but faster than serde.
     #[inline]
     pub(crate) fn order(&mut self) -> Option<Order> {
-        let (at, buyer, lines) = (self.place()?, self.text()?.into(), self.lines()?);
+        let (at, buyer, lines) = (self.place()?, self.inline_text()?, self.lines()?);
         let (created, node, key) = (Stamp(self.number()?), NodeId(self.number()?), KeyHash(self.wide()?));
         let previous = if self.flag()? { Some(self.place()?) } else { None };
         Some(Order { at, buyer, lines, created, node, key, previous })

@@ -8,7 +8,7 @@ use common::purchases::Purchases;
 use holdfast_inventory::{Entry, Level, LogIndex, codec};
 
 #[test]
-fn a_purchase_takes_at_most_twelve_allocations() {
+fn a_purchase_takes_at_most_five_allocations() {
     const COUNT: usize = 4_096;
     let (room, Purchases { mut state, entries }) = (tempfile::tempdir().unwrap(), Purchases::new(COUNT, 2_000));
     let dir = common::started(room.path());
@@ -24,5 +24,5 @@ fn a_purchase_takes_at_most_twelve_allocations() {
     });
     let each = counted.count_total as f64 / COUNT as f64;
     println!("{each:.2} allocations for a purchase");
-    assert!(each <= 12.0, "{each:.2} allocations for a purchase");
+    assert!(each <= 5.0, "{each:.2} allocations for a purchase");
 }

@@ -69,8 +69,8 @@ pub(crate) fn write_request(request: &Request<'_>, bytes: &mut Vec<u8>) {
             if let Some(ttl) = hold_ttl {
                 onto.number(ttl.0);
             }
-            onto.optional_text(options.reference());
-            onto.optional_text(options.metadata());
+            onto.optional_text(options.reference().map(str::as_bytes));
+            onto.optional_text(options.metadata().map(str::as_bytes));
         }
         (Request::With(_), bare, options) => {
             onto.number(WITH.into());
@@ -109,8 +109,8 @@ impl Onto<'_> {
 impl<'a> Rest<'a> {
     fn request(&mut self) -> Option<Request<'a>> {
         match self.narrow::<u32>()? {
-            ORDER_WITH => self.order_with().map(|with| Request::OrderWith(Box::new(with))),
-            WITH => self.with().map(|with| Request::With(Box::new(with))),
+            ORDER_WITH => self.order_with().map(Request::OrderWith),
+            WITH => self.with().map(Request::With),
             kind => self.bare(kind),
         }
     }
@@ -130,17 +130,17 @@ impl<'a> Rest<'a> {
         })
     }
 
-    fn order_with(&mut self) -> Option<With<'a>> {
+    fn order_with(&mut self) -> Option<Box<With<'a>>> {
         let request = Request::Order(self.order_request()?);
         let hold_ttl = if self.flag()? { Some(Millis(self.number()?)) } else { None };
-        let reference = if self.flag()? { Some(self.text()?) } else { None };
-        let metadata = if self.flag()? { Some(self.text()?) } else { None };
-        Some(With { request, options: OrderOptions::of_order(hold_ttl, reference, metadata) })
+        let reference = if self.flag()? { Some(self.inline_text()?) } else { None };
+        let metadata = if self.flag()? { Some(self.inline_text()?) } else { None };
+        Some(Box::new(With { request, options: OrderOptions::of_texts(hold_ttl, reference, metadata) }))
     }
 
-    fn with(&mut self) -> Option<With<'a>> {
+    fn with(&mut self) -> Option<Box<With<'a>>> {
         let kind = self.narrow()?;
-        Some(With { request: self.bare(kind)?, options: self.options()? })
+        Some(Box::new(With { request: self.bare(kind)?, options: self.options()? }))
     }
 
     fn part(&mut self) -> Option<Part<'a>> {

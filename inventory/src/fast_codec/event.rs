@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::fast_codec::{Onto, Rest};
-use crate::{BatchOutcomes, Event, EventKind, Outcome, Stamp, Status, Transitioned, codec};
+use crate::{BatchOutcomes, Event, EventKind, InlineText, Outcome, Stamp, Status, Transitioned, codec};
 
 /// Upper bound of the encoded size of an acceptance event, without the buyer's name and the order lines.
 const MOST_BYTES: usize = 96;
@@ -22,7 +22,7 @@ pub(crate) fn write_kind(kind: &EventKind, bytes: &mut Vec<u8>) {
     let mut onto = Onto(bytes);
     match kind {
         EventKind::Accepted { order, status } => {
-            onto.0.reserve(MOST_BYTES + order.buyer.as_bytes().len() + LINE_BYTES * order.lines.len());
+            onto.0.reserve(MOST_BYTES + order.buyer.len() + LINE_BYTES * order.lines.len());
             onto.number(0);
             onto.order(order);
             onto.status(*status);
@@ -39,8 +39,8 @@ pub(crate) fn write_kind(kind: &EventKind, bytes: &mut Vec<u8>) {
         EventKind::Noted { order, reference, metadata } => {
             onto.number(6);
             onto.place(*order);
-            onto.optional_text(reference.as_deref());
-            onto.optional_text(metadata.as_deref());
+            onto.optional_text(reference.as_ref().map(InlineText::as_bytes));
+            onto.optional_text(metadata.as_ref().map(InlineText::as_bytes));
         }
         EventKind::Annotated { order, options } => {
             onto.number(11);
@@ -65,8 +65,8 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Event> {
         },
         [6] => EventKind::Noted {
             order: rest.place()?,
-            reference: if rest.flag()? { Some(rest.text()?.into()) } else { None },
-            metadata: if rest.flag()? { Some(rest.text()?.into()) } else { None },
+            reference: if rest.flag()? { Some(rest.inline_text()?) } else { None },
+            metadata: if rest.flag()? { Some(rest.inline_text()?) } else { None },
         },
         [11] => EventKind::Annotated { order: rest.place()?, options: rest.options()? },
         _ => return None,

@@ -4,7 +4,7 @@
 pub(crate) mod batch;
 pub(crate) mod event;
 
-use crate::{LogIndex, OrderLine, OrderLines, OrderRef, SkuId};
+use crate::{InlineText, LogIndex, OrderLine, OrderLines, OrderRef, SkuId};
 
 /// An encoder that appends values to a buffer.
 pub(crate) struct Onto<'a>(pub(crate) &'a mut Vec<u8>);
@@ -43,10 +43,10 @@ impl Onto<'_> {
     }
 
     #[inline]
-    pub(crate) fn optional_text(&mut self, text: Option<&str>) {
+    pub(crate) fn optional_text(&mut self, text: Option<&[u8]>) {
         self.0.push(text.is_some().into());
         if let Some(text) = text {
-            self.text(text.as_bytes());
+            self.text(text);
         }
     }
 
@@ -122,10 +122,21 @@ impl<'a> Rest<'a> {
 
     #[inline]
     pub(crate) fn text(&mut self) -> Option<&'a str> {
-        let length = usize::try_from(self.number()?).ok()?;
-        let (text, rest) = self.0.split_at_checked(length)?;
-        self.0 = rest;
+        let text = self.counted_bytes()?;
         if text.is_empty() { Some("") } else { std::str::from_utf8(text).ok() }
+    }
+
+    #[inline]
+    pub(crate) fn inline_text(&mut self) -> Option<InlineText> {
+        InlineText::from_utf8(self.counted_bytes()?)
+    }
+
+    #[inline]
+    fn counted_bytes(&mut self) -> Option<&'a [u8]> {
+        let length = usize::try_from(self.number()?).ok()?;
+        let (bytes, rest) = self.0.split_at_checked(length)?;
+        self.0 = rest;
+        Some(bytes)
     }
 
     /// Reads order lines. The list grows as the lines are read. The length in the input is untrusted, so nothing is allocated for it in

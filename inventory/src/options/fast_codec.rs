@@ -3,7 +3,7 @@
 
 use super::{Optional, Options};
 use crate::fast_codec::{Onto, Rest};
-use crate::{OrderOption, OrderOptions, codec};
+use crate::{InlineText, OrderOption, OrderOptions, codec};
 
 /// The serialized variant numbers of [`OrderOption::Payment`] and [`OrderOption::Paid`].
 const PAYMENT: u8 = 3;
@@ -12,7 +12,7 @@ const PAID: u8 = 35;
 impl OrderOption {
     /// The option's text if it is a `Reference`, `Metadata` or `Payment`. `None` for all other options.
     #[inline]
-    pub(crate) fn text(&self) -> Option<&str> {
+    pub(crate) fn text(&self) -> Option<&InlineText> {
         match self {
             Self::Reference(text) | Self::Metadata(text) | Self::Payment(text) => Some(text),
             _ => None,
@@ -60,7 +60,7 @@ impl Rest<'_> {
             let option;
             if let [PAYMENT, rest @ ..] = self.0 {
                 self.0 = rest;
-                option = OrderOption::Payment(self.text()?.into());
+                option = OrderOption::Payment(self.inline_text()?);
             } else if let [PAID, rest @ ..] = self.0 {
                 self.0 = rest;
                 option = OrderOption::Paid(self.amounts()?.into());

@@ -16,8 +16,15 @@ pub(super) enum List<T> {
 impl<T> List<T> {
     #[inline]
     pub(super) fn push(&mut self, item: T) {
+        if self.is_empty() {
+            *self = Self::One(item);
+        } else {
+            self.push_after_others(item);
+        }
+    }
+
+    fn push_after_others(&mut self, item: T) {
         *self = match mem::replace(self, Self::Any(Vec::new())) {
-            Self::Any(items) if items.is_empty() => Self::One(item),
             Self::One(first) => Self::Two([first, item]),
             Self::Two([first, second]) => Self::Any(vec![first, second, item]),
             Self::Any(mut items) => {

@@ -68,6 +68,7 @@ impl<T> Options<T> {
 
 impl<T: Optional> Options<T> {
     /// Adds an option, or replaces the one of the same variant.
+    #[inline]
     pub fn set(&mut self, option: T) {
         if self.0.last().is_none_or(|last| last.rank() < option.rank()) {
             return self.0.push(option);

@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use super::{BuyerRead, Entered, ExchangeBooks, MAX_BUYER_READ, Optional, Options, Passes, TakeBack};
 use crate::{
-    Amounts, ChainPayments, ChangePlace, Choices, Fingerprint, Former, Level, LogIndex, MAX_CHOICES, MAX_REFUND_ITEMS, MAX_TAG_BYTES,
-    MAX_WHO_BYTES, Millis, OrderLine, OrderRef, OrderRequest, PaymentMethod, PlaceChange, PricedLine, RefundDue, Request, SeatPreference,
-    Seats, Stamp, Status, Sums, Who, is_presale_name,
+    Amounts, ChainPayments, ChangePlace, Choices, Fingerprint, Former, InlineText, Level, LogIndex, MAX_CHOICES, MAX_REFUND_ITEMS,
+    MAX_TAG_BYTES, MAX_WHO_BYTES, Millis, OrderLine, OrderRef, OrderRequest, PaymentMethod, PlaceChange, PricedLine, RefundDue, Request,
+    SeatPreference, Seats, Stamp, Status, Sums, Who, is_presale_name,
 };
 
 /// Longest [`OrderOption::Reference`], in characters.
@@ -27,11 +27,11 @@ pub enum OrderOption {
     /// the order at once. Never used together with [`OrderRequest::confirm`](crate::OrderRequest::confirm).
     HoldTtl(Millis),
     /// The caller's own reference for an order, by which the order can be looked up.
-    Reference(Arc<str>),
+    Reference(InlineText),
     /// JSON text that the caller notes on an order.
-    Metadata(Arc<str>),
+    Metadata(InlineText),
     /// The id of the payment that confirms an order. An order keeps the first payment id that it gets.
-    Payment(Arc<str>),
+    Payment(InlineText),
     /// Who returns units, or gives up a place in a waiting line.
     By(Author),
     /// The name of the presale to which the buyer is entitled. It has no effect unless a presale of this name is running. If one is,

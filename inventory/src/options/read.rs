@@ -1,16 +1,33 @@
 //! Reads and sets single options in the list of an order.
 
+use super::list::List;
 use super::{Author, OrderOption, OrderOptions, Passes};
-use crate::{ChainPayments, Fingerprint, LogIndex, Millis, OrderRef, RefundDue, Request, SeatPreference, Seated, SkuId, Stamp, Status};
+use crate::{
+    ChainPayments, Fingerprint, InlineText, LogIndex, Millis, OrderRef, RefundDue, Request, SeatPreference, Seated, SkuId, Stamp, Status,
+};
 
 impl OrderOptions {
     /// Builds a list from the three options that [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) serialized as fields.
     pub fn of_order(hold_ttl: Option<Millis>, reference: Option<&str>, metadata: Option<&str>) -> Self {
-        let mut options = Self::NONE;
-        options.extend(hold_ttl.map(OrderOption::HoldTtl));
-        options.extend(reference.map(|text| OrderOption::Reference(text.into())));
-        options.extend(metadata.map(|text| OrderOption::Metadata(text.into())));
-        options
+        Self::of_texts(hold_ttl, reference.map(InlineText::from), metadata.map(InlineText::from))
+    }
+
+    /// Like [`of_order`](Self::of_order), for texts that are converted already.
+    #[inline]
+    pub(crate) fn of_texts(hold_ttl: Option<Millis>, reference: Option<InlineText>, metadata: Option<InlineText>) -> Self {
+        match (hold_ttl, reference, metadata) {
+            // The list of a usual purchase is built in one step, because each `set` moves the options before it.
+            (None, Some(reference), Some(metadata)) => {
+                Self(List::Two([OrderOption::Reference(reference), OrderOption::Metadata(metadata)]))
+            }
+            (hold_ttl, reference, metadata) => {
+                let mut options = Self::NONE;
+                options.extend(hold_ttl.map(OrderOption::HoldTtl));
+                options.extend(reference.map(OrderOption::Reference));
+                options.extend(metadata.map(OrderOption::Metadata));
+                options
+            }
+        }
     }
 
     /// See [`OrderOption::HoldTtl`].

@@ -1,7 +1,5 @@
 //! Reads holds: when one ends, those that a request confirms, or all of them after a snapshot was loaded.
 
-use std::sync::Arc;
-
 use smallvec::SmallVec;
 
 use super::limits::STEPS_AHEAD;
@@ -14,7 +12,7 @@ use crate::{Order, OrderRef, Seated, SkuId, Stamp, Status};
 #[derive(Debug)]
 pub struct LiveHold<'a> {
     /// The order's buyer, lines and other data.
-    pub order: &'a Arc<Order>,
+    pub order: &'a Order,
     /// Always [`Status::Held`].
     pub status: Status,
     /// The order's seats.
@@ -37,10 +35,15 @@ impl Inventory {
     /// The hold of each of these orders, if it is live. Faster than [`order`](Self::order) for each, because the cache misses overlap.
     pub fn live_holds<'a>(&'a self, orders: &'a [OrderRef]) -> impl Iterator<Item = Option<LiveHold<'a>>> {
         orders.chunks(STEPS_AHEAD).flat_map(move |orders| {
-            let packed: SmallVec<Packed, STEPS_AHEAD> = orders.iter().copied().filter_map(Packed::try_new).collect();
-            let holds: SmallVec<&Hold, STEPS_AHEAD> = self.ledger.held().fetch(&packed).map(|rest| &rest[0].1).collect();
-            HeldOrder::prefetch(&holds);
-            orders.iter().map(move |order| self.live_hold(Packed::try_new(*order)?))
+            let packed: SmallVec<Packed, STEPS_AHEAD> = orders.iter().map(|order| Packed::try_new(*order).unwrap_or(Packed(0))).collect();
+            let mut nearest: [Option<&(Packed, Hold)>; STEPS_AHEAD] = [None; STEPS_AHEAD];
+            for (record, rest) in nearest.iter_mut().zip(self.ledger.held().fetch(&packed)) {
+                *record = rest.first().inspect(|(_, hold)| hold.prefetch());
+            }
+            orders.iter().zip(nearest).map(move |(order, record)| {
+                let (at, hold) = record.filter(|(at, _)| at.order() == *order)?;
+                self.live_hold(*at, hold)
+            })
         })
     }
 
@@ -50,8 +53,7 @@ impl Inventory {
         self.ledger.held().records_from(Packed(from)).map(|(at, hold)| (at.order(), MissingNotes::check(hold).err()))
     }
 
-    fn live_hold(&self, at: Packed) -> Option<LiveHold<'_>> {
-        let hold: &Hold = self.ledger.held().get(at)?;
+    fn live_hold<'a>(&'a self, at: Packed, hold: &'a Hold) -> Option<LiveHold<'a>> {
         let status =
             Some(self.status_of_hold(hold)).filter(|status| matches!(status, Status::Held { until, .. } if *until > self.clock))?;
         let seats = self.ledger.held_seats().get(at).map_or(&[][..], |seats| seats);

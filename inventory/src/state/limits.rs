@@ -82,6 +82,8 @@ pub(super) const DEADLINE_CHUNK: usize = 512;
 pub(super) const READ_AHEAD: usize = 8;
 /// The records that confirms need are prefetched for this many requests at a time.
 pub(super) const STEPS_AHEAD: usize = 32;
+/// Most ended holds whose memory is kept for the next ones, 256 bytes each.
+pub(super) const SPARE_HOLDS: usize = 4_096;
 /// When a record is appended to a list, the memory this many bytes past the list's end is prefetched for the next orders.
 pub(super) const PREFETCH_DISTANCE_BYTES: usize = 512;
 /// A list of records in a snapshot is cut into parts of about this many bytes.

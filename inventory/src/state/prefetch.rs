@@ -18,10 +18,12 @@ pub(super) fn prefetch_ahead<T>(written: &T, bytes: usize) {
     }
 }
 
-/// Prefetches the start of `item`.
+/// Prefetches `bytes` of memory, starting at `first`. `T` must be no larger than a cache line.
 #[inline]
-pub(super) fn prefetch_one<T>(item: &T) {
-    prefetch_index(std::slice::from_ref(item), 0);
+pub(super) fn prefetch_from<T>(first: &T, bytes: usize) {
+    for offset in (0..bytes).step_by(CACHE_LINE_BYTES) {
+        prefetch_index(std::slice::from_ref(first), offset / size_of::<T>().max(1));
+    }
 }
 
 /// Prefetches all `items`. `T` must be no larger than a cache line.

@@ -19,7 +19,7 @@ pub struct OrderNow<'a> {
     pub status: StatusAt,
     /// The order's buyer, lines and other data. Present only while the state has the order's hold, which may be past its deadline but not
     /// yet removed. Afterwards only the order log has this data.
-    pub content: Option<&'a Arc<Order>>,
+    pub content: Option<&'a Order>,
     /// The order's seats. Empty once `content` is `None`.
     pub seats: &'a [Seated],
     /// The order's reference text, and the id of the order that it replaced. `None` once `content` is `None`, or while they are
@@ -274,6 +274,11 @@ impl Inventory {
     /// [`Refusal::Capacity`] if either limit is reached.
     pub fn has_room(&self, buyer: Option<BuyerHash>) -> Result<(), Refusal> {
         self.validate_capacity(buyer.and_then(|buyer| self.ledger.buyers().get(buyer)))
+    }
+
+    /// Begins to load into the processor's cache what [`has_room`](Self::has_room) will read for this buyer.
+    pub fn prefetch_buyer(&self, buyer: BuyerHash) {
+        self.ledger.buyers().prefetch(buyer);
     }
 
     /// An upper bound on how long the oldest hold that still awaits expiry has been past its deadline. Zero while expiry keeps up.

@@ -37,15 +37,18 @@ impl Sip {
 
     #[inline]
     pub(super) fn bytes(&mut self, bytes: &[u8]) {
-        let (words, rest) = bytes.as_chunks::<WORD_BYTES>();
-        for word in words {
-            self.word(u64::from_le_bytes(*word));
-        }
-        let last = match bytes.last_chunk() {
-            Some(last) => u64::from_le_bytes(*last).unbounded_shr(bits(WORD_BYTES - rest.len())),
-            None => rest.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)),
+        let (Some(first), Some(last)) = (bytes.first_chunk::<WORD_BYTES>(), bytes.last_chunk::<WORD_BYTES>()) else {
+            return self.low_bytes(bytes.iter().rev().fold(0, |word, byte| word << 8 | u64::from(*byte)), bytes.len());
         };
-        self.low_bytes(last, rest.len());
+        // Complete the tail first, so that the other words need no shifts.
+        let waiting = self.count % WORD_BYTES;
+        self.absorb(self.tail | u64::from_le_bytes(*first) << bits(waiting));
+        let (words, rest) = bytes[WORD_BYTES - waiting..].as_chunks::<WORD_BYTES>();
+        for word in words {
+            self.absorb(u64::from_le_bytes(*word));
+        }
+        self.tail = u64::from_le_bytes(*last).unbounded_shr(bits(WORD_BYTES - rest.len()));
+        self.count += bytes.len();
     }
 
     /// Finishes the hash and returns all 128 bits.

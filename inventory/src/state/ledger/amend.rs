@@ -47,8 +47,9 @@ impl Inventory {
         if until != held.until || hooks::deadline(self, held).paused_by.is_some() {
             self.ledger.hold_deadlines.push(until, at);
         }
-        let order = Arc::new(Order { lines: left.clone(), ..Order::clone(&held.order) });
-        self.ledger.held.update(at, |hold| *hold = Hold::new(HeldOrder { order: Arc::clone(&order), until, ..held.clone() }));
+        let reduced = HeldOrder { order: Order { lines: left.clone(), ..held.order.clone() }, until, ..held.clone() };
+        let order = reduced.content();
+        self.ledger.held.update(at, |hold| *hold = Hold::new(reduced));
         if seats.is_empty() {
             self.ledger.held_seats.remove(at);
         } else {
@@ -85,9 +86,9 @@ impl Inventory {
     /// Removes the buyer's name and the notes from a hold. Returns its order as it was, and its seats.
     pub(in crate::state) fn unname_hold(&mut self, at: Packed) -> Option<(Order, Vec<Seated>)> {
         let held = self.ledger.held.get(at)?.clone();
-        let unnamed = Order { buyer: BuyerName::default(), ..Order::clone(&held.order) };
+        let unnamed = Order { buyer: BuyerName::default(), ..held.order.clone() };
         self.ledger.held.update(at, |hold| *hold = Hold::new(HeldOrder::new(&unnamed, held.until, held.extended, &OrderOptions::NONE)));
-        Some((Order::clone(&held.order), self.ledger.held_seats.get(at).map_or_default(|seats| seats.to_vec())))
+        Some((held.order.clone(), self.ledger.held_seats.get(at).map_or_default(|seats| seats.to_vec())))
     }
 
     /// Keeps the hash of an erased order's buyer, if a cancel of the order may have to lower that buyer's counts.

@@ -37,7 +37,7 @@ use super::limits::{HOLD_GRANULE, KEEP_GRANULE};
 use super::tables::deadlines::Deadlines;
 use super::tables::gradual_map::GradualMap;
 use super::tables::pages::{Packed, Pages};
-use super::tables::records::{Buyer, Hold, KeyEntry, Marks, OrderRecord, PartEntry, Pending};
+use super::tables::records::{Buyer, Hold, KeyEntry, Marks, OrderRecord, PartEntry, Pending, SpareHolds};
 use crate::{BuyerHash, Fingerprint, KeyHash, Seats, Secret};
 
 /// The tables of orders. Never make a field visible outside this folder, or lend one mutably.
@@ -46,6 +46,7 @@ pub(super) struct Ledger {
     keys: GradualMap<KeyHash, KeyEntry>,
     orders: Pages<OrderRecord>,
     held: Pages<Hold>,
+    spare_holds: SpareHolds,
     /// The seats of each held order that has any. For all other orders the state keeps only a fingerprint of the seats.
     held_seats: Pages<Seats>,
     /// The payments from before `Level::PAYMENT_IN_RECORD`. Empty below `Level::PAYMENT_IDS`.
@@ -79,6 +80,7 @@ impl Ledger {
             keys: GradualMap::new(secret),
             orders: Pages::new(secret),
             held: Pages::new(secret),
+            spare_holds: SpareHolds::default(),
             held_seats: Pages::new(secret),
             payments: Pages::new(secret),
             buyers: GradualMap::new(secret),

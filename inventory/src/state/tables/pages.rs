@@ -10,8 +10,6 @@
 use std::collections::VecDeque;
 use std::hint::select_unpredictable;
 
-use smallvec::SmallVec;
-
 use super::Shared;
 use crate::state::hashing::{StateHash, record_hash};
 use crate::state::limits::{PAGE_RECORDS, STEPS_AHEAD};
@@ -35,12 +33,20 @@ impl Packed {
 
 type Page<V> = Vec<(Packed, V)>;
 
+/// Where a record is: the index of its page, and its index within that page.
+type Spot = (usize, usize);
+
+/// One hint for each value of [`hint_of`].
+const HINTS: usize = 256;
+
 /// A map from order to record.
 #[derive(Clone)]
 pub(in crate::state) struct Pages<V> {
     /// The pages in ascending order. Each has a key: an order id that is not above the first id in the page. No page is empty. This is a
     /// deque because pages are mostly added and removed near the ends.
     by_first: VecDeque<(Packed, Shared<Page<V>>)>,
+    /// Where some orders were when they were fetched. A look-up checks its hint, so an outdated one changes no result.
+    hints: Vec<(Packed, Spot)>,
     len: usize,
     sum: u128,
     secret: Secret,
@@ -48,7 +54,7 @@ pub(in crate::state) struct Pages<V> {
 
 impl<V: Clone + StateHash> Pages<V> {
     pub(in crate::state) fn new(secret: Secret) -> Self {
-        Self { by_first: VecDeque::new(), len: 0, sum: 0, secret }
+        Self { by_first: VecDeque::new(), hints: Vec::new(), len: 0, sum: 0, secret }
     }
 
     pub(in crate::state) fn len(&self) -> usize {
@@ -64,31 +70,56 @@ impl<V: Clone + StateHash> Pages<V> {
         self.find(at).map(|(number, place)| &self.by_first[number].1[place].1)
     }
 
-    /// Loads into the processor's cache the memory that looking up these orders will read. For each order, yields the tail of its page,
-    /// starting at the order's record, or at the preceding record if the order has none.
-    ///
-    /// Each step of a binary search is a cache miss. This function interleaves the steps of all searches, so that their misses overlap.
+    /// Loads into the processor's cache the memory that looking up these orders will read: at most [`STEPS_AHEAD`]. For each order, yields
+    /// the tail of its page, starting at the order's record. If it has none, the tail starts at a nearby record, or is empty.
     pub(in crate::state) fn fetch(&self, orders: &[Packed]) -> impl Iterator<Item = &[(Packed, V)]> + use<'_, V> {
-        let mut numbers: SmallVec<usize, STEPS_AHEAD> = std::iter::repeat_n(0, orders.len()).collect();
+        self.locate(orders).into_iter().take(orders.len()).map(move |spot| self.tail(spot))
+    }
+
+    /// Like [`fetch`](Self::fetch), and keeps hints, so that the next look-ups of these orders need no search.
+    pub(in crate::state) fn fetch_with_hints(&mut self, orders: &[Packed]) -> impl Iterator<Item = &[(Packed, V)]> + use<'_, V> {
+        let spots = self.locate(orders);
+        self.hints.resize(HINTS, (Packed(0), (0, 0)));
+        for (at, spot) in orders.iter().zip(spots) {
+            self.hints[hint_of(*at)] = (*at, spot);
+        }
+        let pages: &Self = self;
+        spots.into_iter().take(orders.len()).map(move |spot| pages.tail(spot))
+    }
+
+    /// Each step of a binary search is a cache miss. This function interleaves the steps of all searches, so that their misses overlap.
+    fn locate(&self, orders: &[Packed]) -> [Spot; STEPS_AHEAD] {
+        let mut spots: [Spot; STEPS_AHEAD] = [(0, 0); STEPS_AHEAD];
         let mut count = self.by_first.len();
         while count > 1 {
-            for (at, number) in orders.iter().zip(&mut numbers) {
+            for (at, (number, _)) in orders.iter().zip(&mut spots) {
                 let middle = *number + count / 2;
                 *number = select_unpredictable(self.by_first[middle].0 <= *at, middle, *number);
             }
             count -= count / 2;
         }
-        let pages = orders.iter().zip(numbers).filter_map(|(at, number)| Some((*at, self.by_first.get(number)?)));
-        let mut searches: SmallVec<_, STEPS_AHEAD> =
-            pages.filter(|(at, (key, _))| key <= at).map(|(at, (_, page))| (at, page.as_slice(), 0, page.len())).collect();
-        for _ in 0..PAGE_RECORDS.ilog2() {
-            for (at, page, first, count) in &mut searches {
-                let middle = *first + *count / 2;
-                *first = select_unpredictable(page[middle].0 <= *at, middle, *first);
-                *count -= *count / 2;
-            }
+        let no_page: &[(Packed, V)] = &[];
+        // For each order: its page, and how many records from its spot on are still candidates.
+        let mut searches = [(no_page, 0_usize); STEPS_AHEAD];
+        for (search, spot) in searches.iter_mut().zip(spots).take(orders.len()) {
+            let page = self.tail(spot);
+            *search = (page, page.len());
+            count = count.max(page.len());
         }
-        searches.into_iter().map(|(_, page, first, _)| &page[first..])
+        while count > 1 {
+            for ((at, (_, first)), (page, left)) in orders.iter().zip(&mut spots).zip(&mut searches) {
+                let middle = *first + *left / 2;
+                *first = select_unpredictable(page[middle].0 <= *at, middle, *first);
+                *left -= *left / 2;
+            }
+            count -= count / 2;
+        }
+        spots
+    }
+
+    #[inline]
+    fn tail(&self, (number, first): Spot) -> &[(Packed, V)] {
+        self.by_first.get(number).map_or(&[][..], |(_, page)| &page[first..])
     }
 
     /// Appends a record.
@@ -220,10 +251,21 @@ impl<V: Clone + StateHash> Pages<V> {
         true
     }
 
-    /// Finds an order's record: the index of its page, and its index within that page.
+    /// Finds an order's record.
     #[inline]
-    fn find(&self, at: Packed) -> Option<(usize, usize)> {
-        let number = self.number_of(at)?;
+    fn find(&self, at: Packed) -> Option<Spot> {
+        self.find_by_hint(at).or_else(|| self.find_in_page(self.number_of(at)?, at))
+    }
+
+    #[inline]
+    fn find_by_hint(&self, at: Packed) -> Option<Spot> {
+        let &(_, (number, hinted)) = self.hints.get(hint_of(at)).filter(|(order, _)| *order == at)?;
+        let is_there = self.by_first.get(number)?.1.get(hinted).is_some_and(|(order, _)| *order == at);
+        if is_there { Some((number, hinted)) } else { self.find_in_page(number, at) }
+    }
+
+    #[inline]
+    fn find_in_page(&self, number: usize, at: Packed) -> Option<Spot> {
         Some((number, place(&self.by_first[number].1, at).ok()?))
     }
 
@@ -240,6 +282,12 @@ impl<V: Clone + StateHash> Pages<V> {
 
 fn hash<V: StateHash>(secret: &Secret, at: Packed, value: &V) -> u128 {
     record_hash(secret, |hash| _ = hash.u64(at.0), value)
+}
+
+/// The index of an order's hint, by Fibonacci hashing.
+#[inline]
+fn hint_of(at: Packed) -> usize {
+    at.0.wrapping_mul(0x9e37_79b9_7f4a_7c15).to_be_bytes()[0].into()
 }
 
 #[inline]
@@ -265,6 +313,32 @@ mod tests {
         assert_eq!((pages.get(Packed(600)), pages.get(Packed(602)), pages.get(Packed(603))), (Some(&9), Some(&301), None));
         (0..count).for_each(|n| assert!(pages.remove(Packed(n * 2)).is_some()));
         assert_eq!((pages.len(), pages.sum(), pages.page_keys().count()), (0, 0, 0));
+    }
+
+    #[test]
+    fn outdated_hints_change_no_result() {
+        let (mut pages, mut plain) = (Pages::<u64>::new(SECRET), BTreeMap::<Packed, u64>::new());
+        assert!(pages.fetch_with_hints(&[Packed(0), Packed(7)]).all(<[_]>::is_empty));
+        // The map fills in scattered order and empties in ascending order, so pages split and disappear between a hint and its use.
+        for round in 0..128_u64 {
+            let is_filling = round < 64;
+            let stride = if is_filling { 611 } else { 1 };
+            let orders: Vec<Packed> = (0..32).map(|n| Packed((round * 32 + n) * stride % 2_048)).collect();
+            for (at, rest) in orders.iter().zip(pages.fetch_with_hints(&orders)) {
+                assert_eq!(rest.first().filter(|(found, _)| found == at).map(|(_, value)| value), plain.get(at));
+            }
+            for at in orders {
+                assert_eq!(pages.get(at), plain.get(&at));
+                if is_filling {
+                    pages.insert(at, round);
+                    plain.insert(at, round);
+                } else {
+                    assert_eq!(pages.remove(at), plain.remove(&at));
+                }
+                assert_eq!(pages.get(at), plain.get(&at));
+            }
+        }
+        assert_eq!((pages.len(), pages.sum()), (0, 0));
     }
 
     #[test]

@@ -109,7 +109,7 @@ fn holds_in(inventory: &Inventory, orders: &[OrderRef]) -> (Vec<Option<Found>>, 
         let LiveHold { order, status, seats, notes } = hold?;
         let hold_notes = notes.map_err(|notes| missing.push(notes)).ok().cloned();
         Some(Found {
-            order: Arc::clone(order),
+            order: Arc::new(order.clone()),
             seats: seats.to_vec(),
             retired: Vec::new(),
             status,
@@ -200,7 +200,7 @@ fn known(inventory: &Inventory, order: OrderRef) -> Known {
     let now = inventory.order(order);
     Known {
         status: now.as_ref().map(|now| now.status.status),
-        content: now.as_ref().and_then(|now| Some((Arc::clone(now.content?), now.seats.to_vec()))),
+        content: now.as_ref().and_then(|now| Some((Arc::new(now.content?.clone()), now.seats.to_vec()))),
         hold_notes: now.as_ref().and_then(|now| now.notes.cloned()),
         marks: inventory.hold_marks(order),
         index: inventory.last_index(),

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use holdfast_inventory::desk::{Answer, BuyerRequest, Desk, Effect};
+use holdfast_inventory::desk::{Answer, BuyerRequest, Desk, Effect, Records};
 use holdfast_inventory::{Applied, BatchResult, CommandOutcome, EventKind, Inventory, LogIndex, MonotonicTime, Outcome, Stamp, Status};
 use holdfast_node_http::metrics::processor::{ADMIT_MANY_TIME, ADMIT_TIME, DESK_TIME};
 use holdfast_node_http::port::Answered;
@@ -92,6 +92,9 @@ impl Runtime {
         self.note_asked();
         let time = self.clock.cluster();
         self.with_desk_timed(&ADMIT_MANY_TIME, |desk, records, now| {
+            for buyer in submitted.iter().filter_map(|request| request.buyer) {
+                records.state().prefetch_buyer(buyer);
+            }
             for (item, request) in submitted.into_iter().enumerate() {
                 desk.admit(now, time, request, Waiter::OfMany(item, Arc::clone(many)), records);
             }

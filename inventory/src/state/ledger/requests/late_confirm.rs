@@ -14,7 +14,7 @@ use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::ledger::requests::batch::Proposer;
 use crate::state::ledger::sku::{Taken, Use};
-use crate::state::tables::records::{Marks, Phase};
+use crate::state::tables::records::{HeldOrder, Marks, Phase};
 use crate::state::{Inventory, Sku, hashing, hooks};
 use crate::{Content, LateConfirm, OrderLine, OrderOption, OrderOptions, Refusal, SeatPreference, Seated, Seats, Transition};
 
@@ -56,7 +56,7 @@ impl Inventory {
         options: &OrderOptions,
     ) -> Result<LateDecision<'a>, Refusal> {
         // If this entry has just expired the order, `found` still has its buyer and lines. Otherwise the command must carry them.
-        let own = found.held.as_ref().map(|held| (Ended::from(&*held.order), found.seats.as_deref().unwrap_or_default()));
+        let own = found.held.as_ref().map(|held| (Ended::from(&held.order), found.seats.as_deref().unwrap_or_default()));
         let content = self.checked_content(&found.record, step, options.seats());
         let (order, seats) = own.or_else(|| Some((Ended::from(content?), options.seats()))).ok_or(EXPIRED)?;
         let allowed = |sku: &Sku| sku.settings.late_confirm == LateConfirm::Reacquire;
@@ -107,7 +107,7 @@ impl Inventory {
             self.ledger.orders.update(found.at, |record| record.content = fingerprint);
         }
         self.set_phase(cx, found.at, Phase::Confirmed, order.lines, order.created);
-        self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()), seats);
+        self.record_change(cx, found.at, found.held.as_deref().map(HeldOrder::content), seats);
         if reseated.is_some() {
             cx.annotate(found.at.order(), &OrderOption::Reseated.into());
         }

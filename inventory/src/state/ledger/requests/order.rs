@@ -17,7 +17,7 @@ use crate::state::ledger::requests::batch::Proposer;
 use crate::state::ledger::sku::{Taken, Use};
 use crate::state::sales::presales::{before_opening, running};
 use crate::state::tables::pages::Packed;
-use crate::state::tables::records::{Buyer, HeldOrder, Hold, KeyEntry, Marks, OrderRecord, Phase, key_kept_until};
+use crate::state::tables::records::{Buyer, HeldOrder, KeyEntry, Marks, OrderRecord, Phase, key_kept_until};
 use crate::state::{Hashes, Inventory, hashing, hooks};
 use crate::{
     BY_THE_LINE, BuyerHash, EventKind, Fingerprint, KeyHash, Level, Millis, Order, OrderLine, OrderLines, OrderOption, OrderOptions,
@@ -272,7 +272,7 @@ impl Inventory {
                 HeldOrder::new(order, self.restores.catching_up_since().unwrap_or(cx.clock) + ttl, decision.extended, decision.options);
             let status = Status::Held { until: cx.clock + ttl, extended: held.extended };
             self.ledger.hold_deadlines.push(held.until, at);
-            self.ledger.held.push(at, Hold::new(held));
+            self.ledger.held.push(at, self.ledger.spare_holds.allocate(held));
             if let Some(seats) = &decision.seats {
                 self.ledger.held_seats.push(at, Arc::clone(seats));
             }

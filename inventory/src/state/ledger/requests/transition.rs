@@ -99,7 +99,8 @@ impl Inventory {
     /// Ends a hold. Its units and seats either become confirmed, or return to the pool and no longer count towards the buyer's limits.
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
         let Some(held) = self.ledger.held.remove(at) else { return };
-        let (order, seats) = (Arc::clone(&held.order), self.ledger.held_seats.remove(at));
+        let (order, seats) = (held.content(), self.ledger.held_seats.remove(at));
+        self.ledger.spare_holds.keep(held);
         let taken = seats.as_deref().unwrap_or_default();
         if let Some(pending) = self.ledger.pending.remove(at) {
             self.end_pending(cx, &pending, &order, taken, phase);

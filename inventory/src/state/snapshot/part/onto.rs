@@ -158,6 +158,9 @@ impl PartsOnto<'_> {
     }
 
     pub(in crate::state) fn held(&mut self, first: Packed, records: &[(Packed, Hold)]) {
+        for (_, hold) in records {
+            hold.prefetch();
+        }
         self.counted(HELD, Some(first), records, |onto, order| onto.number(order.0));
     }
 

@@ -1,26 +1,27 @@
 //! An order whose units are kept for its buyer.
 
-use std::hint::black_box;
 use std::sync::{Arc, OnceLock};
 
 use crate::fast_codec::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
-use crate::state::prefetch::{prefetch_ahead, prefetch_one};
+use crate::state::limits::SPARE_HOLDS;
+use crate::state::prefetch::{prefetch_ahead, prefetch_from};
 use crate::state::snapshot::bytes::SnapshotBytes;
 use crate::state::tables::Shared;
-use crate::{Order, OrderOption, OrderOptions, OrderRef, Stamp};
+use crate::{InlineText, Order, OrderOption, OrderOptions, OrderRef, Stamp};
 
 /// A pointer to a hold, as stored in the table of holds. Each confirm removes a record and shifts the rest of its page, so the records are
 /// kept small.
 pub(in crate::state) type Hold = Shared<HeldOrder>;
 
-/// A held order: its buyer, lines and other data, and the deadline of its hold.
+/// A held order: its buyer, lines and other data, and the deadline of its hold. All of it is in one allocation, which begins with `until`.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[repr(C)]
 pub(in crate::state) struct HeldOrder {
-    pub(in crate::state) order: Arc<Order>,
     /// The hold's own deadline. Pauses move the real one: see `Inventory::deadline`.
     pub(in crate::state) until: Stamp,
     pub(in crate::state) extended: bool,
+    pub(in crate::state) order: Order,
     /// Cached options of the order. A hold that was loaded from a snapshot gets them through [`MissingNotes`].
     pub(in crate::state) notes: OnceLock<HoldNotes>,
 }
@@ -31,7 +32,7 @@ pub(in crate::state) struct HeldOrder {
 /// This is only a cache: it is not hashed, is not stored in snapshots, and affects no outcome.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HoldNotes {
-    reference: Option<Arc<str>>,
+    reference: Option<InlineText>,
     replaces: Option<OrderRef>,
 }
 
@@ -72,32 +73,59 @@ impl HeldOrder {
     /// The hold of a new order that has these `options`.
     #[inline]
     pub(in crate::state) fn new(order: &Order, until: Stamp, extended: bool, options: &OrderOptions) -> Self {
-        let order = Arc::new(order.clone());
-        // The allocator usually places the next orders right after this one, so prefetch that memory.
-        prefetch_ahead(&order.created, size_of::<Order>());
-        Self { order, until, extended, notes: HoldNotes::of(options).into() }
+        Self { until, extended, order: order.clone(), notes: HoldNotes::of(options).into() }
     }
 
-    /// Loads the memory that ending these holds will touch into the processor's cache. Each pass follows one pointer of every hold, so
-    /// that the cache misses overlap.
+    /// A copy of the order, for an event.
     #[inline]
-    pub(in crate::state) fn prefetch(holds: &[&Hold]) {
-        for hold in holds {
-            prefetch_one(&hold.order);
-            prefetch_one(&hold.notes);
-            prefetch_one(&hold.extended);
+    pub(in crate::state) fn content(&self) -> Arc<Order> {
+        Arc::new(self.order.clone())
+    }
+
+    /// Begins to load the hold into the processor's cache.
+    #[inline]
+    pub(in crate::state) fn prefetch(&self) {
+        prefetch_from(&self.until, size_of::<Self>());
+    }
+}
+
+/// The memory of the holds that ended last, which the next holds reuse while it is still in the processor's cache. Holds end in random
+/// order, so the allocator would take several cache misses to collect and hand out each block.
+///
+/// It is no part of the replicated state, and its clone is empty.
+#[derive(Default)]
+pub(in crate::state) struct SpareHolds(Vec<Hold>);
+
+impl SpareHolds {
+    #[inline]
+    pub(in crate::state) fn keep(&mut self, ended: Hold) {
+        if self.0.len() < SPARE_HOLDS {
+            self.0.push(ended);
         }
-        for hold in holds {
-            let Order { at, buyer, lines, key, previous, .. } = &*hold.order;
-            prefetch_one(at);
-            prefetch_one(buyer);
-            prefetch_one(lines);
-            prefetch_one(key);
-            prefetch_one(previous);
+    }
+
+    /// Moves `held` into a spare block, or else into a new one. A block that a snapshot or a reader still has is not reused.
+    #[inline]
+    pub(in crate::state) fn allocate(&mut self, held: HeldOrder) -> Hold {
+        if let Some(mut spare) = self.0.pop()
+            && let Some(block) = Hold::get_mut(&mut spare)
+        {
+            *block = held;
+            if let Some(next) = self.0.last() {
+                next.prefetch();
+            }
+            return spare;
         }
-        for hold in holds {
-            black_box((Arc::strong_count(&hold.order), hold.notes.get().and_then(|notes| notes.reference.as_ref()).map(Arc::strong_count)));
-        }
+        let hold = Hold::new(held);
+        // The allocator usually places the next holds right after this one.
+        prefetch_ahead(&hold.until, size_of::<HeldOrder>());
+        hold
+    }
+}
+
+impl Clone for SpareHolds {
+    fn clone(&self) -> Self {
+        Self::default()
     }
 }
 
@@ -124,12 +152,7 @@ impl SnapshotBytes for Hold {
 
     #[inline]
     fn read(rest: &mut Rest<'_>) -> Option<Self> {
-        Some(Self::new(HeldOrder {
-            order: Arc::new(rest.order()?),
-            until: Stamp(rest.number()?),
-            extended: rest.flag()?,
-            notes: OnceLock::new(),
-        }))
+        Some(Self::new(HeldOrder { order: rest.order()?, until: Stamp(rest.number()?), extended: rest.flag()?, notes: OnceLock::new() }))
     }
 }
 
@@ -140,11 +163,26 @@ mod tests {
     use super::*;
     use crate::fast_codec::testing::{number, order};
     use crate::state::snapshot::bytes::testing::reads_back;
+    use crate::{KeyHash, LogIndex, NodeId, OrderLines};
 
     fn held() -> impl Strategy<Value = Hold> {
-        (order(), number(), any::<bool>()).prop_map(|(order, until, extended)| {
-            Hold::new(HeldOrder { order: Arc::new(order), until: Stamp(until), extended, notes: OnceLock::new() })
-        })
+        (order(), number(), any::<bool>())
+            .prop_map(|(order, until, extended)| Hold::new(HeldOrder { order, until: Stamp(until), extended, notes: OnceLock::new() }))
+    }
+
+    #[test]
+    fn a_block_is_reused_only_if_nobody_else_has_it() {
+        let (at, lines) = (OrderRef { index: LogIndex(1), position: 0 }, OrderLines::new());
+        let order = Order { at, buyer: "ann".into(), lines, created: Stamp(0), node: NodeId(1), key: KeyHash(0), previous: None };
+        let until = |stamp| HeldOrder::new(&order, Stamp(stamp), false, &OrderOptions::NONE);
+        let mut spares = SpareHolds::default();
+        let (shared, free) = (spares.allocate(until(1)), spares.allocate(until(2)));
+        let address = std::ptr::from_ref::<HeldOrder>(&free);
+        spares.keep(shared.clone());
+        spares.keep(free);
+        let (reused, new) = (spares.allocate(until(3)), spares.allocate(until(4)));
+        assert_eq!(std::ptr::from_ref::<HeldOrder>(&reused), address);
+        assert_eq!((&*shared, &*reused, &*new), (&until(1), &until(3), &until(4)));
     }
 
     proptest! {

@@ -18,7 +18,7 @@ mod pending;
 
 pub(in crate::state) use adjustment::Adjustment;
 pub(in crate::state) use buyer::{Bought, Buyer};
-pub(in crate::state) use held::{HeldOrder, Hold};
+pub(in crate::state) use held::{HeldOrder, Hold, SpareHolds};
 pub use held::{HoldNotes, MissingNotes};
 pub(in crate::state) use key::KeyEntry;
 pub(in crate::state) use marks::Marks;
