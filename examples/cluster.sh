@@ -52,7 +52,7 @@ serve() {
     export SHOP_DATA SHOP_URL=http://127.0.0.1:$port WEBHOOK_SECRET
     start_cluster --webhook "$SHOP_URL/hooks"
     WEBHOOK_SECRET=$(described webhook_secret)
-    for sku in socks slippers; do "$HOLDFAST_PROGRAM" sku create $sku --stock 20 --max-hold-ttl-ms 1h >/dev/null; done
+    for sku in socks slippers; do "$HOLDFAST_PROGRAM" sku create $sku --stock 20 >/dev/null; done
     echo "tables   $SHOP_DATA"
     echo "shop     $SHOP_URL/"
     as_shop "$@"

@@ -43,7 +43,7 @@ pub struct ConfirmOrder {
 #[non_exhaustive]
 pub struct ExtendOrder {
     /// For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
-    /// chain, plus one extension. Default: one extension, once.
+    /// chain, plus one extension. A SKU without `max_hold_ttl_ms` allows at least an hour. Default: one extension, once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<Time>,
 }

@@ -31,7 +31,7 @@ pub struct NewSku {
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     pub hold_ttl_ms: Option<u64>,
     /// The longest hold that an order may ask for with its own `hold_ttl_ms`, in milliseconds; at most the cluster's
-    /// `orders.max_hold_ttl_ms`. Default: `hold_ttl_ms`.
+    /// `orders.max_hold_ttl_ms`. Default: `hold_ttl_ms`, and at least an hour for an extension `until` a time.
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "whole::optional")]
     pub max_hold_ttl_ms: Option<u64>,
     /// The sale opens at this time. Earlier orders are refused.

@@ -52,7 +52,7 @@ class Shop:
 def shop(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Shop]:
     with DevCluster(keys=True) as cluster:
         for sku in ("socks", "slippers"):
-            cluster.client.skus.create(sku=sku, stock=3, max_hold_ttl_ms=3_600_000)
+            cluster.client.skus.create(sku=sku, stock=3)
         for name, value in (cluster.env | {"SHOP_DATA": str(tmp_path)}).items():
             monkeypatch.setenv(name, value)
         with TestClient(app, follow_redirects=False) as web:

@@ -22,7 +22,7 @@ beforeEach(async () => {
   cluster = await DevCluster.start({ keys: true });
   globalThis.holdfastClient = cluster.shopClient;
   Object.assign(process.env, cluster.env, { SHOP_DATA: data });
-  for (const sku of ["socks", "slippers"]) await cluster.client.skus.create({ sku, stock: 3, max_hold_ttl_ms: 60 * MINUTE });
+  for (const sku of ["socks", "slippers"]) await cluster.client.skus.create({ sku, stock: 3 });
   return () => Promise.all([cluster.stop(), rm(data, { recursive: true })]);
 });
 

@@ -21,7 +21,7 @@ from receiver import receive
 from socks.app import app
 from socks.stand_ins import database, provider
 
-CREATE = "sku create socks --stock 9 --max-hold-ttl-ms 1h"
+CREATE = "sku create socks --stock 9"
 # The address of this script in the machines' network.
 OWN = address(100)
 

@@ -180,7 +180,7 @@ def main() -> None:
         cluster.configure(f'[access]\nsecret_file = "access.secret"\n{tls}')
         cluster.open()
         for sku in PRICES:
-            cluster.run("sku", "create", sku, "--stock", 100 * args.buyers, "--max-hold-ttl-ms", "1h")
+            cluster.run("sku", "create", sku, "--stock", 100 * args.buyers)
         shop_key = cluster.ask_for_keys()
         cluster.tls = ssl.create_default_context(cafile=cluster.dir / "cluster/ca.pem")
         (cluster.dir / "webhook.secret").touch(0o600)

@@ -235,4 +235,6 @@ impl Level {
     pub const PAID_BUYERS_JOIN_AGAIN: Self = Self::L16_DEFAULTS;
     /// A restored cluster catches up before it sells, and its lost orders come back with their ids.
     pub const CATCH_UPS: Self = Self::L16_DEFAULTS;
+    /// A shop can extend a hold for a whole checkout, unless its SKU sets a longest hold.
+    pub const HOLDS_FIT_A_CHECKOUT: Self = Self::L16_DEFAULTS;
 }

@@ -15,6 +15,8 @@ pub(super) const HOLD_GRANULE: Millis = Millis(50);
 pub(super) const KEEP_GRANULE: Millis = Millis(60_000);
 /// The least time for which a limit per buyer keeps its counts after its SKU has closed: a year, which outlasts the phases of a sale.
 pub(super) const LIMIT_RETENTION: Millis = Millis(366 * 86_400_000);
+/// The longest hold of a SKU that sets none, for an extension until a time. A payment provider's checkout lasts half an hour or more.
+pub(super) const CHECKOUT_HOLD: Millis = Millis(3_600_000);
 /// Longest reason or reference of an adjustment, in characters.
 pub(super) const MAX_TEXT_CHARS: usize = 200;
 /// Maximum number of remembered adjustments, 100 bytes each. Below [`Level::L1_SHOPS`](crate::Level::L1_SHOPS) the limit is `max_skus`.

@@ -22,11 +22,11 @@ import { buyerOf, reasonOf, soon } from "./request.js";
 import { Stock, skuOf, UNAVAILABLE } from "./stock.js";
 
 export const schema = parse(`
-  "A customer's place in a line or a draw."
+  "A customer's place in a queue or a raffle."
   type HoldfastPlace {
     "waiting, served, left or over_limit"
     status: String!
-    "With ticket and receipt the customer can check the draw."
+    "With ticket and receipt the customer can check the raffle."
     ticket: Int!
     receipt: String!
     "The turn, from 0. Null before the draw."

@@ -29,6 +29,19 @@ pub(super) fn a_hold_lasts_until_the_time_within_the_longest_hold_and_one_extens
 }
 
 #[test]
+fn a_sku_that_sets_no_longest_hold_allows_an_hour_from_level_16_on() {
+    let (mut venue, cap) = caps(2);
+    let [ann, bob] = ["ann", "bob"].map(|buyer| venue.buy(cart(buyer, &[(cap, 1)])).unwrap());
+    let too_long = |minutes: u64| Err(Refusal::HoldTooLong { sku: cap, most: Millis(minutes * MINUTE) });
+    assert_eq!(extend(&mut venue, ann, 35 * MINUTE), too_long(2));
+    venue.apply(Command::RaiseLevel { to: Level::L16_DEFAULTS });
+    assert_eq!(extend(&mut venue, ann, 35 * MINUTE), Ok(35 * MINUTE));
+    assert_eq!(extend(&mut venue, ann, 61 * MINUTE + 1), too_long(61));
+    venue.change(cap, SkuOption::MaxHoldTtl(Some(Millis(5 * MINUTE)))).unwrap();
+    assert_eq!(extend(&mut venue, bob, 35 * MINUTE), too_long(6));
+}
+
+#[test]
 fn an_offer_is_extended_after_its_winner_has_used_her_own_extension() {
     let (mut venue, [shoe, small, _]) = shoes(1);
     venue.change(small, SkuOption::MaxHoldTtl(Some(Millis(30 * MINUTE)))).unwrap();

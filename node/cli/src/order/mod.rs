@@ -71,7 +71,7 @@ enum OrderCommand {
         #[command(flatten)]
         order: OneOrder,
         /// Hold it at least until this time, such as 2027-03-14T19:30:00Z. That works for an offer too, and more than once. The latest
-        /// time is the end of the SKU's longest hold, plus one extension.
+        /// time is the end of the SKU's longest hold, plus one extension: 70 minutes by default.
         #[arg(long, value_name = "TIME", value_parser = read_time)]
         until: Option<Time>,
     },

@@ -42,7 +42,7 @@ pub(crate) struct Terms {
     #[arg(long, value_name = "MS", value_parser = read_millis)]
     hold_ttl_ms: Option<u64>,
     /// Longest hold that a single order may ask for, as with `holdfast buy --hold-ttl-ms`: milliseconds, or a time such as 3d. Default: the
-    /// SKU's usual hold time.
+    /// SKU's usual hold time, and at least an hour for `holdfast order extend --until`.
     #[arg(long, value_name = "MS", value_parser = read_millis)]
     max_hold_ttl_ms: Option<u64>,
     /// Start of the sale, for example 2026-11-20T12:00:00Z. Default: now.

@@ -22,7 +22,7 @@ pub(super) struct SetArgs {
     /// How long new orders are held: milliseconds, or a time such as 10m. 0 confirms orders at once.
     #[arg(long, value_name = "MS", value_parser = read_millis)]
     hold_ttl_ms: Option<u64>,
-    /// Longest hold that a single order may ask for: milliseconds, a time such as 3d, or `none` for the SKU's usual hold time.
+    /// Longest hold that a single order may ask for: milliseconds, a time such as 3d, or `none` for the default.
     #[arg(long, value_name = "MS", value_parser = |text: &str| or_none(text, read_millis))]
     max_hold_ttl_ms: Option<OrNone<u64>>,
     /// What a confirm does after the hold has expired: refuse, or reacquire the units if there are still enough. The flag alone means

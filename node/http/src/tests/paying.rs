@@ -43,9 +43,9 @@ async fn a_shop_extends_until_a_time_and_hears_the_latest_one() {
     for wrong in [value!({ "untill": Time(START) }), value!({ "until": "soon" })] {
         assert_eq!(post(&shop, &id, "extend", &wrong).await.problem(), "malformed");
     }
-    let late = post(&shop, &id, "extend", &value!({ "until": Time(START + 2 * MINUTE + 1) })).await;
+    let late = post(&shop, &id, "extend", &value!({ "until": Time(START + 61 * MINUTE + 1) })).await;
     assert_eq!((late.problem(), &late.body["pointer"]), ("malformed", &value!("/until")));
-    assert!(late.body["detail"].as_str().unwrap().contains(&Time(START + 2 * MINUTE).to_string()), "{late:?}");
+    assert!(late.body["detail"].as_str().unwrap().contains(&Time(START + 61 * MINUTE).to_string()), "{late:?}");
     for (wanted, got) in [(90_000, 90_000), (70_000, 90_000)] {
         assert_eq!(
             post(&shop, &id, "extend", &value!({ "until": Time(START + wanted) })).await.body["expires_at"],

@@ -94,6 +94,8 @@ impl Theatre {
             lock(&actor.notes).sales.put_train(name);
             goods(sku, NO_LIMIT).with("stops", venue.stops)
         };
+        // Its checkouts ask for times around the longest hold, and a run cannot wait an hour for their end.
+        let own = if sku == RESEATING_HALL { own.with("max_hold_ttl_ms", hold_ms) } else { own };
         let mut wares = vec![own.with("plan", plan["id"].clone())];
         self.book.borrow_mut().map(sku, &venue.plan(), venue.stops);
         for under in venue.goods() {

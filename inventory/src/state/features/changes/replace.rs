@@ -262,7 +262,9 @@ impl Inventory {
         until: Stamp,
     ) -> Result<Millis, Refusal> {
         let left = until - now;
-        if let (Some(ttl), Some(began), Some((longest, sku))) = (options.hold_ttl(), options.cart_began(), self.longest_hold(new)) {
+        if let (Some(ttl), Some(began), Some((longest, sku))) =
+            (options.hold_ttl(), options.cart_began(), self.longest_hold(new, Millis(0)))
+        {
             let used = now.0.saturating_sub(began.0);
             planted!(RenewHold => let used = 0);
             let most = Millis(longest.0.saturating_sub(used)).max(left.min(longest));

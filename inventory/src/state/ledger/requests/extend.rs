@@ -5,16 +5,18 @@
 //!
 //! An extension [until a time](crate::OrderOption::Until) works any number of times, and never shortens a hold. It must end within the
 //! longest hold, counted from the first order of the chain, plus one plain extension. Time in which the hold's clock stood still does not
-//! count. It uses the plain extension up only if it needs that time.
+//! count. It uses the plain extension up only if it needs that time. A SKU that sets no longest hold allows an hour here, but not for an
+//! order's own hold time: programs that ask for the most they can get would keep units longer than before.
 
 use super::transition::{Found, transitioned};
 use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::holds::Deadline;
+use crate::state::limits::CHECKOUT_HOLD;
 use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{HeldOrder, Hold, Phase};
 use crate::state::{Inventory, hooks};
-use crate::{OrderOptions, Outcome, Refusal, Seats, Stamp, Transition};
+use crate::{Level, Millis, OrderOptions, Outcome, Refusal, Seats, Stamp, Transition};
 
 impl Inventory {
     pub(super) fn extend(&mut self, cx: &mut EntryContext, step: &Transition<'_>, options: &OrderOptions) -> Outcome {
@@ -40,7 +42,8 @@ impl Inventory {
             return Ok((!held.extended).then(|| HeldOrder { until: held.until + more, extended: true, ..held.clone() }));
         };
         let Deadline { earliest: end, until: shown, .. } = hooks::deadline(self, held);
-        let Some((longest, sku)) = self.longest_hold(&held.order.lines).filter(|_| wanted > end) else { return Ok(None) };
+        let unless_set = if self.level >= Level::HOLDS_FIT_A_CHECKOUT { CHECKOUT_HOLD.min(self.params().max_hold_ttl) } else { Millis(0) };
+        let Some((longest, sku)) = self.longest_hold(&held.order.lines, unless_set).filter(|_| wanted > end) else { return Ok(None) };
         let until = held.until + (wanted - end);
         // An offer may last longer than the longest hold, and still has its plain extension.
         let unextended = if held.extended { began + longest } else { held.until.max(began + longest) };

@@ -185,16 +185,17 @@ impl Inventory {
 
     /// Checks that every SKU allows the requested hold time, and returns it. Returns None for zero, which confirms the order at once.
     pub(in crate::state) fn validate_hold(&self, lines: &[OrderLine], ttl: Millis) -> Result<Option<Millis>, Refusal> {
-        match self.longest_hold(lines) {
+        match self.longest_hold(lines, Millis(0)) {
             Some((most, sku)) if ttl > most => Err(Refusal::HoldTooLong { sku, most }),
             _ => Ok(Some(ttl).filter(|&ttl| ttl > Millis(0))),
         }
     }
 
-    /// The longest hold that all SKUs of the lines allow, and the SKU that limits it.
-    pub(in crate::state) fn longest_hold(&self, lines: &[OrderLine]) -> Option<(Millis, SkuId)> {
+    /// The longest hold that all SKUs of the lines allow, and the SKU that limits it. A SKU that sets none allows at least `unless_set`.
+    pub(in crate::state) fn longest_hold(&self, lines: &[OrderLine], unless_set: Millis) -> Option<(Millis, SkuId)> {
         let skus = lines.iter().filter_map(|line| self.skus.get(line.sku));
-        skus.map(|sku| (sku.settings.longest_hold(), sku.id)).min_by_key(|(most, _)| *most)
+        let of_skus = skus.map(|sku| (sku.settings.options.max_hold_ttl().unwrap_or(sku.settings.hold_ttl.max(unless_set)), sku.id));
+        of_skus.min_by_key(|(most, _)| *most)
     }
 
     /// The shortest non-zero hold time of the lines' SKUs.
