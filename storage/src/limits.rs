@@ -87,6 +87,13 @@ pub const PACK_BYTES: usize = 3_800;
 /// one write batch of the database, so this bounds the size of that batch.
 pub const PACK_CUT_BYTES: usize = 256 << 10;
 
+/// Most bytes of appended packs whose keys are reserved at once. sled writes a node of its index for each nine keys. If these fill half
+/// of a segment, it moves all the packs.
+pub const PACK_RESERVED_BYTES: usize = 3 << 19;
+
+/// The keys of fewer appended packs than this are not reserved, because that would cost more than it saves.
+pub const LEAST_RESERVED_PACKS: usize = 8;
+
 /// The order log keeps its newest index keys in sorted lists in memory. This many lists of a similar length are merged into one. With a
 /// higher number, a key is copied less often and a look-up takes longer.
 pub const KEY_LISTS_MERGED: usize = 4;
@@ -177,7 +184,7 @@ pub const FULL_PACKING: Packing = Packing {
     set_keys: 1 << 19,
     set_page_bytes: 64 << 20,
     slice_keys: 1 << 13,
-    volume_bytes: 512 << 20,
+    volume_bytes: 384 << 20,
     volume_keys: 4_000_000,
     merged_bytes: 128 << 20,
     record_bytes: 32 << 10,
@@ -236,7 +243,7 @@ pub(crate) const SEAL_REST_MS: u64 = 8;
 pub(crate) const SEAL_BUSY_MS: u64 = 50;
 
 /// The sealer rests only until the next journal has this part of a full database's size. The next database is then about half full.
-pub(crate) const SEAL_PACED_JOURNAL_PART: u64 = 4;
+pub(crate) const SEAL_PACED_JOURNAL_PART: u64 = 3;
 
 /// Steps of the sealer's work between two readings of the clock.
 pub(crate) const SEAL_STEPS_UNTIMED: usize = 1 << 14;

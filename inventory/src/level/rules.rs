@@ -237,4 +237,6 @@ impl Level {
     pub const CATCH_UPS: Self = Self::L16_DEFAULTS;
     /// A shop can extend a hold for a whole checkout, unless its SKU sets a longest hold.
     pub const HOLDS_FIT_A_CHECKOUT: Self = Self::L16_DEFAULTS;
+    /// The order log writes a pack only once.
+    pub const HISTORY_WRITTEN_ONCE: Self = Self::L16_DEFAULTS;
 }

@@ -152,6 +152,9 @@ impl DataDir {
         if level >= Level::VOLUMES && !self.is_copy {
             self.form.allow_volumes();
         }
+        if level >= Level::HISTORY_WRITTEN_ONCE {
+            self.form.allow_writing_once();
+        }
         if let Some(IdentityV2 { identity, .. }) = stored.filter(|_| level >= Level::JOURNALS) {
             self.form.allow_journals(Owner { cluster: identity.cluster.as_ref().map(|roster| roster.cluster.0), disk: identity.disk });
         }

@@ -7,6 +7,8 @@
 //! * Values have about 4 KiB at most. sled stores a leaf of more than 128 KiB in a file that it never syncs, and a leaf has up to 17
 //!   values.
 //! * Only one thread writes.
+//! * sled writes a whole leaf again when it splits it, and at its tenth change. So an appended value reaches the disk four times, unless its
+//!   key was [reserved](Engine::reserve).
 //! * `flush_async` is never called, because it deadlocks sled's own pool.
 //! * Each batch is flushed. sled can deadlock when seven unfinished writes queue ahead of a truncation, and one batch queues about three.
 //!   That makes the deadlock rare, not impossible. All databases share sled's pool, so only a new process recovers from it.
@@ -22,8 +24,8 @@ use std::io;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 use crate::Syncer;
@@ -36,6 +38,10 @@ use crate::planted::{self, Planted};
 
 const OPENER: &str = "order-opener";
 const CLOSER: &str = "order-closer";
+/// The value of a reserved key. No stored value has one byte: each is empty, or has a frame.
+const RESERVED: &[u8] = &[0];
+/// sled splits a leaf that has more keys than this.
+const LEAF_KEYS: u8 = 16;
 
 /// Bytes from the engine; cheap to clone.
 pub(crate) type Slice = sled::IVec;
@@ -48,6 +54,8 @@ pub(crate) struct Engine {
     fault: EngineFault,
     files: EngineFiles,
     syncer: Arc<dyn Syncer>,
+    /// Keeps batches out while a reader skips reserved keys. The reader could otherwise miss a value that arrives behind it.
+    applying: Arc<RwLock<()>>,
     /// Every batch applied so far. Tests simulate a crash by replaying a prefix of them.
     #[cfg(test)]
     pub(crate) applied: std::sync::Mutex<Vec<Batch>>,
@@ -188,6 +196,7 @@ impl Engine {
             fault,
             files,
             syncer,
+            applying: Arc::default(),
             #[cfg(test)]
             applied: std::sync::Mutex::default(),
         })
@@ -197,9 +206,27 @@ impl Engine {
     pub(crate) fn apply(&self, batch: Batch) -> io::Result<()> {
         #[cfg(test)]
         self.applied.lock().unwrap().push(batch.clone());
+        let alone = self.applying.write().unwrap_or_else(PoisonError::into_inner);
         self.db.apply_batch(batch.inner).map_err(into_io)?;
+        drop(alone);
         self.db.flush().map_err(into_io)?;
         self.fault.batches.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// Makes the leaves for `keys`, which ascend and have no stored key between them and `end`. Changes nothing that a reader sees.
+    ///
+    /// sled splits the leaves while they are tiny, and leaves nine keys in each. Their values are then written once. Keys that never get a
+    /// value follow the last key and `end`, so that the leaf which is split next time has no large value either.
+    pub(crate) fn reserve(&self, keys: &[&[u8]], end: &[u8]) -> io::Result<()> {
+        let mut all: Vec<Vec<u8>> = keys.iter().map(|key| key.to_vec()).collect();
+        for stem in [keys.last().copied().unwrap_or(end), end] {
+            all.extend((0..LEAF_KEYS).map(|number| [stem, &[number]].concat()));
+        }
+        for key in all {
+            // The inner error says that the key has a value already.
+            self.db.compare_and_swap(key, None::<&[u8]>, Some(RESERVED)).map_err(into_io)?.ok();
+        }
         Ok(())
     }
 
@@ -222,7 +249,7 @@ impl Engine {
     /// wrong. That is very unlikely here: integers in keys stay far below their maximum, and hashes contain these bytes once in some
     /// billion nodes.
     pub(crate) fn range(&self, from: &[u8], to: &[u8]) -> impl DoubleEndedIterator<Item = io::Result<(Slice, Slice)>> + use<> {
-        self.db.range::<&[u8], _>(from..to).map(|item| item.map_err(into_io))
+        Range { items: self.db.range::<&[u8], _>(from..to), applying: Arc::clone(&self.applying) }
     }
 
     pub(crate) fn size_on_disk(&self) -> io::Result<u64> {
@@ -237,6 +264,32 @@ impl Engine {
     pub(crate) fn fault(&self) -> EngineFault {
         self.fault.clone()
     }
+}
+
+/// The items of a range, without the reserved keys.
+struct Range {
+    items: sled::Iter,
+    applying: Arc<RwLock<()>>,
+}
+
+impl Iterator for Range {
+    type Item = io::Result<(Slice, Slice)>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let _no_batch = self.applying.read().unwrap_or_else(PoisonError::into_inner);
+        self.items.find(is_visible).map(|item| item.map_err(into_io))
+    }
+}
+
+impl DoubleEndedIterator for Range {
+    fn next_back(&mut self) -> Option<Self::Item> {
+        let _no_batch = self.applying.read().unwrap_or_else(PoisonError::into_inner);
+        self.items.rfind(is_visible).map(|item| item.map_err(into_io))
+    }
+}
+
+fn is_visible(item: &sled::Result<(Slice, Slice)>) -> bool {
+    !item.as_ref().is_ok_and(|(_, value)| value[..] == *RESERVED)
 }
 
 /// Removes a snapshot of sled's that an earlier opening left unfinished, on a full disk or at a kill. sled would take it for its newest,

@@ -28,8 +28,8 @@
 //!   The *sealer* is the thread that rotates, and that turns closed databases into volumes.
 //! * A *journal* is the write-ahead log of one database. A *checkpoint* in it says how far it is synced.
 //! * A *SKU mark* is an index record which says that a page has an order of a SKU.
-//! * *Open keys* are index keys that wait in memory to be packed. A *run* is a sorted sequence of packs with the hashed keys of buyers and
-//!   references.
+//! * *Open keys* are index keys that wait in memory to be packed. A *run* is a sorted sequence of packs with the keys of one
+//!   such set.
 //! * To *mask* a page is to remove the texts of erased orders from its decoded events.
 
 #[cfg(not(feature = "simulation"))]

@@ -127,6 +127,11 @@ impl Engine {
         Ok(())
     }
 
+    #[allow(clippy::unnecessary_wraps, clippy::unused_self, reason = "the signature of the other engine; this one has no leaves")]
+    pub(crate) fn reserve(&self, _: &[&[u8]], _: &[u8]) -> io::Result<()> {
+        Ok(())
+    }
+
     pub(crate) fn sync(&self) -> io::Result<()> {
         self.syncer.sync(&self.file)
     }

@@ -28,6 +28,7 @@ pub(crate) struct Form {
 struct Allowed {
     packs: AtomicBool,
     volumes: AtomicBool,
+    writing_once: AtomicBool,
     journals: Mutex<Option<Owner>>,
     /// Whether the sealer shall end its pause.
     is_woken: Mutex<bool>,
@@ -77,6 +78,15 @@ impl Form {
 
     pub(crate) fn may_seal(&self) -> bool {
         self.allowed.volumes.load(Ordering::Acquire)
+    }
+
+    /// Allows reserved keys in sled, and the keys of changed orders in runs.
+    pub(crate) fn allow_writing_once(&self) {
+        self.allowed.writing_once.store(true, Ordering::Release);
+    }
+
+    pub(crate) fn may_write_once(&self) -> bool {
+        self.allowed.writing_once.load(Ordering::Acquire)
     }
 
     /// Allows journals, and labels on volumes. Wakes the sealer, because history is at risk until it has begun a database with a journal.

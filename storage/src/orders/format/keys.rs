@@ -25,7 +25,7 @@
 //! | `p` key | a pack, whose last item has this key |
 //! | `T` index position index position status | empty: the event at the second log position gave this status to the order at the first |
 //! | `Q` index position | empty, from level 15 on: the event at this log position is the record of a refund |
-//! | `U` run key | empty: a key of `B` or `R`, in a run |
+//! | `U` run key | empty: a key of `B` or `R`, in a run. From level 16 on, a database has those of `N`, `P` and `T` there too |
 //! | `F` run piece | a piece of the filter of a run |
 //! | `M` `I` | the pages whose keys are all stored, and the number of runs |
 //! | `M` `L` | from level 12 on: the ranges that other layers have lost, and that `MG` already includes |
@@ -85,6 +85,11 @@ pub(crate) fn is_packed(key: &[u8]) -> bool {
 /// Whether the key holds the hash of a buyer or a reference. Such keys are stored in separate sorted sequences of packs (see `runs.rs`).
 pub(crate) fn is_hashed(key: &[u8]) -> bool {
     matches!(key, [b'B' | b'R', ..])
+}
+
+/// Whether a database may have this kind of key in runs: a hashed key, or one about a change of an earlier order.
+pub(crate) fn fits_run(key: &[u8]) -> bool {
+    matches!(key, [b'B' | b'N' | b'P' | b'R' | b'T', ..])
 }
 
 /// Whether the writer keeps this kind of key in memory for a while before it packs it (see `open_keys.rs`). That applies to hashed keys,

@@ -13,7 +13,7 @@ use std::io;
 
 use super::keys::{ALL_PACKS, Put, pack_key};
 use crate::disk::frame::{FRAME_BYTES, close, damaged, unseal};
-use crate::limits::{MAX_VALUE_BYTES, ORDER_BATCH_BYTES, PACK_CUT_BYTES};
+use crate::limits::{LEAST_RESERVED_PACKS, MAX_VALUE_BYTES, ORDER_BATCH_BYTES, PACK_CUT_BYTES, PACK_RESERVED_BYTES};
 use crate::orders::engine::{Batch, Engine, Slice};
 use crate::planted::{self, Planted};
 
@@ -135,13 +135,15 @@ fn take_item<'a>(body: &mut &'a [u8]) -> Option<(usize, &'a [u8], &'a [u8])> {
 }
 
 /// Inserts items, which must be sorted, into the packs. An item replaces a packed item with the same key. The packs are consistent after
-/// every batch, so a crash between batches is harmless.
-pub(crate) fn insert<'a>(engine: &Engine, items: impl Iterator<Item = Item<'a>>, pack_bytes: usize) -> io::Result<()> {
+/// every batch, so a crash between batches is harmless. If it `may_reserve`, packs behind the last one of their letter are written once.
+pub(crate) fn insert<'a>(engine: &Engine, items: impl Iterator<Item = Item<'a>>, pack_bytes: usize, may_reserve: bool) -> io::Result<()> {
     let (mut items, mut batch) = (items.peekable(), Batch::default());
     while let Some(&(first, _)) = items.peek() {
         let (old, mut new, mut bytes) = (seek(engine, first)?, Vec::new(), 0);
         let joins = |(key, _): &Item<'_>| key[0] == first[0] && old.as_ref().is_none_or(|(pack, _)| **key <= pack[1..]);
-        while let Some(item) = items.next_if(|item| bytes < PACK_CUT_BYTES && joins(item)) {
+        let reserves = may_reserve && old.is_none();
+        let most_bytes = if reserves { PACK_RESERVED_BYTES } else { PACK_CUT_BYTES };
+        while let Some(item) = items.next_if(|item| bytes < most_bytes && joins(item)) {
             bytes += bytes_of(item);
             new.push(item);
         }
@@ -152,7 +154,15 @@ pub(crate) fn insert<'a>(engine: &Engine, items: impl Iterator<Item = Item<'a>>,
             pieces.pop().into_iter().for_each(|(key, value)| batch.put(&key, value));
             engine.apply(std::mem::take(&mut batch))?;
         }
+        if reserves && pieces.len() >= LEAST_RESERVED_PACKS {
+            let keys: Vec<&[u8]> = pieces.iter().map(|(key, _)| &key[..]).collect();
+            engine.reserve(&keys, &pack_key(&[first[0] + 1]))?;
+        }
         for (key, value) in pieces {
+            // Only the pieces of an old pack must arrive together.
+            if reserves && batch.bytes() >= PACK_CUT_BYTES {
+                engine.apply(std::mem::take(&mut batch))?;
+            }
             batch.put(&key, value);
         }
         // Apply the batch early if the next item belongs in one of the packs just built, because `seek` must find them in the database.
@@ -259,7 +269,7 @@ pub(crate) mod tests {
     type Items = BTreeMap<Vec<u8>, Vec<u8>>;
 
     fn add(engine: &Engine, items: &Items, pack_bytes: usize) {
-        insert(engine, items.iter().map(|(key, value)| (&key[..], &value[..])), pack_bytes).unwrap();
+        insert(engine, items.iter().map(|(key, value)| (&key[..], &value[..])), pack_bytes, true).unwrap();
     }
 
     fn key() -> impl Strategy<Value = Vec<u8>> {
@@ -319,6 +329,20 @@ pub(crate) mod tests {
         })
         .unwrap();
         assert_eq!(old, 400, "a reader has missed items");
+    }
+
+    #[test]
+    fn appended_packs_take_little_more_of_the_file_than_their_bytes() {
+        let dir = tempfile::tempdir().unwrap();
+        let engine = Engine::open_closed(&dir.path().join("db"), Arc::new(DataSync)).unwrap();
+        let item = |letter: u8, number: u16| ([&[letter][..], &number.to_be_bytes()].concat(), vec![7; 3_000]);
+        add(&engine, &(0..5).map(|number| item(b'C', number)).collect(), 3_800);
+        for round in 0..8 {
+            add(&engine, &(0..250).map(|number| item(b'A', 250 * round + number)).collect(), 3_800);
+        }
+        assert_eq!(engine.range(ALL_PACKS.0, ALL_PACKS.1).rev().count(), 2_005);
+        let bytes = engine.size_on_disk().unwrap();
+        assert!(bytes < 2_005 * 3_000 * 3 / 2, "{bytes}");
     }
 
     #[test]

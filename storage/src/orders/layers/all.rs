@@ -141,8 +141,8 @@ impl Layers {
         [(LayerId::Database(self.open.number), &*self.open.health)].into_iter().chain(closed).chain(volumes)
     }
 
-    /// The first item in `from..to` in any layer. Hashed keys (of buyers and references) that have moved into runs are not found: use
-    /// `Hashed` for them. Once an item is found, a volume is read only if it may have a smaller key.
+    /// The first item in `from..to` in any layer. Keys that have moved into runs are not found: use `Hashed` or `each_in` for them. Once
+    /// an item is found, a volume is read only if it may have a smaller key.
     pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let mut found = None;
         for items in self.databases() {
@@ -159,8 +159,7 @@ impl Layers {
         Ok(found)
     }
 
-    /// The last item in `from..to` in any layer. Hashed keys (of buyers and references) that have moved into runs are not found: use
-    /// `Hashed` for them.
+    /// The last item in `from..to` in any layer. Keys that have moved into runs are not found: use `Hashed` or `each_in` for them.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let mut found = None;
         for items in self.databases() {

@@ -1,5 +1,5 @@
-//! Reads the items of one database, in whichever of these forms they are stored: keys that wait in memory (`open_keys.rs`), packs, runs of
-//! hashed keys (`runs.rs`), or plain items, which are stored directly in sled.
+//! Reads the items of one database, in whichever of these forms they are stored: keys that wait in memory (`open_keys.rs`), packs, runs
+//! (`runs.rs`), or plain items, which are stored directly in sled.
 //!
 //! A key moves between forms only in that order, and leaves one form only after it is in the next. So every read searches the forms in
 //! that order, and misses no key. An item may be in several forms at once; the first copy found wins. All keys of a requested range must
@@ -13,7 +13,7 @@ use super::open_keys::OpenKeys;
 use super::runs::Runs;
 use crate::limits::ORDER_BATCH_BYTES;
 use crate::orders::engine::{Batch, Engine, Slice};
-use crate::orders::format::keys::{Put, RUN_BYTES, is_hashed, is_packed, run_key};
+use crate::orders::format::keys::{Put, RUN_BYTES, fits_run, is_packed, run_key};
 use crate::orders::format::packs;
 
 pub(crate) struct Items {
@@ -30,27 +30,28 @@ impl Items {
         Self { number, health: Arc::default(), open: OpenKeys::default(), runs: Runs::default(), engine }
     }
 
-    /// The first item in `from..to`. Hashed keys (of buyers and references) that have moved into runs are not found: use `Hashed` for them.
+    /// The first item in `from..to`. Keys that have moved into runs are not found: use `Hashed` or `each_in` for them.
     pub(crate) fn first_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let open = self.open.first_in(from, to).map(|key| (key, Slice::default()));
         let packed = if is_packed(from) { packs::first_in(&self.engine, from, to)? } else { None };
         Ok(first_of([open, packed, self.engine.range(from, to).next().transpose()?.map(owned)]))
     }
 
-    /// The last item in `from..to`. Hashed keys (of buyers and references) that have moved into runs are not found: use `Hashed` for them.
+    /// The last item in `from..to`. Keys that have moved into runs are not found: use `Hashed` or `each_in` for them.
     pub(crate) fn last_in(&self, from: &[u8], to: &[u8]) -> io::Result<Option<Put>> {
         let open = self.open.last_in(from, to).map(|key| (key, Slice::default()));
         let packed = if is_packed(from) { packs::last_in(&self.engine, from, to)? } else { None };
         Ok(last_of([open, packed, self.engine.range(from, to).next_back().transpose()?.map(owned)]))
     }
 
-    /// Visits every copy of every item in `from..to`, in no particular order. A range of hashed keys must cover either a single hash or
-    /// all keys of its letter.
+    /// Visits every copy of every item in `from..to`, in no particular order. A range of keys that may be in runs must cover one hash,
+    /// orders of one entry, or all keys of its letter.
     pub(crate) fn each_in(&self, from: &[u8], to: &[u8], mut visit: impl FnMut(&[u8], &[u8]) -> io::Result<()>) -> io::Result<()> {
         self.open.keys_in(from, to).iter().try_for_each(|key| visit(key, &[]))?;
         if is_packed(from) {
             packs::each_in(&self.engine, from, to, &mut visit)?;
-        } else if is_hashed(from) {
+        }
+        if fits_run(from) {
             for run in self.runs.with(from, 0..self.runs.count()) {
                 packs::each_in(&self.engine, &run_key(run, from), &run_key(run, to), |key, value| visit(&key[RUN_BYTES..], value))?;
             }

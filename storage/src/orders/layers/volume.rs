@@ -257,7 +257,7 @@ pub(crate) fn topic_of(key: &[u8]) -> Option<u64> {
 }
 
 /// The finalizer of `SplitMix64`. Stored filters depend on it.
-fn scattered(number: u64) -> u64 {
+pub(super) fn scattered(number: u64) -> u64 {
     let number = (number ^ (number >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     let number = (number ^ (number >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
     number ^ (number >> 31)

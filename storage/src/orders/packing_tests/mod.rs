@@ -28,6 +28,8 @@ const TINY: Packing =
     Packing { pack_bytes: 200, round_bytes: 1_000, round_ms: 60_000, set_keys: 30, set_page_bytes: 1 << 20, slice_keys: 20, ..PACKING };
 /// The last entry that the tests append before they allow packs, as raising the cluster's level to 11 does.
 const PLAIN_THROUGH: u64 = 8;
+/// The same for level 16.
+const ONCE_AFTER: u64 = 27;
 /// The entries that a snapshot skips.
 const GAP: std::ops::RangeInclusive<u64> = 13..=21;
 
@@ -74,6 +76,9 @@ impl Rig {
         for step in (1..).filter(|index| !GAP.contains(index)) {
             if step > PLAIN_THROUGH {
                 self.core.form.allow_packs();
+            }
+            if step > ONCE_AFTER {
+                self.core.form.allow_writing_once();
             }
             if step <= ENTRIES {
                 story.append(&log, step);
@@ -139,6 +144,9 @@ fn reads_equal_those_of_plain_items_also_while_keys_are_packed() {
         story.append(&packed.log(), index);
         if index > PLAIN_THROUGH {
             packed.core.form.allow_packs();
+        }
+        if index > ONCE_AFTER {
+            packed.core.form.allow_writing_once();
         }
         if index % 2 == 0 {
             plain.round();

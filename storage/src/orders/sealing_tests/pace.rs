@@ -6,7 +6,7 @@ use holdfast_inventory::{LogIndex, Stamp};
 
 use super::rig::{OWNER, Rig};
 use crate::disk::frame::damaged;
-use crate::limits::SEAL_BUSY_MS;
+use crate::limits::{SEAL_BUSY_MS, SEAL_PACED_JOURNAL_PART};
 use crate::orders::upkeep::pace::Pace;
 
 fn append(rig: &Rig, index: u64) {
@@ -43,7 +43,7 @@ fn the_sealer_does_not_rest_while_anything_waits_for_it() {
         |rig| rig.core.layers().closed[0].health.mark(&damaged("a test")),
         |rig| rig.core.layers().volumes[0].health.mark(&damaged("a test")),
         Rig::rotate,
-        |rig| rig.core.layers().journal.as_ref().unwrap().file.set_len(rig.core.form.sizes.volume_bytes / 4).unwrap(),
+        |rig| rig.core.layers().journal.as_ref().unwrap().file.set_len(rig.core.form.sizes.volume_bytes / SEAL_PACED_JOURNAL_PART).unwrap(),
     ];
     for (number, make_urgent) in urgent.iter().enumerate() {
         let rig = with_closed_database();

@@ -64,7 +64,7 @@ fn run(core: &OrderCore) -> io::Result<()> {
 
 /// Packs the next portion of the index keys that wait in memory. Returns whether work is left.
 pub(crate) fn pack_slice(core: &OrderCore) -> io::Result<bool> {
-    core.packer().pack_slice(&core.form.sizes, &core.watchdog)
+    core.packer().pack_slice(&core.form, &core.watchdog)
 }
 
 /// Writes all items that are unwritten now.
@@ -84,7 +84,7 @@ pub(crate) fn write_round(core: &OrderCore) -> io::Result<()> {
     let watched = core.watchdog.watch();
     abort::point(abort::Point::PagesWrite);
     write_journal(&mut packer, &gathered.table, &reach, sizes)?;
-    if packer.begin(&core.form)? { packer.write(sizes, &gathered.table) } else { write_plain(engine, &gathered.table) }?;
+    if packer.begin(&core.form)? { packer.write(&core.form, &gathered.table) } else { write_plain(engine, &gathered.table) }?;
     write_reach(engine, gathered)?;
     (packer.written, packer.notes) = (reach.clone(), gathered.notes.clone());
     if gathered.sync && !planted::is(Planted::OrdersDurableUnflushed) {
@@ -102,7 +102,7 @@ pub(crate) fn write_round(core: &OrderCore) -> io::Result<()> {
     }
     drop(memtable);
     core.progress.notify_all();
-    packer.freeze_if_due(sizes, &core.watchdog)
+    packer.freeze_if_due(&core.form, &core.watchdog)
 }
 
 /// Appends the history that the round adds, which brings the log to `reach`.

@@ -10,7 +10,7 @@
 //! 2. `MI` is stored for the first time, as a copy of `MT` and `MG`.
 //! 3. A round stores its pages, then its lists of SKU marks (see `marks.rs`), then `MT` and `MG`. Its other keys become [open
 //!    keys](crate::orders::layers::open_keys).
-//! 4. When enough open keys have gathered, the set is *frozen* (closed to new keys) and packed. Then the Bloom filter of its hashed keys is
+//! 4. When enough open keys have gathered, the set is *frozen* (closed to new keys) and packed. Then the Bloom filter of its run is
 //!    stored (see `runs.rs`), and then `MI` as of the last round *before the set was frozen*.
 //!
 //! At startup, the keys of the pages after `MI` and in its gaps are derived again. Packing a key twice does no harm.
@@ -24,12 +24,11 @@ use holdfast_inventory::SkuId;
 use super::journal_writer::JournalWriter;
 use super::memtable::Table;
 use crate::disk::watchdog::Watchdog;
-use crate::limits::Packing;
 use crate::orders::format::filter::Filter;
 use crate::orders::format::form::Form;
 use crate::orders::format::key_set::{Key, KeyList};
 use crate::orders::format::keys::{
-    ALL_PAGES, INDEXED_KEY, LOSSES_KEY, MISSING_KEY, is_hashed, is_open, meta_item, page_key, run_key, sku_key,
+    ALL_PAGES, INDEXED_KEY, LOSSES_KEY, MISSING_KEY, RUN_BYTES, fits_run, is_hashed, is_open, meta_item, page_key, run_key, sku_key,
 };
 use crate::orders::format::log_position::{END, LogPosition, Missing};
 use crate::orders::format::marks;
@@ -63,7 +62,7 @@ struct Frozen {
 }
 
 impl Packer {
-    /// Restores the writer's state when a database is opened. Loads the Bloom filters of the hashed keys, and derives the index keys that
+    /// Restores the writer's state when a database is opened. Loads the Bloom filters of the runs, and derives the index keys that
     /// were not packed yet from their pages again.
     pub(crate) fn recover(items: Arc<Items>) -> io::Result<Self> {
         let (written, notes) = (Reach::read(&items.engine)?, Notes::read(&items.engine)?);
@@ -137,7 +136,7 @@ impl Packer {
 
     /// Writes the pages of `table` as packs, and keeps its index keys in memory for later packing (step 3 of the module's list). The caller
     /// then stores the last written entry and the missing ranges.
-    pub(crate) fn write(&mut self, sizes: &Packing, table: &Table) -> io::Result<()> {
+    pub(crate) fn write(&mut self, form: &Form, table: &Table) -> io::Result<()> {
         let (items, mut puts) = (&*self.items, marks::to_store(&self.items.engine, &table.marks)?);
         let mut pages =
             table.items.range::<[u8], _>((Included(ALL_PAGES.0), Excluded(ALL_PAGES.1))).map(|(key, page)| (&key[..], &page[..]));
@@ -145,13 +144,13 @@ impl Packer {
         puts.extend(table.items.iter().filter(|(key, _)| !key.starts_with(ALL_PAGES.0)).map(|(key, value)| (key.clone(), value.clone())));
         let keys = [marks, table.keys.sorted()];
         if planted::is(Planted::KeysBeforePages) {
-            pack(sizes, &self.items, &[&keys[0][..], &keys[1][..]].concat())?;
+            pack(form, &self.items, &KeyList::of([&keys[0][..], &keys[1][..]].concat()))?;
         }
         if planted::is(Planted::SyncLeavesTail) {
             pages.next_back();
         }
         self.page_bytes += pages.clone().map(|(_, page)| page.len()).sum::<usize>();
-        packs::insert(&items.engine, pages, sizes.pack_bytes)?;
+        packs::insert(&items.engine, pages, form.sizes.pack_bytes, form.may_write_once())?;
         put_all(&items.engine, puts)?;
         items.open.add(keys);
         Ok(())
@@ -159,9 +158,9 @@ impl Packer {
 
     /// Call it after each round. If enough index keys wait in memory, they are frozen: set apart for `pack_slice` to pack. If the previous
     /// frozen set is not packed yet, it is packed first, which delays the next write. That bounds memory use and the work at startup.
-    pub(crate) fn freeze_if_due(&mut self, sizes: &Packing, watchdog: &Watchdog) -> io::Result<()> {
-        if self.items.open.count() >= sizes.set_keys || self.page_bytes >= sizes.set_page_bytes {
-            while self.pack_slice(sizes, watchdog)? {}
+    pub(crate) fn freeze_if_due(&mut self, form: &Form, watchdog: &Watchdog) -> io::Result<()> {
+        if self.items.open.count() >= form.sizes.set_keys || self.page_bytes >= form.sizes.set_page_bytes {
+            while self.pack_slice(form, watchdog)? {}
             self.frozen = Some(Frozen { keys: self.items.open.freeze(), reach: self.written.clone(), packed: 0 });
             self.page_bytes = 0;
             if planted::is(Planted::MarkBeforeKeys) {
@@ -173,11 +172,11 @@ impl Packer {
 
     /// Packs the next portion of the index keys that were set apart for packing (step 4 of the module's list). Returns whether work is
     /// left.
-    pub(crate) fn pack_slice(&mut self, sizes: &Packing, watchdog: &Watchdog) -> io::Result<bool> {
+    pub(crate) fn pack_slice(&mut self, form: &Form, watchdog: &Watchdog) -> io::Result<bool> {
         let Some(frozen) = &mut self.frozen else { return Ok(false) };
         let watched = watchdog.watch();
-        if let Some(slice) = frozen.keys[frozen.packed..].chunks(sizes.slice_keys).next() {
-            pack(sizes, &self.items, slice)?;
+        if let Some(slice) = frozen.keys[frozen.packed..].chunks(form.sizes.slice_keys).next() {
+            pack(form, &self.items, slice)?;
             frozen.packed += slice.len();
             if planted::is(Planted::SetDroppedEarly) {
                 self.items.open.drop_frozen();
@@ -191,16 +190,24 @@ impl Packer {
     }
 }
 
-/// Stores `keys` in packs. The hashed keys of buyers and references go into a new run (see `runs.rs`), which readers do not use until it is
-/// complete.
-fn pack(sizes: &Packing, items: &Items, keys: &[Key]) -> io::Result<()> {
-    let run = items.runs.count();
-    let keys = KeyList::of(keys.iter().map(|key| if is_hashed(key) { run_key(run, key) } else { *key }).collect());
-    packs::insert(&items.engine, keys.iter().map(|key| (&key[..], &[][..])), sizes.pack_bytes)
+/// Stores the sorted `keys` in packs. Most go into a new run (see `runs.rs`), which readers do not use until it is complete.
+fn pack(form: &Form, items: &Items, keys: &[Key]) -> io::Result<()> {
+    let (prefix, writes_once) = (run_key(items.runs.count(), b""), form.may_write_once());
+    let is_for_run = if writes_once { fits_run } else { is_hashed };
+    let (for_run, others): (Vec<&[u8]>, Vec<&[u8]>) = keys.iter().map(|key| &key[..]).partition(|key| is_for_run(key));
+    // With the prefix, the key of a status may be too long for a `Key`.
+    let mut joined: Vec<u8> = Vec::new();
+    for key in &for_run {
+        joined.extend_from_slice(&prefix);
+        joined.extend_from_slice(key);
+    }
+    let mut rest = &joined[..];
+    let in_run = for_run.iter().filter_map(|key| rest.split_off(..RUN_BYTES + key.len()));
+    packs::insert(&items.engine, others.into_iter().chain(in_run).map(|key| (key, &[][..])), form.sizes.pack_bytes, writes_once)
 }
 
-/// Finishes packing a set of index keys. Stores the Bloom filter of the run that holds its hashed keys, and then records that the pages in
-/// `reach` have all their keys on disk. A set without hashed keys makes no run.
+/// Finishes packing a set of index keys. Stores the Bloom filter of its run, if it has one, and then records that the pages in `reach`
+/// have all their keys on disk.
 fn finish(items: &Items, reach: &Reach) -> io::Result<()> {
     let run = items.runs.count();
     let hashes = hashes_of(&items.engine, run)?;
