@@ -15,11 +15,14 @@ use crate::platform;
 pub(crate) use crate::platform::{end_direct, forget_cached, punch_hole};
 
 #[cfg(not(feature = "simulation"))]
-pub(crate) use std::fs::{DirBuilder, File, OpenOptions, metadata, read, read_dir, remove_dir_all, remove_file, rename, set_permissions};
+pub(crate) use std::fs::{
+    DirBuilder, File, OpenOptions, hard_link, metadata, read, read_dir, remove_dir_all, remove_file, rename, set_permissions,
+};
 
 #[cfg(feature = "simulation")]
 pub(crate) use crate::simulated::files::{
-    DirBuilder, File, OpenOptions, exists, is_file, metadata, read, read_dir, remove_dir_all, remove_file, rename, set_permissions,
+    DirBuilder, File, OpenOptions, exists, hard_link, is_file, metadata, read, read_dir, remove_dir_all, remove_file, rename,
+    set_permissions,
 };
 
 /// Creates a directory and its missing parents with the permissions `mode`, and makes each new name durable.

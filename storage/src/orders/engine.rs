@@ -7,8 +7,8 @@
 //! * Values have about 4 KiB at most. sled stores a leaf of more than 128 KiB in a file that it never syncs, and a leaf has up to 17
 //!   values.
 //! * Only one thread writes.
-//! * sled writes a whole leaf again when it splits it, and at its tenth change. So an appended value reaches the disk four times, unless its
-//!   key was [reserved](Engine::reserve).
+//! * sled writes a whole leaf again when it splits it, and at its tenth change. So an appended value reaches the disk four times, unless
+//!   its key was [reserved](Engine::reserve).
 //! * `flush_async` is never called, because it deadlocks sled's own pool.
 //! * Each batch is flushed. sled can deadlock when seven unfinished writes queue ahead of a truncation, and one batch queues about three.
 //!   That makes the deadlock rare, not impossible. All databases share sled's pool, so only a new process recovers from it.

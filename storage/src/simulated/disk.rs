@@ -256,6 +256,12 @@ impl MemoryDisk {
         Ok(())
     }
 
+    pub(crate) fn link(&mut self, from: &Path, to: &Path) -> io::Result<()> {
+        let file = self.file(from)?;
+        self.name(to, Some(Entry::File(file)));
+        Ok(())
+    }
+
     /// Renames or removes a directory, in one change. The names in it are made durable first, because pending changes would still refer to
     /// the old path.
     pub(crate) fn move_dir(&mut self, from: &Path, to: Option<&Path>) -> io::Result<()> {

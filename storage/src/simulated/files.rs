@@ -311,6 +311,11 @@ pub(crate) fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result
     with_disk(from.as_ref(), |disk| disk.rename(from.as_ref(), to.as_ref()))
 }
 
+/// Gives a file another name, which must be new.
+pub(crate) fn hard_link(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
+    with_disk(from.as_ref(), |disk| disk.link(from.as_ref(), to.as_ref()))
+}
+
 /// Removes a file.
 pub(crate) fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
     with_disk(path.as_ref(), |disk| disk.remove_file(path.as_ref()))

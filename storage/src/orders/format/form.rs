@@ -80,7 +80,7 @@ impl Form {
         self.allowed.volumes.load(Ordering::Acquire)
     }
 
-    /// Allows reserved keys in sled, and the keys of changed orders in runs.
+    /// Allows reserved keys in sled, the keys of changed orders in runs, and volumes that were journals.
     pub(crate) fn allow_writing_once(&self) {
         self.allowed.writing_once.store(true, Ordering::Release);
     }

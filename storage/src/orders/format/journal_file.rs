@@ -19,6 +19,7 @@
 //! record counts.
 
 use std::io;
+use std::ops::Range;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::Path;
 
@@ -26,7 +27,7 @@ use holdfast_inventory::codec;
 use serde::{Deserialize, Serialize};
 
 use super::form::Owner;
-use super::keys::{bytes_of, log_position_of};
+use super::keys::{bytes_of, log_position_of, page_key};
 use super::log_position::{LogPosition, Span};
 use super::metadata::{Notes, Reach};
 use crate::disk::files::{File, OpenOptions};
@@ -188,6 +189,29 @@ impl Record {
         }
         Ok(pages)
     }
+
+    /// The log position of each page, and the bytes that it takes in the file.
+    pub(crate) fn extents(&self) -> io::Result<Vec<(LogPosition, Range<u64>)>> {
+        let (mut at, mut extents) = (self.end - (self.framed.len() - FRAME_BYTES - 2 * POSITION_BYTES) as u64, Vec::new());
+        for (first, value) in self.pages()? {
+            let end = at + (POSITION_BYTES + size_of::<u32>() + value.len()) as u64;
+            extents.push((first, at..end));
+            at = end;
+        }
+        Ok(extents)
+    }
+}
+
+/// Skips all of a record that precedes its pages, if `bytes` begin with a record. No log position begins like one.
+pub(crate) fn skip_head(bytes: &mut &[u8]) -> bool {
+    bytes.starts_with(&MAGIC) && bytes.split_off(..HEAD_BYTES + FRAME_BYTES + 2 * POSITION_BYTES).is_some()
+}
+
+/// Takes the key and the value of the page with which `bytes` begin. None unless its checksum is right.
+pub(crate) fn take_page<'a>(bytes: &mut &'a [u8]) -> Option<(Vec<u8>, &'a [u8])> {
+    let (key, value) = (page_key(take_position(bytes)?), take_sized(bytes)?);
+    let is_sound = unseal(&key, value).is_ok();
+    is_sound.then_some((key, value))
 }
 
 #[allow(clippy::cast_possible_truncation, reason = "pages and records are far below 4 GiB")]

@@ -36,11 +36,13 @@ impl OrderLog {
     pub fn erase(&self, erased: &ErasedOrders) {
         // Drop history first. `erased` also hides the texts of dropped orders, so a reader could otherwise still find a dropped order and
         // mistake it for an erased one.
-        self.core().memtable().begin_at(erased.dropped_before());
+        let mut memtable = self.core().memtable();
+        memtable.begin_at(erased.dropped_before());
         self.core().filled.notify_one();
         let mut known = self.core().erased.write().unwrap_or_else(PoisonError::into_inner);
         if known.version() < erased.version() {
             *known = erased.clone();
+            memtable.note_irregular();
         }
     }
 

@@ -1,4 +1,4 @@
-//! Reads the [journal](crate::orders::format::journal_file) of a closed database. The sealer copies its pages into volumes.
+//! Reads the [journal](crate::orders::format::journal_file) of a closed database. The sealer makes volumes of it.
 //!
 //! After a crash the database is not opened, and the journal serves reads until it is sealed. Its index and its keys are built in memory at
 //! their first use, so a start does not wait for them. A read that needs them waits meanwhile.
@@ -16,7 +16,7 @@ use crate::orders::format::pages::{Page, keys_of};
 
 /// A journal that is no longer written.
 pub(crate) struct Journal {
-    file: Arc<JournalFile>,
+    pub(crate) file: Arc<JournalFile>,
     /// Length of the file.
     pub(crate) bytes: u64,
     /// The history that the journal must have, in order. Its other records are ignored.

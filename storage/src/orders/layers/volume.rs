@@ -11,8 +11,11 @@
 //! | packs | the values of its [packs](crate::orders::format::packs), in the order of their keys |
 //! | table | for each pack: where it ends in the file (4), the length of its key (1), and that key |
 //! | filter | a [filter](crate::orders::format::filter) of the [topics](topic_of) of its keys |
-//! | label, from version 2 on | the encoded [`Label`], and its length (4) |
+//! | label, from version 2 on | the encoded [`Label`], the checksums of a journal's parts if there are any, and their length (4) |
 //! | trailer | the lengths of table and filter (4 each); CRC-32 of the volume's number (8), table, filter and label (4); `HFV`, the version |
+//!
+//! From level 16 on, a whole [journal](crate::orders::format::journal_file) may take the place of the packs of pages. The table divides
+//! it into parts, and a reader makes a pack of each.
 //!
 //! Table and filter stay in memory, so a look-up reads one pack, and only in the volumes that may have its key. The packs of dropped pages
 //! may be a hole in the file, and are never read.
@@ -34,9 +37,10 @@ use crate::limits::MAX_VALUE_BYTES;
 use crate::orders::engine::Slice;
 use crate::orders::format::filter::Filter;
 use crate::orders::format::form::Owner;
+use crate::orders::format::journal_file::{FIRST_RECORD, skip_head, take_page};
 use crate::orders::format::keys::{ALL_PAGES, entry_of_order, hash_in, is_hashed, log_position_of, may_be_in, pack_key, page_key};
 use crate::orders::format::log_position::{FIRST, Span, after};
-use crate::orders::format::packs::{self, Packs};
+use crate::orders::format::packs::{self, Cutter, Packs};
 use crate::planted::{self, Planted};
 
 const MAGIC: [u8; 4] = *b"HFV\x01";
@@ -68,6 +72,9 @@ pub(crate) struct Volume {
     pub(crate) bytes: u64,
     pub(crate) filter: Filter,
     pub(crate) health: Health,
+    pub(crate) was_journal: bool,
+    /// The CRC-32 of each part of that journal.
+    sums: Vec<u32>,
     file: File,
     table: Vec<u8>,
     /// The offset of each row in `table`, which has one row for each pack in the file.
@@ -96,11 +103,13 @@ impl Volume {
             return Err(damaged("the table of a volume fails its checksum"));
         }
         let rows = rows_of(&table, packs_end).ok_or_else(|| damaged("the table of a volume does not fit its packs"))?;
-        let label = label.split_last_chunk::<4>().map(|(label, _)| codec::decode::<Label>(label)).transpose();
-        let (owner, span) =
-            label.map_err(|error| damaged(&format!("the label of a volume: {error}")))?.map(|it| (it.owner, it.span)).unzip();
+        let (label, sums) = label.split_last_chunk::<4>().map(|(label, _)| Label::read(label)).transpose()?.unzip();
+        let (owner, span) = label.map(|label| (label.owner, label.span)).unzip();
+        let sums = sums.unwrap_or_default();
+        let was_journal = !sums.is_empty();
         let (checksum, filter, health, hidden) = (u32_at(&trailer, 8), Filter::from_bytes(filter)?, Health::default(), 0.into());
-        let volume = Self { number, span: FIRST..FIRST, owner, checksum, bytes, filter, health, file, table, rows, hidden };
+        let volume =
+            Self { number, span: FIRST..FIRST, owner, checksum, bytes, filter, health, was_journal, sums, file, table, rows, hidden };
         Ok(Self { span: span.or_else(|| volume.span_of_pages()).unwrap_or(FIRST..FIRST), ..volume })
     }
 
@@ -113,18 +122,30 @@ impl Volume {
         if (u32_at(&trailer, 8) ^ checksum).count_ones() > 1 {
             return Err(damaged("it is not the file that this node wrote"));
         }
-        let (mut table, mut at, mut end, mut window) = (Vec::new(), 0, span.start, vec![0; 4 * MAX_VALUE_BYTES]);
-        while let Some((pack, length)) = file.read_at(&mut window, at).ok().and_then(|read| packs::delimit(&window[..read])) {
+        let (mut table, mut packs_end, mut end, mut window) = (Vec::new(), 0, span.start, vec![0_u8; 4 * MAX_VALUE_BYTES]);
+        let was_journal = file.read_at(&mut window, FIRST_RECORD).is_ok_and(|read| skip_head(&mut &window[..read]));
+        let mut at = if was_journal { FIRST_RECORD } else { 0 };
+        while let Ok(read) = file.read_at(&mut window, at) {
+            let mut rest = &window[..read];
+            if was_journal && skip_head(&mut rest) {
+                at += (read - rest.len()) as u64;
+                continue;
+            }
+            let page = if was_journal { take_page(&mut rest) } else { None };
+            let page = page.map(|(key, _)| (pack_key(&key), read - rest.len()));
+            let Some((pack, length)) = page.or_else(|| packs::delimit(&window[..read])) else { break };
             if !pack.starts_with(&pack_key(ALL_PAGES.0)) {
                 end = span.end;
                 break;
             }
             (at, end) = (at + length as u64, (log_position_of(&pack)?.0, 0));
             add_row(&mut table, &pack, u32::try_from(at).map_err(io::Error::other)?);
+            packs_end = at;
         }
-        let rows = rows_of(&table, at).ok_or_else(|| damaged("the table of a volume does not fit its packs"))?;
+        let rows = rows_of(&table, packs_end).ok_or_else(|| damaged("the table of a volume does not fit its packs"))?;
         let (filter, health, hidden) = (Filter::of(&[]), Health::default(), 0.into());
-        Ok(Self { number, span: span.start..end, owner: None, checksum: *checksum, bytes, filter, health, file, table, rows, hidden })
+        let (span, checksum, sums) = (span.start..end, *checksum, Vec::new());
+        Ok(Self { number, span, owner: None, checksum, bytes, filter, health, was_journal, sums, file, table, rows, hidden })
     }
 
     /// Whether the file ends like a volume, which one that the sealer has not finished does not.
@@ -229,8 +250,29 @@ impl Volume {
             return Err(rustix::io::Errno::IO.into());
         }
         self.file.read_exact_at(&mut value, start)?;
-        Ok((self.key(self.rows[at]).into(), value[..].into()))
+        let key = self.key(self.rows[at]);
+        if !(self.was_journal && key.starts_with(&pack_key(ALL_PAGES.0))) {
+            return Ok((key.into(), value[..].into()));
+        }
+        let is_sound = self.sums.get(at).is_none_or(|sum| *sum == crc32fast::hash(&value));
+        let slots = usize::try_from(FIRST_RECORD.saturating_sub(start)).map_err(io::Error::other)?;
+        let pack = value.get(slots..).filter(|_| is_sound).and_then(|part| pack_of(key, part));
+        Ok((key.into(), pack.ok_or_else(|| damaged("a value fails its checksum"))?))
     }
+}
+
+/// Packs the pages in a `part` of a journal. None unless they are sound, ascend, and make the pack with this `key`.
+fn pack_of(key: &[u8], mut part: &[u8]) -> Option<Slice> {
+    let (mut cutter, mut last) = (Cutter::new(usize::MAX), Vec::<u8>::new());
+    while !part.is_empty() {
+        if !skip_head(&mut part) {
+            let (next, page) = take_page(&mut part).filter(|(next, _)| *next > last)?;
+            cutter.push(&next, page);
+            last = next;
+        }
+    }
+    cutter.cut();
+    cutter.full.pop().filter(|(made, _)| made[..] == *key).map(|(_, pack)| pack)
 }
 
 impl Packs for Volume {
@@ -285,11 +327,16 @@ fn rows_of(table: &[u8], packs_end: u64) -> Option<Vec<u32>> {
 }
 
 impl Label {
-    /// The label as it stands in the file.
-    #[allow(clippy::cast_possible_truncation, reason = "a label is short")]
-    pub(crate) fn bytes(&self) -> Vec<u8> {
-        let encoded = codec::encode(self);
+    /// The label as it stands in the file. `sums` is empty unless the volume was a journal.
+    #[allow(clippy::cast_possible_truncation, reason = "a volume is shorter than 4 GiB")]
+    pub(crate) fn bytes(&self, sums: &[u32]) -> Vec<u8> {
+        let encoded = if sums.is_empty() { codec::encode(self) } else { codec::encode(&(self, sums)) };
         [&encoded[..], &(encoded.len() as u32).to_le_bytes()].concat()
+    }
+
+    fn read(bytes: &[u8]) -> io::Result<(Self, Vec<u32>)> {
+        let read = codec::decode::<(Self, Vec<u32>)>(bytes).or_else(|_| codec::decode::<Self>(bytes).map(|label| (label, Vec::new())));
+        read.map_err(|error| damaged(&format!("the label of a volume: {error}")))
     }
 }
 

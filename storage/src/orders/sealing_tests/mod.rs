@@ -3,6 +3,7 @@
 //!
 //! The tests start no threads, and call the steps of the writer and the sealer themselves. Volumes are tiny.
 
+mod adoption;
 mod backlog;
 mod damage;
 mod journals;

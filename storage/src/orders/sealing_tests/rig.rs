@@ -107,6 +107,14 @@ impl Rig {
         Self::open(root, &Disk { syncer: cuts.clone(), ..Disk::default() })
     }
 
+    /// An empty log at level 16, whose volumes have room for all keys of a story.
+    pub(super) fn writing_once(cuts: &Arc<Cuts>) -> Self {
+        let (root, form) = (tempfile::tempdir().unwrap(), Form::of(Packing { volume_keys: 2_000, ..TINY }));
+        cuts.orders.set(root.path().join("orders")).unwrap();
+        form.allow_writing_once();
+        Self::open_with(root, &Disk { syncer: cuts.clone(), ..Disk::default() }, form).with_journals(OWNER)
+    }
+
     /// Opens the log in `root`, and allows packs and volumes, as at level 12.
     pub(super) fn in_dir(root: TempDir) -> Self {
         let rig = Self::open(root, &Disk::default());

@@ -1,6 +1,6 @@
 //! What the order log's handles and its threads share: the layers on disk, and the memtable of items that are not written yet.
 //!
-//! Locks are taken in this order: sealer, packer, memtable.
+//! Locks are taken in this order: sealer, packer, memtable, erased orders.
 
 use std::io;
 use std::path::{Path, PathBuf};

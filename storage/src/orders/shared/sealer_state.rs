@@ -24,6 +24,8 @@ pub(crate) struct Sealer {
     pub(crate) patrol: Patrol,
     pub(crate) salvage: Salvage,
     pub(crate) counted: Option<CountedRoom>,
+    /// The closed database of the last attempt to seal one. A second attempt copies its pages, and so needs nothing from sled.
+    pub(crate) tried: Option<u64>,
 }
 
 /// The room that sealing a closed database takes, from this begin of history on.
@@ -74,6 +76,6 @@ impl Sealer {
         let (own, last) = (catalog.named(), catalog.last_number());
         let number = own.iter().nth(usize::from(chance::random::<u16>()) % own.len()).map_or(0, |layer| layer.number());
         let patrol = Patrol { number, began_midway: true, ..Patrol::default() };
-        Self { last, own, pauses: 0, scrub: None, patrol, salvage: Salvage::default(), counted: None }
+        Self { last, own, pauses: 0, scrub: None, patrol, salvage: Salvage::default(), counted: None, tried: None }
     }
 }

@@ -3,11 +3,13 @@
 //! | file | holds |
 //! |---|---|
 //! | `worker`, `sealer`, `pace` | the threads; moving history into volumes; its rests during a sale |
-//! | `seal`, `volume_writer`, `room` | copying pages into one volume; writing and checking its file; the free space for that |
+//! | `adoption`, `seal` | making a volume of a journal's file; copying pages into one |
+//! | `volume_writer`, `room` | writing and checking a volume; the free space for that |
 //! | `retention`, `scrub_live` | dropping the oldest history; removing erased texts |
 //! | `backfill`, `salvage` | pages from a peer or a backup; from files that were set aside |
 //! | `patrol`, `check` | looking for damage while the node runs, and while it is stopped |
 
+pub(crate) mod adoption;
 pub(crate) mod backfill;
 pub(crate) mod check;
 pub(crate) mod pace;

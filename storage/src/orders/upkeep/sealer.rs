@@ -10,7 +10,7 @@
 //!
 //! **Seal** a range of history from a closed database, a damaged or partly dropped volume, or small adjacent volumes:
 //!
-//! 1. Write the new volumes, durably ([`seal`](super::seal)).
+//! 1. Write the new volumes, durably ([`adoption`](super::adoption), or else [`seal`](super::seal)).
 //! 2. Record what could not be read as missing, and sync that.
 //! 3. Replace the catalog.
 //! 4. Remove the files that the catalog no longer names, or set damaged ones aside. Readers that still have them open can continue.
@@ -21,6 +21,7 @@ use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
+use super::adoption::adopt;
 use super::room::remove_second_copy;
 use super::seal::Piece;
 use crate::disk::abort;
@@ -153,7 +154,12 @@ impl Sealer {
         }
         core.refuse_without_room(bytes)?;
         let (span, number) = (&closed.spans[0], self.next_number(core, LayerId::Volume)?);
-        let piece = Source::Database(closed.clone()).seal(core, span, number)?;
+        let is_retry = self.tried.replace(closed.number) == Some(closed.number);
+        let adopted = if is_retry { None } else { adopt(core, closed, number)? };
+        let piece = match adopted {
+            Some(volume) => Piece { volume: Some(Arc::new(volume)), lost: None, end: span.end, masked_pages: 0 },
+            None => Source::Database(closed.clone()).seal(core, span, number)?,
+        };
         let mut layers = Layers::clone(&core.layers());
         for left in layers.closed.iter_mut().filter(|left| left.number == closed.number) {
             left.spans.splice(..1, without(piece.end..span.end, []));

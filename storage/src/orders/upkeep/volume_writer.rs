@@ -1,7 +1,7 @@
-//! Writes a [volume](crate::orders::layers::volume) from its pages, and checks one against its pages.
+//! Writes a [volume](crate::orders::layers::volume) from its pages or behind a journal, and checks one against its pages.
 
-use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::io;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::PathBuf;
 
 use super::pace::Pace;
@@ -11,8 +11,8 @@ use crate::disk::frame::damaged;
 use crate::limits::VOLUME_SYNC_BYTES;
 use crate::orders::format::filter::Filter;
 use crate::orders::format::key_set::Key;
-use crate::orders::format::keys::{ALL_ITEMS, ALL_PAGES, RUN_BYTES, entry_of_order, is_hashed, page_key, run_key};
-use crate::orders::format::log_position::Span;
+use crate::orders::format::keys::{ALL_ITEMS, ALL_PAGES, RUN_BYTES, entry_of_order, is_hashed, pack_key, page_key, run_key};
+use crate::orders::format::log_position::{LogPosition, Span};
 use crate::orders::format::names::volume_path;
 use crate::orders::format::packs::{self, Cutter, Packs};
 use crate::orders::format::pages::{Page, keys_of};
@@ -29,9 +29,13 @@ pub(crate) struct VolumeWriter<'a> {
     cutter: Cutter,
     /// Completed packs that are not written to the file yet.
     unwritten: Vec<u8>,
+    /// The file offset at which they will be written.
+    written: u64,
     /// The file offset at which the last completed pack ends.
     bytes: u64,
     table: Vec<u8>,
+    /// The CRC-32 of each part of the journal with which the file begins, if it does.
+    sums: Vec<u32>,
     keys: Keys,
     pace: Pace<'a>,
 }
@@ -40,9 +44,14 @@ pub(crate) struct VolumeWriter<'a> {
 #[derive(Default)]
 struct Keys(Vec<Key>);
 
+/// An index key as a volume stores it.
+pub(crate) fn in_volume(key: &[u8]) -> Key {
+    if is_hashed(key) { run_key(ONLY_RUN, key) } else { Key::joined(&[key]) }
+}
+
 impl Keys {
     fn add(&mut self, page: &Page) {
-        self.0.extend(keys_of(page).map(|key| if is_hashed(&key) { run_key(ONLY_RUN, &key) } else { key }));
+        self.0.extend(keys_of(page).map(|key| in_volume(&key)));
     }
 
     /// Returns the keys, sorted, and the Bloom filter for a volume that holds them and covers `span`. Calls `step` for each comparison.
@@ -66,10 +75,29 @@ impl Keys {
 
 impl<'a> VolumeWriter<'a> {
     pub(crate) fn create(core: &'a OrderCore, number: u64) -> io::Result<Self> {
+        Self::open(core, number, OpenOptions::new().create(true).truncate(true))
+    }
+
+    /// Continues a journal that has the volume's name too. `rows` has the last page and the end of each of its parts, and `keys` the keys
+    /// of all its pages.
+    pub(crate) fn behind_journal(core: &'a OrderCore, number: u64, rows: &[(LogPosition, u64)], keys: Vec<Key>) -> io::Result<Self> {
+        let (mut writer, mut part) = (Self::open(core, number, &mut OpenOptions::new())?, Vec::<u8>::new());
+        for &(last, end) in rows {
+            part.resize(usize::try_from(end - writer.bytes).map_err(io::Error::other)?, 0);
+            writer.file.read_exact_at(&mut part, writer.bytes)?;
+            writer.sums.push(crc32fast::hash(&part));
+            writer.add_row(&pack_key(&page_key(last)), part.len())?;
+        }
+        (writer.written, writer.keys) = (writer.bytes, Keys(keys));
+        Ok(writer)
+    }
+
+    fn open(core: &'a OrderCore, number: u64, options: &mut OpenOptions) -> io::Result<Self> {
         let path = volume_path(&core.dir, number);
-        let file = OpenOptions::new().create(true).read(true).write(true).truncate(true).mode(0o600).open(&path)?;
+        let file = options.read(true).write(true).mode(0o600).open(&path)?;
         let (cutter, pace) = (Cutter::new(core.form.sizes.pack_bytes), Pace::new(core));
-        Ok(Self { core, number, path, file, cutter, unwritten: Vec::new(), bytes: 0, table: Vec::new(), keys: Keys::default(), pace })
+        let (unwritten, table, sums) = (Vec::new(), Vec::new(), Vec::new());
+        Ok(Self { core, number, path, file, cutter, unwritten, written: 0, bytes: 0, table, sums, keys: Keys::default(), pace })
     }
 
     /// Whether the volume has reached its limit of bytes or of keys.
@@ -94,7 +122,7 @@ impl<'a> VolumeWriter<'a> {
         }
         self.cutter.cut();
         self.take_packs()?;
-        let label = self.core.form.owner().map_or_default(|owner| Label { owner, span: span.clone() }.bytes());
+        let label = self.core.form.owner().map_or_default(|owner| Label { owner, span: span.clone() }.bytes(&self.sums));
         for part in [&self.table[..], filter.bytes(), &label, &trailer_of(self.number, &self.table, filter.bytes(), &label)] {
             self.unwritten.extend_from_slice(part);
         }
@@ -105,20 +133,26 @@ impl<'a> VolumeWriter<'a> {
     }
 
     fn take_packs(&mut self) -> io::Result<()> {
-        for (key, value) in self.cutter.full.drain(..) {
-            self.bytes += value.len() as u64;
-            add_row(&mut self.table, &key, u32::try_from(self.bytes).map_err(|_| io::Error::other("a volume would have over 4 GiB"))?);
+        for (key, value) in std::mem::take(&mut self.cutter.full) {
+            self.add_row(&key, value.len())?;
             self.unwritten.extend_from_slice(&value);
-            self.pace.work(value.len());
         }
         if self.unwritten.len() >= VOLUME_SYNC_BYTES { self.write() } else { Ok(()) }
+    }
+
+    fn add_row(&mut self, key: &[u8], length: usize) -> io::Result<()> {
+        self.bytes += length as u64;
+        add_row(&mut self.table, key, u32::try_from(self.bytes).map_err(|_| io::Error::other("a volume would have over 4 GiB"))?);
+        self.pace.work(length);
+        Ok(())
     }
 
     /// Writes and syncs the buffered bytes. Each piece is synced, because one large sync at the end would delay the syncs of the Raft log.
     fn write(&mut self) -> io::Result<()> {
         self.core.refuse_if_closed()?;
         self.core.refuse_without_room(self.unwritten.len() as u64)?;
-        self.file.write_all(&self.unwritten)?;
+        self.file.write_all_at(&self.unwritten, self.written)?;
+        self.written += self.unwritten.len() as u64;
         self.unwritten.clear();
         if planted::is(Planted::VolumeNotSynced) { Ok(()) } else { self.core.syncer.sync(&self.file) }
     }

@@ -64,6 +64,9 @@ pub(crate) struct Memtable {
     pub(crate) scrubbed: LogIndex,
     /// The entry up to which a scrub has been requested: `scrubbed` is to reach it.
     pub(crate) scrub_wanted: LogIndex,
+    /// The last appended entry when the log was opened, or when the missing ranges or the erased orders last changed. A database that
+    /// begins after the following entry has had each page once, in order, and without the texts that are erased now.
+    pub(crate) irregular_at: Option<LogIndex>,
     /// A caller is waiting for the entries up to this one to be synced to disk.
     pub(crate) sync_wanted: Option<LogIndex>,
     pub(crate) is_closed: bool,
@@ -87,7 +90,17 @@ impl Memtable {
     /// An empty memtable over a database that durably has the history `reach`.
     pub(crate) fn recovered(reach: &Reach, notes: &Notes) -> Self {
         let (Reach { through, missing }, Notes { sku_counts, scrubbed, begin }) = (reach.clone(), notes.clone());
-        Self { appended: through, written: through, durable: through, missing, sku_counts, scrubbed, begin, ..Self::default() }
+        Self {
+            appended: through,
+            written: through,
+            durable: through,
+            irregular_at: through,
+            missing,
+            sku_counts,
+            scrubbed,
+            begin,
+            ..Self::default()
+        }
     }
 
     pub(crate) fn put(&mut self, (key, value): Put) {
@@ -126,7 +139,14 @@ impl Memtable {
         is_full
     }
 
+    pub(crate) fn note_irregular(&mut self) {
+        self.irregular_at = Some(self.appended.unwrap_or_default());
+    }
+
     fn end_round(&mut self) {
+        if self.missing_is_new {
+            self.note_irregular();
+        }
         let (table, bytes) = (Arc::new(std::mem::take(&mut self.active)), std::mem::take(&mut self.active_bytes));
         let missing = std::mem::take(&mut self.missing_is_new).then(|| self.missing.clone());
         let notes = Notes { sku_counts: self.sku_counts.clone(), scrubbed: self.scrubbed, begin: self.begin };

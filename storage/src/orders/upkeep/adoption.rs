@@ -1,0 +1,116 @@
+//! Turns the journal of a closed database into a volume, from level 16 on. No page is copied or decoded: the index is merged from the
+//! sorted keys that the database has.
+//!
+//! 1. Read the keys and the journal. If anything is [irregular](crate::orders::write::memtable::Memtable::irregular_at) or damaged,
+//!    the sealer [copies](super::seal) the pages instead.
+//! 2. Give the file the volume's name too.
+//! 3. Append the index, and sync it.
+//!
+//! The catalog names the journal until all that is done. After a crash the second name is a leftover, and the journal's reader skips what
+//! follows its records.
+
+use std::io;
+
+use super::pace::Pace;
+use super::volume_writer::{VolumeWriter, in_volume};
+use crate::disk::files;
+use crate::disk::frame::{damaged, is_damage};
+use crate::orders::format::journal_file::{FIRST_RECORD, JournalFile};
+use crate::orders::format::key_set::Key;
+use crate::orders::format::keys::{ALL_MARK_LISTS, ALL_PAGES, page_key, sku_key};
+use crate::orders::format::log_position::{LogPosition, Span};
+use crate::orders::format::marks;
+use crate::orders::format::names::{journal_path, volume_path};
+use crate::orders::layers::closed::Closed;
+use crate::orders::layers::items::Items;
+use crate::orders::layers::volume::Volume;
+use crate::orders::shared::core::OrderCore;
+
+/// The letters of the index keys, in the order that they have in a volume.
+const LETTERS: [u8; 8] = *b"KNOPQTBR";
+
+/// Makes the volume `number` of all that `closed` has. None if its pages must be copied; no file was made then.
+pub(crate) fn adopt(core: &OrderCore, closed: &Closed, number: u64) -> io::Result<Option<Volume>> {
+    let (Some(items), Some(journal), [span]) = (&closed.items, &closed.journal, &closed.spans[..]) else { return Ok(None) };
+    let is_regular = core.memtable().irregular_at.is_none_or(|at| at.0.saturating_add(1) < span.start.0.0);
+    // A smaller volume is merged with its neighbours anyway.
+    let fits = (core.form.sizes.merged_bytes..=FIRST_RECORD + core.form.sizes.volume_bytes).contains(&journal.bytes);
+    if !core.form.may_write_once() || !is_regular || !fits || closed.health.damage().is_some() {
+        return Ok(None);
+    }
+    // Not in the background: a reader of sled holds up the writer.
+    let read = merged_keys(core, items, span).and_then(|keys| Ok((keys, crate::in_background(|| rows_of(core, &journal.file, span))?)));
+    let (keys, rows) = match read {
+        Err(error) if is_damage(&error) => return Ok(None),
+        read => read?,
+    };
+    let path = volume_path(&core.dir, number);
+    match files::hard_link(journal_path(&core.dir, closed.number), &path) {
+        // The journal was deleted, or the file system has no links.
+        Err(_) if files::is_gone(&path) => return Ok(None),
+        linked => linked?,
+    }
+    if files::has_lost_name(&journal.file.file, &path) {
+        return Err(io::Error::other("another file has the name of a journal"));
+    }
+    crate::in_background(|| VolumeWriter::behind_journal(core, number, &rows, keys)?.finish(span.clone())).map(Some)
+}
+
+/// The index keys of the database, sorted as in a volume. `InvalidData` if it has pages outside `span`, or too many keys for one volume.
+fn merged_keys(core: &OrderCore, items: &Items, span: &Span) -> io::Result<Vec<Key>> {
+    if items.first_in(ALL_PAGES.0, &page_key(span.start))?.or(items.first_in(&page_key(span.end), ALL_PAGES.1)?).is_some() {
+        return Err(damaged("the database has other pages too"));
+    }
+    let (mut keys, mut sorted, mut pace) = (Vec::<Key>::new(), 0, Pace::new(core));
+    let add = |keys: &mut Vec<Key>, key: &[u8]| {
+        keys.push(in_volume(key));
+        if keys.len() > core.form.sizes.volume_keys { Err(damaged("the database has too many keys")) } else { Ok(()) }
+    };
+    items.each_in(ALL_MARK_LISTS.0, ALL_MARK_LISTS.1, |key, list| {
+        pace.work(list.len());
+        marks::read(key, list)?.into_iter().try_for_each(|(sku, first)| add(&mut keys, &sku_key(sku, first)))
+    })?;
+    for letter in LETTERS {
+        core.refuse_if_closed()?;
+        items.each_in(&[letter], &[letter + 1], |key, _| {
+            pace.work(key.len());
+            add(&mut keys, key)
+        })?;
+        // The stable sort finds the runs, and only merges them.
+        keys[sorted..].sort_by(|one, other| {
+            pace.work(1);
+            one.cmp(other)
+        });
+        sorted = keys.len();
+    }
+    Ok(keys)
+}
+
+/// Divides the journal into parts that each have the pages of one pack. Returns the last page of each, and the offset at which it ends.
+/// `InvalidData` unless the file has just the history `span`, in order.
+fn rows_of(core: &OrderCore, journal: &JournalFile, span: &Span) -> io::Result<Vec<(LogPosition, u64)>> {
+    let (mut rows, mut row_bytes, mut pace) = (Vec::<(LogPosition, u64)>::new(), 0, Pace::new(core));
+    let (mut at, mut reached, end) = (FIRST_RECORD, span.start, journal.bytes()?);
+    while at < end {
+        core.refuse_if_closed()?;
+        let record = journal.record_at(at)?;
+        if record.span.start != reached {
+            return Err(damaged("the records of the journal are not in order"));
+        }
+        for (first, bytes) in record.extents()? {
+            let length = usize::try_from(bytes.end - bytes.start).map_err(io::Error::other)?;
+            if row_bytes + length <= core.form.sizes.pack_bytes {
+                rows.pop();
+                row_bytes += length;
+            } else {
+                row_bytes = length;
+            }
+            rows.push((first, bytes.end));
+            pace.work(length);
+        }
+        (at, reached) = (record.end, record.span.end);
+    }
+    // Records without pages may follow the last page.
+    rows.last_mut().filter(|_| reached == span.end).ok_or_else(|| damaged("the journal has no page, or other history"))?.1 = end;
+    Ok(rows)
+}
