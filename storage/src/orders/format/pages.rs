@@ -34,19 +34,27 @@ impl Page {
     /// Decodes a page as it is stored, so it may still have the texts of erased orders. Readers call `OrderCore::page`, which removes them.
     pub(crate) fn read_raw(key: &[u8], value: &[u8]) -> io::Result<Self> {
         let first = log_position_of(key)?;
-        let (stamp, mut rest) = unseal(key, value)?.split_first_chunk::<STAMP_BYTES>().ok_or_else(|| damaged("a page is too short"))?;
-        let mut events = Vec::with_capacity(rest.len() / USUAL_EVENT_BYTES);
-        while let Some((length, after)) = rest.split_first_chunk::<4>() {
-            let length = u32::from_le_bytes(*length) as usize;
-            let (event, after) = after.split_at_checked(length).ok_or_else(|| damaged("a page ends within an event"))?;
-            events.push(codec::decode_event(event).map_err(|error| damaged(&format!("an event in a page: {error}")))?);
-            rest = after;
+        let (stamp, encoded) = split(key, value)?;
+        let mut events = Vec::with_capacity(encoded.len());
+        for event in encoded {
+            events.push(decode(event)?);
         }
-        if rest.is_empty() {
-            Ok(Self { first, stamp: Stamp(u64::from_le_bytes(*stamp)), events })
-        } else {
-            Err(damaged("bytes follow a page's events"))
+        Ok(Self { first, stamp, events })
+    }
+
+    /// Like [`read_raw`](Self::read_raw), for only the event at `position`. A list reads each order's payment from another page, and would
+    /// otherwise spend most of its time on the hundred other events there.
+    pub(crate) fn read_raw_event(key: &[u8], value: &[u8], position: u16) -> io::Result<Option<(Event, Stamp)>> {
+        let (stamp, encoded) = split(key, value)?;
+        // Positions ascend, so the event is at most this far into the page.
+        let farthest = usize::from(position.saturating_sub(log_position_of(key)?.1));
+        for event in encoded.into_iter().take(farthest + 1).rev() {
+            let event = decode(event)?;
+            if event.position == position {
+                return Ok(Some((event, stamp)));
+            }
         }
+        Ok(None)
     }
 
     /// Encodes the page as the value to store in the database.
@@ -61,6 +69,23 @@ impl Page {
     pub(crate) fn number_of(&self, log_position: LogPosition) -> Option<usize> {
         self.events.binary_search_by_key(&log_position, |event| (self.first.0, event.position)).ok()
     }
+}
+
+/// The stamp of a stored page, and the encoding of each of its events.
+fn split<'a>(key: &[u8], value: &'a [u8]) -> io::Result<(Stamp, Vec<&'a [u8]>)> {
+    let (stamp, mut rest) = unseal(key, value)?.split_first_chunk::<STAMP_BYTES>().ok_or_else(|| damaged("a page is too short"))?;
+    let mut events = Vec::with_capacity(rest.len() / USUAL_EVENT_BYTES);
+    while let Some((length, after)) = rest.split_first_chunk::<4>() {
+        let length = u32::from_le_bytes(*length) as usize;
+        let (event, after) = after.split_at_checked(length).ok_or_else(|| damaged("a page ends within an event"))?;
+        events.push(event);
+        rest = after;
+    }
+    if rest.is_empty() { Ok((Stamp(u64::from_le_bytes(*stamp)), events)) } else { Err(damaged("bytes follow a page's events")) }
+}
+
+fn decode(event: &[u8]) -> io::Result<Event> {
+    codec::decode_event(event).map_err(|error| damaged(&format!("an event in a page: {error}")))
 }
 
 /// The items that events add to the log.
@@ -274,6 +299,10 @@ mod tests {
                 prop_assert!(room < 4 + codec::encode(&page.events[0]).len(), "it had room on the page before");
                 prop_assert!(value.len() <= FRAME_BYTES + PAGE_BYTES || page.events.len() == 1, "{} bytes", value.len());
                 room = (FRAME_BYTES + PAGE_BYTES).saturating_sub(value.len());
+                for event in &page.events {
+                    prop_assert_eq!(Page::read_raw_event(key, value, event.position).unwrap(), Some((event.clone(), Stamp(7))));
+                }
+                prop_assert_eq!(Page::read_raw_event(key, value, 200).unwrap(), None);
                 read.extend(page.events);
             }
             prop_assert_eq!(read, events);

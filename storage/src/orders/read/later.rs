@@ -8,8 +8,10 @@ use std::io;
 use holdfast_inventory::{EventKind, OrderRef, Stamp};
 
 use crate::disk::frame::damaged;
-use crate::orders::format::keys::{Later, later_in, later_range};
-use crate::orders::format::log_position::LogPosition;
+use crate::orders::format::keys::{Later, later_in, later_range, page_key};
+use crate::orders::format::log_position::{LogPosition, after};
+use crate::orders::format::masking::mask_all;
+use crate::orders::format::pages::Page;
 use crate::orders::format::statuses::group_of;
 use crate::orders::shared::core::OrderCore;
 
@@ -63,8 +65,9 @@ impl OrderCore {
     /// absent or `take` returns none, history is damaged.
     pub(crate) fn event_at<T>(&self, at: LogPosition, take: impl FnOnce(EventKind) -> Option<T>) -> io::Result<(T, Stamp)> {
         let misplaced = || damaged("a partial return, an option of an order or an act is not where its key says");
-        let page = self.page_of(at)?.ok_or_else(misplaced)?;
-        let event = page.events.into_iter().find(|event| event.position == at.1);
-        Ok((event.and_then(|event| take(event.kind)).ok_or_else(misplaced)?, page.stamp))
+        let (key, value) = self.last_in(&page_key((at.0, 0)), &page_key(after(at)))?.ok_or_else(misplaced)?;
+        let (mut event, stamp) = Page::read_raw_event(&key, &value, at.1)?.ok_or_else(misplaced)?;
+        mask_all(std::slice::from_mut(&mut event), &self.erased());
+        Ok((take(event.kind).ok_or_else(misplaced)?, stamp))
     }
 }
