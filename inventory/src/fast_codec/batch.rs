@@ -69,8 +69,8 @@ pub(crate) fn write_request(request: &Request<'_>, bytes: &mut Vec<u8>) {
             if let Some(ttl) = hold_ttl {
                 onto.number(ttl.0);
             }
-            onto.optional_text(options.reference().map(str::as_bytes));
-            onto.optional_text(options.metadata().map(str::as_bytes));
+            onto.optional_text(options.inline_reference());
+            onto.optional_text(options.inline_metadata());
         }
         (Request::With(_), bare, options) => {
             onto.number(WITH.into());

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use crate::fast_codec::{Onto, Rest};
-use crate::{BatchOutcomes, Event, EventKind, InlineText, Outcome, Stamp, Status, Transitioned, codec};
+use crate::{BatchOutcomes, Event, EventKind, Outcome, Stamp, Status, Transitioned, codec};
 
 /// Upper bound of the encoded size of an acceptance event, without the buyer's name and the order lines.
 const MOST_BYTES: usize = 96;
@@ -39,8 +39,8 @@ pub(crate) fn write_kind(kind: &EventKind, bytes: &mut Vec<u8>) {
         EventKind::Noted { order, reference, metadata } => {
             onto.number(6);
             onto.place(*order);
-            onto.optional_text(reference.as_ref().map(InlineText::as_bytes));
-            onto.optional_text(metadata.as_ref().map(InlineText::as_bytes));
+            onto.optional_text(reference.as_ref());
+            onto.optional_text(metadata.as_ref());
         }
         EventKind::Annotated { order, options } => {
             onto.number(11);

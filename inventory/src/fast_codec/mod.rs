@@ -43,10 +43,10 @@ impl Onto<'_> {
     }
 
     #[inline]
-    pub(crate) fn optional_text(&mut self, text: Option<&[u8]>) {
+    pub(crate) fn optional_text(&mut self, text: Option<&InlineText>) {
         self.0.push(text.is_some().into());
         if let Some(text) = text {
-            self.text(text);
+            self.text(text.as_bytes());
         }
     }
 

@@ -37,17 +37,35 @@ impl OrderOptions {
 
     /// See [`OrderOption::Reference`].
     pub fn reference(&self) -> Option<&str> {
-        self.iter().find_map(|option| if let OrderOption::Reference(text) = option { Some(&**text) } else { None })
+        self.inline_reference().map(|text| &**text)
+    }
+
+    /// The same, without a validation of its UTF-8.
+    #[inline]
+    pub(crate) fn inline_reference(&self) -> Option<&InlineText> {
+        self.iter().find_map(|option| if let OrderOption::Reference(text) = option { Some(text) } else { None })
     }
 
     /// See [`OrderOption::Metadata`].
     pub fn metadata(&self) -> Option<&str> {
-        self.iter().find_map(|option| if let OrderOption::Metadata(text) = option { Some(&**text) } else { None })
+        self.inline_metadata().map(|text| &**text)
+    }
+
+    /// The same, without a validation of its UTF-8.
+    #[inline]
+    pub(crate) fn inline_metadata(&self) -> Option<&InlineText> {
+        self.iter().find_map(|option| if let OrderOption::Metadata(text) = option { Some(text) } else { None })
     }
 
     /// See [`OrderOption::Payment`].
     pub fn payment(&self) -> Option<&str> {
-        self.iter().find_map(|option| if let OrderOption::Payment(text) = option { Some(&**text) } else { None })
+        self.inline_payment().map(|text| &**text)
+    }
+
+    /// The same, without a validation of its UTF-8.
+    #[inline]
+    pub(crate) fn inline_payment(&self) -> Option<&InlineText> {
+        self.iter().find_map(|option| if let OrderOption::Payment(text) = option { Some(text) } else { None })
     }
 
     /// See [`OrderOption::PaymentHash`].

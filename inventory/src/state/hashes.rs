@@ -70,7 +70,17 @@ impl Hashes {
 
     /// Fingerprint of the id of a payment.
     pub fn payment(&self, id: &str) -> Fingerprint {
-        Fingerprint(Keyed::new(&self.0, Domain::Payment).bytes(id.as_bytes()).narrow())
+        self.payment_of_bytes(id.as_bytes())
+    }
+
+    /// Fingerprint of the payment id among these options.
+    #[inline]
+    pub(super) fn payment_in(&self, options: &OrderOptions) -> Option<Fingerprint> {
+        options.inline_payment().map(|id| self.payment_of_bytes(id.as_bytes()))
+    }
+
+    fn payment_of_bytes(&self, id: &[u8]) -> Fingerprint {
+        Fingerprint(Keyed::new(&self.0, Domain::Payment).bytes(id).narrow())
     }
 
     /// The id of the refund of a whole payment that was made for `order`. Without a payment, the id of a record that moves no money.

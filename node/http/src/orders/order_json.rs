@@ -62,11 +62,11 @@ impl OrderView<'_> {
         out.put_slice(b"\",\"status\":\"");
         out.put_slice(self.status.word().as_bytes());
         out.put_slice(b"\",\"buyer\":\"");
-        put_escaped(out, self.buyer);
+        put_escaped(out, self.buyer.as_bytes());
         out.put_slice(b"\",\"lines\":[");
         for (place, line) in self.lines.iter().enumerate() {
             out.put_slice(if place == 0 { b"{\"sku\":\"" } else { b",{\"sku\":\"" });
-            put_escaped(out, names.name(line.sku));
+            put_escaped(out, names.name(line.sku).as_bytes());
             out.put_slice(b"\",\"quantity\":");
             put_number(out, line.units.into());
             if let Some((seated, seating)) = seats_of(*line, self.seats, names) {
@@ -193,7 +193,7 @@ fn put_seats(out: &mut impl BufMut, seated: &Seated, seating: &Seating) {
     let rows = seating.plan.rows();
     for (place, (row, seat)) in seated.seats.iter().filter_map(|seat| seating.plan.row_of(*seat)).enumerate() {
         out.put_slice(if place == 0 { b",\"seats\":[\"" } else { b",\"" });
-        put_escaped(out, &rows[row].name);
+        put_escaped(out, rows[row].name.as_bytes());
         put_text(out, b"-", &rows[row].seats[seat]);
     }
     if !seating.plan.is_removed() {
@@ -209,8 +209,8 @@ fn put_options(out: &mut impl BufMut, view: &OrderView<'_>, names: &Names<'_>) {
     let id = |order: &OrderRef| view.id_codec.map_or_default(|id_codec| id_codec.order_id(*order));
     for option in view.options.iter() {
         match option {
-            OrderOption::Reference(text) => put_text(out, b",\"reference\":\"", text),
-            OrderOption::Payment(text) if !view.is_taken_back() => put_text(out, b",\"payment\":\"", text),
+            OrderOption::Reference(text) => put_utf8(out, b",\"reference\":\"", text.as_bytes()),
+            OrderOption::Payment(text) if !view.is_taken_back() => put_utf8(out, b",\"payment\":\"", text.as_bytes()),
             OrderOption::Metadata(json) => {
                 out.put_slice(b",\"metadata\":");
                 out.put_slice(json.as_bytes());
@@ -297,17 +297,21 @@ fn put_priced(out: &mut impl BufMut, start: &[u8], lines: &[PricedLine], names: 
 }
 
 fn put_text(out: &mut impl BufMut, start: &[u8], text: &str) {
+    put_utf8(out, start, text.as_bytes());
+}
+
+fn put_utf8(out: &mut impl BufMut, start: &[u8], text: &[u8]) {
     out.put_slice(start);
     put_escaped(out, text);
     out.put_u8(b'"');
 }
 
 /// Appends `text` with JSON escapes for quotation marks and backslashes. `text` must have no control characters, which are not escaped.
-fn put_escaped(out: &mut impl BufMut, text: &str) {
-    if memchr::memchr2(b'"', b'\\', text.as_bytes()).is_none() {
-        return out.put_slice(text.as_bytes());
+fn put_escaped(out: &mut impl BufMut, text: &[u8]) {
+    if memchr::memchr2(b'"', b'\\', text).is_none() {
+        return out.put_slice(text);
     }
-    for byte in text.bytes() {
+    for &byte in text {
         if matches!(byte, b'"' | b'\\') {
             out.put_u8(b'\\');
         }

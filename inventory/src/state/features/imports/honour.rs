@@ -25,7 +25,7 @@ impl Inventory {
         let found = self.find_as_read(cx, step, options)?;
         let is_forgotten = self.ledger.orders().get(found.at).is_none();
         // A catch-up also repeats late confirms that named no payment.
-        let payment = options.payment().map(|id| Hashes::new(*self.secret()).payment(id));
+        let payment = Hashes::new(*self.secret()).payment_in(options);
         if payment.is_none() && options.repeats().is_none() {
             return Err(Refusal::Erased);
         }

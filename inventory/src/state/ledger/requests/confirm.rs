@@ -39,7 +39,7 @@ impl Inventory {
         options: &OrderOptions,
     ) -> Result<bool, Refusal> {
         let found = self.find_for_step(cx, step, options.seats())?;
-        let payment = options.payment().map(|id| Hashes::new(*self.secret()).payment(id)).or_else(|| options.payment_hash());
+        let payment = Hashes::new(*self.secret()).payment_in(options).or_else(|| options.payment_hash());
         if payment.is_some() {
             self.validate_refunds_were_read(&found, options)?;
         }

@@ -39,8 +39,7 @@ pub struct HoldNotes {
 impl HoldNotes {
     #[inline]
     fn of(options: &OrderOptions) -> Self {
-        let reference = options.iter().find_map(|option| if let OrderOption::Reference(text) = option { Some(text) } else { None });
-        Self { reference: reference.cloned(), replaces: options.replaces() }
+        Self { reference: options.inline_reference().cloned(), replaces: options.replaces() }
     }
 
     /// Converts the cached reference and the id of the replaced order back into order options.
