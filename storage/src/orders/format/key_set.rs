@@ -86,6 +86,21 @@ impl KeyList {
         Self(Arc::new(keys))
     }
 
+    /// Like [`of`](Self::of), but faster for keys in no order, as those of one entry are. It sorts numbers, which are cheaper to move: each
+    /// has the first twelve bytes of a key, and its index.
+    #[allow(clippy::cast_possible_truncation, reason = "the low bits are the index")]
+    pub(crate) fn of_scattered(keys: &[Key]) -> Self {
+        let head = |key: &Key| key.word(0) >> u32::BITS;
+        let mut numbers: Vec<u128> = keys.iter().zip(0_u32..).map(|(key, at)| (head(key) << u32::BITS) | u128::from(at)).collect();
+        numbers.sort_unstable();
+        let mut sorted: Vec<Key> = numbers.iter().map(|number| keys[*number as u32 as usize]).collect();
+        for alike in sorted.chunk_by_mut(|one, next| head(one) == head(next)) {
+            alike.sort_unstable();
+        }
+        sorted.dedup();
+        Self(Arc::new(sorted))
+    }
+
     fn merged(lists: &[Self]) -> Self {
         match lists {
             [only] => only.clone(),
@@ -160,7 +175,7 @@ mod tests {
 
     fn bytes() -> impl Strategy<Value = Vec<u8>> {
         // Keys with long common prefixes, and with trailing zeros, so that some differ only in their length.
-        (prop_oneof![0..2_usize, 14..17_usize, 29..39_usize], prop::collection::vec(0..3_u8, 0..4))
+        (prop_oneof![0..2_usize, 10..17_usize, 29..39_usize], prop::collection::vec(0..3_u8, 0..4))
             .prop_map(|(equal, rest)| [vec![0; equal], rest].concat())
     }
 
@@ -169,7 +184,10 @@ mod tests {
         fn it_reads_like_a_sorted_set(lists in prop::collection::vec(prop::collection::vec(bytes(), 0..40), 0..30), from in bytes(), to in bytes()) {
             let (mut set, mut model) = (KeySet::default(), BTreeSet::new());
             for list in lists {
-                set.add(KeyList::of(list.iter().map(|key| Key::joined(&[key])).collect()));
+                let keys: Vec<Key> = list.iter().map(|key| Key::joined(&[key])).collect();
+                let (scattered, sorted) = (KeyList::of_scattered(&keys), KeyList::of(keys));
+                prop_assert_eq!(&scattered[..], &sorted[..]);
+                set.add(sorted);
                 model.extend(list);
             }
             prop_assert!(set.sorted().iter().map(|key| &key[..]).eq(model.iter().map(Vec::as_slice)));

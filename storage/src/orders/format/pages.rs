@@ -106,7 +106,7 @@ impl Puts {
         let mut keys = std::mem::take(&mut self.keys);
         keys.reserve_exact(self.statuses.len());
         keys.extend(self.statuses.drain(..).map(|(order, status)| status_key(order, status)));
-        KeyList::of(keys)
+        KeyList::of_scattered(&keys)
     }
 
     /// The pages, and the keys as items without a value.
