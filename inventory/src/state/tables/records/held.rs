@@ -115,10 +115,10 @@ impl SpareHolds {
             }
             return spare;
         }
-        let hold = Hold::new(held);
+        let new = Hold::new(held);
         // The allocator usually places the next holds right after this one.
-        prefetch_ahead(&hold.until, size_of::<HeldOrder>());
-        hold
+        prefetch_ahead(&new.until, size_of::<HeldOrder>());
+        new
     }
 }
 
