@@ -73,8 +73,8 @@ pub(crate) struct Volume {
     pub(crate) filter: Filter,
     pub(crate) health: Health,
     pub(crate) was_journal: bool,
-    /// The CRC-32 of each part of that journal.
-    sums: Vec<u32>,
+    /// The CRC-32 of each part of that journal. It also covers the bytes between the pages.
+    pub(crate) sums: Vec<u32>,
     file: File,
     table: Vec<u8>,
     /// The offset of each row in `table`, which has one row for each pack in the file.

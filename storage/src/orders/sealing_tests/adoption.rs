@@ -79,7 +79,7 @@ fn pages_from_before_an_erasure_are_copied_without_its_texts() {
 }
 
 #[test]
-fn a_flipped_bit_in_such_a_volume_is_found_and_one_in_its_end_loses_nothing() {
+fn a_flipped_bit_in_such_a_volume_is_found_and_one_outside_its_pages_loses_nothing() {
     let (story, rig) = (Story::new(44), Rig::writing_once(&Arc::default()));
     close(&rig, &story, 1..=ENTRIES);
     rig.seal_all();
@@ -92,10 +92,15 @@ fn a_flipped_bit_in_such_a_volume_is_found_and_one_in_its_end_loses_nothing() {
         Rig::journaled(root, OWNER)
     };
     // A slot, the head of a record, and a page.
-    for at in [9, FIRST_RECORD + 20, FIRST_RECORD + 60] {
+    for (at, is_in_page) in [(9, false), (FIRST_RECORD + 20, false), (FIRST_RECORD + 60, true)] {
         let rig = flipped(at);
         assert!(rig.log().check().is_err(), "the check passes a flipped bit at {at}");
         assert_right_or_refused(&rig, &plain, &story);
+        rig.run_a_minute();
+        assert_eq!(!rig.log().missing().is_empty(), is_in_page, "a flipped bit at {at}");
+        while rig.fetch(&plain) {}
+        rig.run_a_minute();
+        assert_reads_all(&rig, &story, &plain);
     }
     let rig = flipped(volume.bytes - 25);
     assert!(!rig.log().missing().is_empty());

@@ -94,7 +94,9 @@ fn sources(core: &OrderCore, files: &[(LayerId, PathBuf)]) -> Vec<(Source, Span)
 }
 
 fn open_volume(core: &OrderCore, path: &Path, number: u64) -> Option<Volume> {
-    let volume = Volume::open(path, number).ok()?;
+    let mut volume = Volume::open(path, number).ok()?;
+    // Each page has a checksum of its own, so damage between pages need not cost one.
+    volume.sums.clear();
     match volume.owner {
         Some(wrote) => wrote.is_in_cluster_of(core.form.owner()?).then_some(volume),
         None => core.layers().absent_volume(number).and_then(|(span, checksum)| volume.expect(span, Some(*checksum)).ok()),
