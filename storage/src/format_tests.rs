@@ -18,7 +18,7 @@ use holdfast_inventory::{
 use crate::directory::identity::IdentityV1;
 use crate::disk::durable_file::DurableFile;
 use crate::disk::lock::DirLock;
-use crate::limits::{PACK_BYTES, PACKING, Packing};
+use crate::limits::{FULL_PACKING, PACK_BYTES, PACKING, Packing};
 use crate::log::group::{Edit, Group};
 use crate::log::segment::Segment;
 use crate::orders::format::form::{Form, Owner};
@@ -38,6 +38,8 @@ const PACKS: &str = include_str!("../tests/fixtures/packs.txt");
 const VOLUMES: &str = include_str!("../tests/fixtures/volumes.txt");
 /// The same from level 13 on, with a journal.
 const JOURNALS: &str = include_str!("../tests/fixtures/journals.txt");
+/// A run and its filter from level 16 on, and a volume that was a journal.
+const ADOPTION: &str = include_str!("../tests/fixtures/adoption.txt");
 
 fn record(index: u64) -> LogRecord {
     LogRecord { index, head: Bytes::from_static(b"head"), payload: vec![index.to_le_bytes()[0]; 300].into() }
@@ -295,6 +297,36 @@ fn this_build_writes_and_reads_the_committed_journal() {
     let short = |name| hex(&std::fs::read(orders.join(name)).unwrap()).replace(&"00".repeat(256), "-");
     let text = ["catalog", "2.volume", "1.journal"].map(|name| format!("{name} = {}\n", short(name))).concat();
     assert!(text == JOURNALS, "the format changed; now it is:\n{text}");
+
+    let log = OrderLog::of(&open());
+    log.check().unwrap();
+    assert!(entries.into_iter().all(|(index, events)| log.events_of(LogIndex(index)).unwrap() == Some(events)));
+}
+
+/// Pins the order log's format of level 16: a run with the keys of changed orders, and the volume that the database's journal becomes.
+#[test]
+fn this_build_writes_and_reads_the_committed_adoption() {
+    let (dir, form) = (tempfile::tempdir().unwrap(), Form::of(Packing { set_keys: 1, ..FULL_PACKING }));
+    form.allow_packs();
+    form.allow_volumes();
+    form.allow_journals(Owner { cluster: Some(5), disk: DiskId(20) });
+    form.allow_writing_once();
+    let (orders, entries) = (dir.path().join("orders"), [(1, events()), (2, events_of_shops()), (3, events_of_operators())]);
+    let open = || Arc::new(OrderCore::open(&orders, &Disk::default(), form.clone(), Arc::new(DirLock::take(dir.path()).unwrap())).unwrap());
+    let core = open();
+    while core.seal().unwrap() {}
+    for (index, events) in &entries {
+        OrderLog::of(&core).append(LogIndex(*index), Stamp(77), events).unwrap();
+    }
+    write_all(&core).unwrap();
+    while pack_slice(&core).unwrap() {}
+    let items = core.layers().open.engine.range(b"F", b"G").chain(core.layers().open.engine.range(b"pU", b"pV")).map(Result::unwrap);
+    let run = items.map(|(key, value)| format!("{} = {}\n", hex(&key), hex(&value))).collect::<Vec<_>>().concat();
+    core.sealer().rotate(&core).unwrap();
+    while core.seal().unwrap() {}
+    drop(core);
+    let text = format!("{run}3.volume = {}\n", hex(&std::fs::read(orders.join("3.volume")).unwrap()).replace(&"00".repeat(256), "-"));
+    assert!(text == ADOPTION, "the format changed; now it is:\n{text}");
 
     let log = OrderLog::of(&open());
     log.check().unwrap();
