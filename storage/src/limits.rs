@@ -127,6 +127,8 @@ pub struct Packing {
     pub volume_bytes: u64,
     /// Most index keys in one volume. They are sorted in memory while the volume is written, at 42 bytes each.
     pub volume_keys: usize,
+    /// The same for a journal that becomes a volume. Test builds allow more here, so that they both adopt journals and divide copies.
+    pub adopted_keys: usize,
     /// Neighbouring volumes are merged if together they have at most this many bytes.
     pub merged_bytes: u64,
     /// Most bytes of pages in one record of a journal, unless one page is longer. Damage costs at least one record.
@@ -150,6 +152,7 @@ pub const PACKING: Packing = if cfg!(feature = "simulation") {
         slice_keys: 16,
         volume_bytes: 12 << 10,
         volume_keys: 100,
+        adopted_keys: 1_000,
         merged_bytes: 3 << 10,
         record_bytes: 500,
         checkpoint_bytes: 3 << 10,
@@ -157,7 +160,6 @@ pub const PACKING: Packing = if cfg!(feature = "simulation") {
     }
 } else if cfg!(feature = "abort-points") {
     Packing {
-        pack_bytes: PACK_BYTES,
         round_bytes: 8 << 10,
         full_round_bytes: 128 << 10,
         round_ms: 2_000,
@@ -167,9 +169,8 @@ pub const PACKING: Packing = if cfg!(feature = "simulation") {
         volume_bytes: 3 << 20,
         volume_keys: 1 << 14,
         merged_bytes: 1 << 20,
-        record_bytes: 32 << 10,
         checkpoint_bytes: 256 << 10,
-        patrol_bytes: 1 << 20,
+        ..FULL_PACKING
     }
 } else {
     FULL_PACKING
@@ -186,6 +187,7 @@ pub const FULL_PACKING: Packing = Packing {
     slice_keys: 1 << 13,
     volume_bytes: 384 << 20,
     volume_keys: 4_000_000,
+    adopted_keys: 4_000_000,
     merged_bytes: 128 << 20,
     record_bytes: 32 << 10,
     checkpoint_bytes: 4 << 20,

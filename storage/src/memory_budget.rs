@@ -35,12 +35,13 @@ impl MemoryBudget {
         usize::try_from(self.fit(full as u64)).unwrap_or(full)
     }
 
-    /// The three bounds of volumes keep their proportions. Otherwise the sealer could merge what it has just split, for ever.
+    /// The bounds of volumes keep their proportions. Otherwise the sealer could merge what it has just split, for ever.
     pub(crate) fn packing(self) -> Packing {
         Packing {
             set_keys: self.fit_usize(FULL_PACKING.set_keys),
             volume_bytes: self.fit(FULL_PACKING.volume_bytes),
             volume_keys: self.fit_usize(FULL_PACKING.volume_keys),
+            adopted_keys: self.fit_usize(FULL_PACKING.adopted_keys),
             merged_bytes: self.fit(FULL_PACKING.merged_bytes),
             ..FULL_PACKING
         }

@@ -208,6 +208,10 @@ impl World {
         if self.cluster.members.values().any(|machine| !machine.disk.files_with(b"HFV\x01").is_empty()) {
             counts.fired("history-in-volumes");
         }
+        let mut journals = self.cluster.members.values().flat_map(|machine| machine.disk.files_with(b"HFJ\x01"));
+        if journals.any(|file| file.extension().is_some_and(|kind| kind == "volume")) {
+            counts.fired("journal-as-volume");
+        }
         self.progress.fired.take().into_iter().for_each(|kind| counts.fired(kind));
         counts.simulated = self.sim.elapsed();
         counts.syncs = self.cluster.members.values().map(|machine| machine.disk.syncs()).sum();

@@ -19,7 +19,6 @@
 //! record counts.
 
 use std::io;
-use std::ops::Range;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::Path;
 
@@ -42,6 +41,9 @@ pub(crate) const FIRST_RECORD: u64 = 2 * SLOT_BYTES as u64;
 const MAGIC: [u8; 4] = *b"HFJ\x01";
 const HEAD_BYTES: usize = 8;
 const POSITION_BYTES: usize = 10;
+/// The bytes of a record before its first page, and those before the value of each page.
+pub(crate) const RECORD_HEAD_BYTES: usize = HEAD_BYTES + FRAME_BYTES + 2 * POSITION_BYTES;
+pub(crate) const PAGE_HEAD_BYTES: usize = POSITION_BYTES + size_of::<u32>();
 
 /// The state of the order log when the journal had `bytes` bytes. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -189,29 +191,17 @@ impl Record {
         }
         Ok(pages)
     }
-
-    /// The log position of each page, and the bytes that it takes in the file.
-    pub(crate) fn extents(&self) -> io::Result<Vec<(LogPosition, Range<u64>)>> {
-        let (mut at, mut extents) = (self.end - (self.framed.len() - FRAME_BYTES - 2 * POSITION_BYTES) as u64, Vec::new());
-        for (first, value) in self.pages()? {
-            let end = at + (POSITION_BYTES + size_of::<u32>() + value.len()) as u64;
-            extents.push((first, at..end));
-            at = end;
-        }
-        Ok(extents)
-    }
 }
 
 /// Skips all of a record that precedes its pages, if `bytes` begin with a record. No log position begins like one.
 pub(crate) fn skip_head(bytes: &mut &[u8]) -> bool {
-    bytes.starts_with(&MAGIC) && bytes.split_off(..HEAD_BYTES + FRAME_BYTES + 2 * POSITION_BYTES).is_some()
+    bytes.starts_with(&MAGIC) && bytes.split_off(..RECORD_HEAD_BYTES).is_some()
 }
 
 /// Takes the key and the value of the page with which `bytes` begin. None unless its checksum is right.
 pub(crate) fn take_page<'a>(bytes: &mut &'a [u8]) -> Option<(Vec<u8>, &'a [u8])> {
     let (key, value) = (page_key(take_position(bytes)?), take_sized(bytes)?);
-    let is_sound = unseal(&key, value).is_ok();
-    is_sound.then_some((key, value))
+    unseal(&key, value).is_ok().then_some((key, value))
 }
 
 #[allow(clippy::cast_possible_truncation, reason = "pages and records are far below 4 GiB")]

@@ -107,9 +107,9 @@ impl Rig {
         Self::open(root, &Disk { syncer: cuts.clone(), ..Disk::default() })
     }
 
-    /// An empty log at level 16, whose volumes have room for all keys of a story.
+    /// An empty log at level 16.
     pub(super) fn writing_once(cuts: &Arc<Cuts>) -> Self {
-        let (root, form) = (tempfile::tempdir().unwrap(), Form::of(Packing { volume_keys: 2_000, ..TINY }));
+        let (root, form) = (tempfile::tempdir().unwrap(), Form::of(TINY));
         cuts.orders.set(root.path().join("orders")).unwrap();
         form.allow_writing_once();
         Self::open_with(root, &Disk { syncer: cuts.clone(), ..Disk::default() }, form).with_journals(OWNER)

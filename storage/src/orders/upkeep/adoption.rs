@@ -15,7 +15,7 @@ use super::pace::Pace;
 use super::volume_writer::{VolumeWriter, in_volume};
 use crate::disk::files;
 use crate::disk::frame::{damaged, is_damage};
-use crate::orders::format::journal_file::{FIRST_RECORD, JournalFile};
+use crate::orders::format::journal_file::{FIRST_RECORD, JournalFile, PAGE_HEAD_BYTES, RECORD_HEAD_BYTES};
 use crate::orders::format::key_set::Key;
 use crate::orders::format::keys::{ALL_MARK_LISTS, ALL_PAGES, page_key, sku_key};
 use crate::orders::format::log_position::{LogPosition, Span};
@@ -33,8 +33,7 @@ const LETTERS: [u8; 8] = *b"KNOPQTBR";
 pub(crate) fn adopt(core: &OrderCore, closed: &Closed, number: u64) -> io::Result<Option<Volume>> {
     let (Some(items), Some(journal), [span]) = (&closed.items, &closed.journal, &closed.spans[..]) else { return Ok(None) };
     let is_regular = core.memtable().irregular_at.is_none_or(|at| at.0.saturating_add(1) < span.start.0.0);
-    // A smaller volume is merged with its neighbours anyway.
-    let fits = (core.form.sizes.merged_bytes..=FIRST_RECORD + core.form.sizes.volume_bytes).contains(&journal.bytes);
+    let fits = journal.bytes <= FIRST_RECORD + core.form.sizes.volume_bytes;
     if !core.form.may_write_once() || !is_regular || !fits || closed.health.damage().is_some() {
         return Ok(None);
     }
@@ -64,7 +63,7 @@ fn merged_keys(core: &OrderCore, items: &Items, span: &Span) -> io::Result<Vec<K
     let (mut keys, mut sorted, mut pace) = (Vec::<Key>::new(), 0, Pace::new(core));
     let add = |keys: &mut Vec<Key>, key: &[u8]| {
         keys.push(in_volume(key));
-        if keys.len() > core.form.sizes.volume_keys { Err(damaged("the database has too many keys")) } else { Ok(()) }
+        if keys.len() > core.form.sizes.adopted_keys { Err(damaged("the database has too many keys")) } else { Ok(()) }
     };
     items.each_in(ALL_MARK_LISTS.0, ALL_MARK_LISTS.1, |key, list| {
         pace.work(list.len());
@@ -97,18 +96,20 @@ fn rows_of(core: &OrderCore, journal: &JournalFile, span: &Span) -> io::Result<V
         if record.span.start != reached {
             return Err(damaged("the records of the journal are not in order"));
         }
-        for (first, bytes) in record.extents()? {
-            let length = usize::try_from(bytes.end - bytes.start).map_err(io::Error::other)?;
+        at += RECORD_HEAD_BYTES as u64;
+        for (first, page) in record.pages()? {
+            let length = PAGE_HEAD_BYTES + page.len();
+            at += length as u64;
             if row_bytes + length <= core.form.sizes.pack_bytes {
                 rows.pop();
                 row_bytes += length;
             } else {
                 row_bytes = length;
             }
-            rows.push((first, bytes.end));
+            rows.push((first, at));
             pace.work(length);
         }
-        (at, reached) = (record.end, record.span.end);
+        reached = record.span.end;
     }
     // Records without pages may follow the last page.
     rows.last_mut().filter(|_| reached == span.end).ok_or_else(|| damaged("the journal has no page, or other history"))?.1 = end;
