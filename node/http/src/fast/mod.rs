@@ -271,7 +271,10 @@ impl<P: Port> FastOrders<P> {
 
 async fn run<P: Port>(caller: &Caller<P>, call: Call, readers: &Readers) -> Kind {
     let answer = match call {
-        Call::Order(prepared, limited) => place(caller, prepared, limited.as_deref()).await,
+        Call::Order(prepared, limited) => {
+            let placed = create::place(caller, prepared, limited.as_deref()).await;
+            of_placed(caller, placed).await
+        }
         Call::Step { order, step, deadline, body } => take(caller, order, step, deadline, &body).await,
         // Boxed, because this large future would otherwise enlarge the future of `run` for every order too.
         Call::Availability(sku) => Box::pin(readers.in_turns(availability::local(caller, sku))).await.map(Kind::Availability),
@@ -279,8 +282,7 @@ async fn run<P: Port>(caller: &Caller<P>, call: Call, readers: &Readers) -> Kind
     answer.unwrap_or_else(|reply| Kind::Refused(caller.finish(reply)))
 }
 
-async fn place<P: Port>(caller: &Caller<P>, prepared: Prepared, limited: Option<&Limited>) -> Result<Kind, Reply> {
-    let placed = create::place(caller, prepared, limited).await;
+async fn of_placed<P: Port>(caller: &Caller<P>, placed: Result<Placed, Reply>) -> Result<Kind, Reply> {
     create::count(caller, placed.as_ref().map(Placed::origin));
     match placed? {
         Placed::Accepted(accepted) => accepted.id(caller).map(|id| Kind::Accepted(accepted, id)),

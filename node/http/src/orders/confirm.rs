@@ -98,7 +98,8 @@ impl<'a> Confirm<'a> {
                 },
             };
             let answer = caller.port.submit(proposal.request(caller, self.deadline)?).await.answer;
-            if let Some(tried) = self.hear(caller, proposal, answer).await? {
+            // Boxed, because every connection would otherwise reserve memory for this large future.
+            if let Some(tried) = Box::pin(self.hear(caller, proposal, answer)).await? {
                 return Ok(tried);
             }
         }

@@ -91,8 +91,8 @@ pub(crate) async fn take<P: Port>(
 ) -> Result<Stepped, Reply> {
     match step {
         Step::Confirm => Confirm { order, deadline, body }.take(caller).await,
-        Step::Release => submit(caller, order, deadline, step, body).await,
-        Step::Extend => submit(caller, order, deadline, step, body).await.map_err(|refusal| extension::explain(refusal, body)),
+        Step::Release => Box::pin(submit(caller, order, deadline, step, body)).await,
+        Step::Extend => Box::pin(submit(caller, order, deadline, step, body)).await.map_err(|refusal| extension::explain(refusal, body)),
         Step::Cancel => Box::pin(cancel_order(caller, order, deadline, body)).await,
     }
 }
