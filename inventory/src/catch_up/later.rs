@@ -109,10 +109,10 @@ impl Later {
             (EventKind::Changed { order, status: Status::Held { until, .. }, .. }, _) => {
                 Change::Extend { order: public(order), left: *until - source.applied.stamp }
             }
-            (EventKind::Changed { order, status: Status::Confirmed, .. }, _) => paid(public(order), &options),
-            (EventKind::Amended { order, options: own, .. }, _) => {
+            (EventKind::Changed { order, status: Status::Confirmed, .. }, _) => paid(public(order), Status::Confirmed, &options),
+            (EventKind::Amended { order, status, options: own }, _) => {
                 options = own.clone();
-                paid(public(order), own)
+                paid(public(order), *status, own)
             }
             (EventKind::Reduced { order, returned: lines, status, .. }, _) => {
                 returned(order, *status == Status::Confirmed, Some((lines.clone(), options.seats_back().into())))
@@ -271,10 +271,10 @@ impl Source<'_> {
     }
 }
 
-fn paid(order: OrderRef, noted: &OrderOptions) -> Change {
+fn paid(order: OrderRef, status: Status, noted: &OrderOptions) -> Change {
     let mut options = noted.only(|option| matches!(option, OrderOption::Payment(_) | OrderOption::Paid(_) | OrderOption::Honoured));
     options.set_seat_preferences(noted.seats().iter().filter(|_| noted.has(&OrderOption::Reseated)).map(Seated::as_preference));
-    Change::Pay { order, options, is_exchange: noted.replaces().is_some() }
+    Change::Pay { order, options, is_of_chain: noted.replaces().is_some() || status == Status::Cancelled }
 }
 
 fn operator_command(command: &Command<'_>) -> Option<OperatorCommand> {

@@ -35,8 +35,8 @@ pub enum Change {
         order: OrderRef,
         /// Its payment and amounts, and the other seats that a late confirm has got.
         options: OrderOptions,
-        /// Whether the confirm has ended a paid order.
-        is_exchange: bool,
+        /// Whether its outcome depends on other orders of its chain: it ends a paid order, or is for one that has ended.
+        is_of_chain: bool,
     },
     /// A hold got a later deadline.
     Extend {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use holdfast_inventory::catch_up::{CatchUpCommand, Change, Later, Returned, Step};
+use holdfast_inventory::catch_up::{CatchUpCommand, Change, Later, Operated, Returned, Step};
 use holdfast_inventory::*;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
@@ -254,6 +254,19 @@ fn an_operators_change_is_judged_by_its_own_time() {
     let state = venue.state();
     assert_eq!((state.has_open_line(cap), state.sku(cap).unwrap().settings.opens_at), (true, Some(soon)));
     assert!(state.clock() > soon, "the clock is put back only for the change");
+}
+
+#[test]
+fn a_removal_is_repeated_although_the_backup_has_a_buyer_in_the_line() {
+    let (venue, cap) = Venue::caps(0);
+    let mut venue = venue.with_catch_ups();
+    venue.open_line(cap, LineOrder::Arrival, None);
+    venue.join(cap, "ann", (cap, 1), false);
+    let event = OrderRef { index: LogIndex(venue.state().last_index().0 + 1), position: u16::MAX };
+    let change = Operated::new(&OperatorCommand::RemoveSku { sku: cap, if_version: None }, 1, venue.state().clock()).unwrap();
+    venue.world.restore(true);
+    let outcome = venue.catch_up(CatchUpCommand::Repeat { event, change });
+    assert!(venue.state().sku(cap).is_none(), "{outcome:?}");
 }
 
 #[test]

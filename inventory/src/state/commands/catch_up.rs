@@ -12,7 +12,7 @@ use crate::state::tables::records::Phase;
 use crate::state::{Inventory, Restores, Sku};
 use crate::{
     AuditResult, CommandOutcome, EntryAt, OperatorCommand, Order, OrderLine, OrderOption, OrderRef, SeatPreference, Seated, SkuRefusal,
-    UpkeepDone, UpkeepRefusal, Who, seal,
+    Stamp, UpkeepDone, UpkeepRefusal, Who, seal,
 };
 
 impl Inventory {
@@ -69,7 +69,7 @@ impl Inventory {
     pub(super) fn catch_up(&mut self, cx: &mut EntryContext, command: &CatchUpCommand) -> CommandOutcome {
         let Some(since) = self.restores.catching_up_since() else { return CommandOutcome::Upkeep(Err(UpkeepRefusal::NotCatchingUp)) };
         let changed = match *command {
-            CatchUpCommand::Repeat { event, ref change } if !self.restores.has(event) => return self.repeat(cx, event, change),
+            CatchUpCommand::Repeat { event, ref change } if !self.restores.has(event) => return self.repeat(cx, event, change, since),
             CatchUpCommand::Repeat { .. } => false,
             CatchUpCommand::Expire { order, event } => {
                 let hold = Packed::try_new(order).filter(|at| self.ledger.held().get(*at).is_some());
@@ -100,8 +100,8 @@ impl Inventory {
     }
 
     /// What the operator had read is outdated if a change was left out, and nodes have other slices now. Neither stops the command. It runs at
-    /// its own time, because its draw or its opening may be past by now.
-    fn repeat(&mut self, cx: &mut EntryContext, event: OrderRef, change: &Operated) -> CommandOutcome {
+    /// its own time, because its draw or its opening may be past by now, but never before the backup's time, `since`.
+    fn repeat(&mut self, cx: &mut EntryContext, event: OrderRef, change: &Operated, since: Stamp) -> CommandOutcome {
         let Some(mut command) = change.command(self.level).filter(|_| Packed::try_new(event).is_some() && !self.restores.is_full()) else {
             return CommandOutcome::Upkeep(Err(UpkeepRefusal::OutOfBounds));
         };
@@ -121,7 +121,7 @@ impl Inventory {
             OperatorCommand::AdjustStock(adjust) if adjust.delta < 0 => self.pool_slices(cx, adjust.sku),
             _ => {}
         }
-        let (now, then) = (self.clock, change.at.min(self.clock));
+        let (now, then) = (self.clock, change.at.max(since).min(self.clock));
         (self.clock, cx.clock, cx.is_repeated) = (then, then, true);
         let outcome = self.by(cx, &Who::new("catch-up"), &command);
         (self.clock, cx.clock) = (now, now);

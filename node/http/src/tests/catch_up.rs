@@ -173,6 +173,69 @@ async fn steps_are_repeated_although_their_orders_are_due_to_be_forgotten_or_wer
 }
 
 #[tokio::test]
+async fn exchanges_and_an_honour_are_repeated_for_buyers_who_were_erased_later() {
+    let lost = shop();
+    let exchange = async |buyer: &str, confirm: bool| {
+        let mut order = basket(buyer, &[("cap", 2)]);
+        (order["replaces"], order["confirm"]) = (value!(bought(&lost, buyer, "cap", 1).await), value!(confirm));
+        order.to_string()
+    };
+    let (pending, at_once, begun_later) = (exchange("ann", false).await, exchange("bob", true).await, exchange("cy", false).await);
+    let (ann, di) = (lost.buy("more", &pending).await.body["id"].as_str().unwrap().to_owned(), hold(&lost, "di", 1).await);
+    let point = last_index(&lost);
+    assert_eq!(lost.buy("more", &at_once).await.status, 201);
+    let cy = lost.buy("more", &begun_later).await.body["id"].as_str().unwrap().to_owned();
+    for (id, payment) in [(&ann, "p-ann"), (&cy, "p-cy")] {
+        assert_eq!(pay(&lost, id, payment).await.status, 200);
+    }
+    lost.node.pass(2 * MINUTE);
+    assert_eq!(post(&lost, &di, "honour", &value!({ "payment": "p-di" })).await.status, 200);
+    age(&lost);
+    for buyer in ["ann", "bob", "cy", "di"] {
+        let erasure = value!({ "buyer": buyer, "dry_run": false }).to_string();
+        assert_eq!(lost.admin(json("POST", "/v1/erasures", &[], &erasure)).await.status, 200);
+    }
+
+    let (shop, steps) = restored(&lost, point, true);
+    for result in ["done", "known"] {
+        assert_eq!(repeat(&shop, &steps).await, [result]);
+    }
+    assert_eq!(fields(&shop.get("/v1/skus/cap").await.body, "held confirmed"), value!([0, 7]));
+}
+
+#[tokio::test]
+async fn a_hold_whose_release_is_left_out_gives_way_to_a_later_order() {
+    let lost = shop();
+    let ann = hold(&lost, "ann", 5).await;
+    let point = last_index(&lost);
+    post(&lost, &ann, "release", &value!({})).await;
+    let bob = bought(&lost, "bob", "cap", 5).await;
+
+    let (shop, steps) = restored(&lost, point, true);
+    assert_eq!(repeat(&shop, &steps[1..]).await, ["done"]);
+    assert_eq!([shown(&shop, &ann, "status").await, shown(&shop, &bob, "status").await], [value!(["expired"]), value!(["confirmed"])]);
+}
+
+#[tokio::test]
+async fn a_seat_is_returned_although_its_plan_was_removed() {
+    let lost = shop();
+    let plan = lost.admin(json("POST", "/v1/plans", &[], r#"{"rows":[{"name":"A","seats":["1","2"]}]}"#)).await;
+    assert_eq!(lost.admin(create(&value!({ "sku": "hall", "plan": plan.body["id"] }))).await.status, 201);
+    let ann = bought(&lost, "ann", "hall", 2).await;
+    let point = last_index(&lost);
+    for step in ["close", "retire"] {
+        assert_eq!(lost.admin(json("POST", &format!("/v1/skus/hall/{step}"), &[], "")).await.status, 200);
+    }
+    let removal = format!("/v1/plans/{}?forget_names=true", plan.body["id"].as_str().unwrap());
+    assert_eq!(lost.admin(json("DELETE", &removal, &[], "")).await.status, 204);
+    assert_eq!(post(&lost, &ann, "cancel", &value!({ "lines": [{ "sku": "hall", "quantity": 1 }] })).await.status, 200);
+
+    let (shop, steps) = restored(&lost, point, true);
+    assert_eq!(repeat(&shop, &steps).await, ["done"]);
+    assert_eq!(shown(&shop, &ann, "lines").await, shown(&lost, &ann, "lines").await);
+}
+
+#[tokio::test]
 async fn a_payment_that_a_left_out_call_off_has_refused_buys_its_hold_or_else_is_refunded() {
     let lost = shop();
     let (ann, bob) = (hold(&lost, "ann", 1).await, hold(&lost, "bob", 1).await);

@@ -134,7 +134,8 @@ impl Inventory {
             Err(Refusal::OrderChanged) => return Err(Refusal::OrderChanged),
             Err(_) => return Ok(None),
         };
-        let is_unchanged = found.record.content == pending.former;
+        // A restore may have erased the order since, which changes its fingerprint.
+        let is_unchanged = found.record.content == pending.former || options.repeats_event() && self.erased.contains(pending.old);
         planted!(ExchangeUndoesReturn => let is_unchanged = true);
         let is_hers = found.record.phase == Phase::Confirmed && self.validate_cancel(&former.lines, &former.seats).is_ok();
         Ok((is_unchanged && is_hers).then_some(Old { found, former }))

@@ -92,7 +92,7 @@ impl Inventory {
         for line in &pending.units {
             self.touch(cx, line.sku, |sku| sku.put_back(line.units.into(), Taken::Held));
         }
-        let hash = self.buyer_hash(&order.buyer);
+        let hash = self.buyer_of(packed(order.at), &order.buyer);
         self.ledger.buyers.update(hash, |buyer| pending.counted.iter().for_each(|line| buyer.subtract(line.sku, line.units)));
         if phase == Phase::Confirmed {
             let all = self.with_implied(&order.lines);

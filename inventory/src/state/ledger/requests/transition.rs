@@ -12,7 +12,8 @@ use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, Hold, Marks, OrderRecord, Phase, key_kept_until};
 use crate::state::{Inventory, hooks};
 use crate::{
-    Content, EventKind, Level, Order, OrderLine, OrderRef, Outcome, Refusal, Seated, Seats, Stamp, Status, Transition, Transitioned,
+    BuyerHash, Content, EventKind, Level, Order, OrderLine, OrderRef, Outcome, Refusal, Seated, Seats, Stamp, Status, Transition,
+    Transitioned,
 };
 
 /// The order that a request refers to, as found in the state.
@@ -189,9 +190,14 @@ impl Inventory {
         });
     }
 
+    /// Whom the order's units count for. Only a catch-up sells an erased order, which has no `name`.
+    pub(super) fn buyer_of(&self, order: Packed, name: &str) -> BuyerHash {
+        self.ledger.erased_buyers.get(order).copied().unwrap_or_else(|| self.buyer_hash(name))
+    }
+
     /// Counts an order's units towards its buyer's limits. `lines` must include the implied lines.
     pub(super) fn count(&mut self, buyer: &str, order: Packed, lines: &[OrderLine]) {
-        let hash = self.buyer_hash(buyer);
+        let hash = self.buyer_of(order, buyer);
         let mut buyer = self.ledger.buyers.get(hash).cloned().unwrap_or_else(|| Buyer::new(order));
         for line in lines {
             buyer.add(line.sku, line.units);

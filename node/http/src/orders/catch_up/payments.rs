@@ -132,10 +132,15 @@ fn came_too_late<P: Port>(app: &App<P>, found: &Found, item: &ShopPayment) -> Re
 }
 
 /// Offers the payment to an order that is no longer open. Its refusal needs a person if the shop has used the payment for a return, or if
-/// only the shop's other rows have ended the order.
+/// the shop's other rows may have ended the order: they take a paid order that the backup has as a hold for a cart.
 async fn offer<P: Port>(caller: &Caller<P>, found: &Found, item: &ShopPayment, mut options: OrderOptions) -> Brought {
     options.set(OrderOption::Repeats(None));
-    let has_not_bought = item.returns.is_empty() && (found.status == Status::Confirmed || found.options().repeats() != Some(None));
+    let is_ended_by_shop = match found.status {
+        Status::Confirmed => false,
+        Status::Released if found.options().replaced_by().is_some() => true,
+        _ => found.options().repeats() == Some(None),
+    };
+    let has_not_bought = item.returns.is_empty() && !is_ended_by_shop;
     // The amounts are for its record. An order that was sold without a payment takes this one, whatever its lines.
     let may_take_it = matches!(found.status, Status::Confirmed | Status::Cancelled) && found.options().payment().is_none();
     let paid = amounts(item)?.filter(|_| !may_take_it && found.pending().is_none() && found.replaces().is_none());

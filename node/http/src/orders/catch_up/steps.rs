@@ -34,7 +34,7 @@ pub(super) async fn take<P: Port>(caller: &Caller<P>, steps: &[Step]) -> Result<
 fn may_join(earlier: &Step, later: &Step) -> bool {
     let takes_units = |step: &Step| match &step.change {
         Change::Begin(begun) => begun.replaces.is_none().then_some(true),
-        Change::Pay { is_exchange, .. } => (!is_exchange).then_some(true),
+        Change::Pay { is_of_chain, .. } => (!is_of_chain).then_some(true),
         Change::Extend { .. } | Change::Expire(_) | Change::Return(_) | Change::Record(_) => Some(false),
         Change::TakeBack(_) | Change::Operate(_) => None,
     };
@@ -83,7 +83,7 @@ async fn with_room<P: Port>(caller: &Caller<P>, step: &Step) -> Brought {
         Change::Begin(begun) if begun.replaces.is_none() => {
             acts::make_room(caller, &begun.lines, begun.options.seat_preferences(), None).await?;
         }
-        Change::Pay { order, options, is_exchange: false } => {
+        Change::Pay { order, options, is_of_chain: false } => {
             let order = caller.port.restores().current(*order);
             let found = acts::read(caller, order).await?;
             let own: Vec<_> = found.seats.iter().map(Seated::as_preference).collect();
