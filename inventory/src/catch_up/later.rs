@@ -83,7 +83,7 @@ impl Later {
                     impersonal(&mut begun.options);
                 }
                 Change::Pay { order, options, .. } if is_erased(*order) => impersonal(options),
-                Change::Return(returned) if is_erased(returned.order) => returned.settled = Some(None),
+                Change::Return(returned) if is_erased(returned.order) => returned.settled = Some(Settled::All),
                 Change::Record(refund) => return !is_erased(refund.order) && !refund.payments.iter().any(|paid| is_erased(paid.order)),
                 _ => {}
             }
@@ -96,7 +96,13 @@ impl Later {
         let mut options = events.get(at + 1).map_or_default(|next| next.kind.annotation());
         let ending = Ending::in_entry(events, at).map(|(_, ending)| ending);
         let returned = |order: &OrderRef, is_cancel, part| {
-            Change::Return(Box::new(Returned { order: public(order), is_cancel, part, options: OrderOptions::NONE, settled: Some(None) }))
+            Change::Return(Box::new(Returned {
+                order: public(order),
+                is_cancel,
+                part,
+                options: OrderOptions::NONE,
+                settled: Some(Settled::All),
+            }))
         };
         let change = match (&events[at].kind, ending) {
             (EventKind::Accepted { order, status }, _) => Change::Begin(Box::new(source.begun(at, order, *status, &options))),
@@ -171,10 +177,7 @@ impl Later {
             return false;
         }
         *call_off = cause;
-        returned.settled =
-            refund.sums.as_ref().and_then(|sums| sums.settled).map(|settled| {
-                refund.payments.iter().find(|paid| settled == Settled::Payment(paid.order)).map(|paid| (*paid.payment).into())
-            });
+        returned.settled = refund.with_orders(|order| state.restores().public(order)).sums.and_then(|sums| sums.settled);
         true
     }
 

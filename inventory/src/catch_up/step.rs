@@ -85,8 +85,8 @@ pub struct Returned {
     pub part: Option<(OrderLines, Seats)>,
     /// The options that keep units off sale.
     pub options: OrderOptions,
-    /// Set if no record has asked the shop for all of the money. It has the payment whose money had left, if others were due.
-    pub settled: Option<Option<Box<str>>>,
+    /// Set if no record has asked the shop for all of the money.
+    pub settled: Option<Settled>,
 }
 
 /// An operator's command. The serialized layout is frozen: never add a field.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use holdfast_api::{Paid, RefundRecord};
-use holdfast_inventory::{LogIndex, Order, OrderOptions, Refusal, Request, Seated, SkuId, Stamp, Status, Transition};
+use holdfast_inventory::{LogIndex, Order, OrderOptions, OrderRef, Refusal, Request, Seated, SkuId, Stamp, Status, Transition};
 
 use super::part::Returned;
 use super::{CANCEL_ORDER, CONFIRM_ORDER, EXTEND_ORDER, RELEASE_ORDER};
@@ -90,6 +90,8 @@ pub(super) enum Money {
     Due,
     /// It has left already: that of this payment, or of all.
     Settled(Option<Box<str>>),
+    /// That of the payment for this order of the chain has left already. Its notice may not have come.
+    SettledFor(OrderRef),
 }
 
 /// An order after a step.

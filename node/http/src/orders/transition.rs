@@ -102,7 +102,7 @@ pub(crate) async fn take<P: Port>(
 async fn cancel_order<P: Port>(caller: &Caller<P>, order: OrderRef, deadline: Deadline, body: &StepBody) -> Result<Stepped, Reply> {
     let settled = match &body.money {
         Money::Settled(Some(payment)) if body.part.is_none() => refunds::settle(caller, order, deadline, payment).await?,
-        Money::Settled(_) | Money::Due => None,
+        Money::Settled(_) | Money::SettledFor(_) | Money::Due => None,
     };
     let Some((found, record)) = settled else {
         return refunds::of_cancel(caller, submit(caller, order, deadline, Step::Cancel, body).await?, body).await;

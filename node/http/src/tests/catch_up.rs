@@ -255,7 +255,7 @@ async fn a_payment_that_a_left_out_call_off_has_refused_buys_its_hold_or_else_is
 }
 
 #[tokio::test]
-async fn a_second_payment_and_a_late_one_for_a_resold_seat_are_refunded_without_a_person() {
+async fn a_second_payment_is_refunded_and_a_late_one_for_a_resold_seat_goes_to_a_person() {
     let lost = shop();
     let plan = lost.admin(json("POST", "/v1/plans", &[], r#"{"rows":[{"name":"A","seats":["1"]}]}"#)).await;
     assert_eq!(lost.admin(create(&value!({ "sku": "hall", "plan": plan.body["id"], "hold_ttl_ms": MINUTE }))).await.status, 201);
@@ -271,12 +271,28 @@ async fn a_second_payment_and_a_late_one_for_a_resold_seat_are_refunded_without_
     let refused = [(&ann, "late"), (&bob, "second")];
     let payments = refused.map(|(order, payment)| value!({ "order": order, "payment": payment, "lines": lines }));
     for result in ["done", "known"] {
-        assert_eq!(results(&shop, "payments", &value!({ "payments": payments })).await, [result]);
+        let taken = send(&shop, "payments", &value!({ "payments": payments })).await.body;
+        assert_eq!([&taken["results"][0]["result"], &taken["results"][1]["result"]], ["failed", result]);
     }
     assert!(shop.get("/v1/access/log").await.body.to_string().contains("payments=2"));
     send(&shop, "end", &value!({})).await;
-    for (order, payment) in refused {
-        let refusal = pay(&shop, order, payment).await.body;
-        assert_eq!((&refusal["refund_required"], fields(&refusal["refund"], "amount check")), (&value!(true), value!([500, null])));
-    }
+    let (late, second) = (pay(&shop, &ann, "late").await.body, pay(&shop, &bob, "second").await.body);
+    assert!(late["refund"]["check"].is_string() && late["refund_required"].is_null(), "{late}");
+    assert_eq!((&second["refund_required"], fields(&second["refund"], "amount check")), (&value!(true), value!([500, null])));
+}
+
+#[tokio::test]
+async fn a_surcharge_stays_due_if_only_a_first_payment_without_a_notice_was_settled() {
+    let lost = shop();
+    let point = last_index(&lost);
+    let mut exchange = basket("ann", &[("cap", 2)]);
+    (exchange["replaces"], exchange["confirm"]) = (value!(bought(&lost, "ann", "cap", 1).await), value!(false));
+    let more = lost.buy("more", &exchange.to_string()).await.body["id"].as_str().unwrap().to_owned();
+    assert_eq!(pay(&lost, &more, "surcharge").await.status, 200);
+    assert_eq!(post(&lost, &more, "cancel", &value!({ "settled": true, "payment": "first" })).await.status, 200);
+
+    let (shop, steps) = restored(&lost, point, true);
+    assert_eq!(repeat(&shop, &steps).await, ["done"]);
+    assert_eq!(rows(&listed(&shop, "").await.into(), "payments"), value!([[["surcharge"]]]));
+    assert_eq!(books(&shop, &[]).await, books(&lost, &[]).await);
 }

@@ -10,8 +10,7 @@ use holdfast_api::limits::MAX_TEXT_CHARS;
 use holdfast_api::{CatchUpOutcome, CatchUpResult, NewLine, Paid, PaidLine, ProblemKind, ShopLine, ShopPayment, ShopReturn};
 use holdfast_inventory::catch_up::Begun;
 use holdfast_inventory::{
-    LateConfirm, Millis, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, RefundDue, RefundReason, SeatList, Seated, SkuId,
-    Status,
+    Millis, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, RefundDue, RefundReason, SeatList, Seated, SkuId, Status,
 };
 
 use super::{Brought, acts, lacks_room, result, waves};
@@ -109,26 +108,7 @@ async fn with_room<P: Port>(caller: &Caller<P>, item: &ShopPayment) -> Brought {
         line.units = line.units.saturating_sub(old.as_ref().map_or(0, |old| units_in(&old.order.lines, line.sku)));
     }
     acts::make_room(caller, &lines, options.seat_preferences(), old.map(|old| old.order.at)).await?;
-    let brought = Box::pin(take_one(caller, item)).await;
-    if brought.as_ref().is_err_and(|reply| reply.kind == ProblemKind::SeatTaken) && !is_lost(caller, order) {
-        let found = acts::read(caller, order).await?;
-        if came_too_late(caller, &found, item)? {
-            return Box::pin(offer(caller, &found, item, payment::options(Some(&item.payment))?)).await;
-        }
-    }
-    brought
-}
-
-/// Whether the backup has the order as expired, and the lost time has refused the payment if its notice came. Staff could have honoured
-/// it, but not with these seats: another buyer has paid for one of them.
-fn came_too_late<P: Port>(app: &App<P>, found: &Found, item: &ShopPayment) -> Result<bool, Reply> {
-    let paid_for = goods(app, item)?.options;
-    let is_named = |own: &Seated| {
-        paid_for.seat_preferences().iter().any(|named| named.sku == own.sku && own.seats.iter().all(|seat| named.seats.contains(seat)))
-    };
-    let inventory = app.port.inventory();
-    let refuses = |line: &OrderLine| inventory.sku(line.sku).is_some_and(|sku| sku.settings.late_confirm == LateConfirm::Refuse);
-    Ok(found.status == Status::Expired && found.seats.iter().all(is_named) && found.order.lines.iter().any(refuses))
+    Box::pin(take_one(caller, item)).await
 }
 
 /// Offers the payment to an order that is no longer open. Its refusal needs a person if the shop has used the payment for a return, or if

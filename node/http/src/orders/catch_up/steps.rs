@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use holdfast_api::CatchUpResult;
 use holdfast_inventory::catch_up::{CatchUpCommand, Change, Returned, Step};
-use holdfast_inventory::{OrderOption, OrderOptions, OrderRef, RefundDue, Seated};
+use holdfast_inventory::{OrderOption, OrderOptions, OrderRef, RefundDue, Seated, Settled};
 
 use super::{Brought, acts, lacks_room, result, waves};
 use crate::gate::Caller;
@@ -101,7 +101,11 @@ async fn give_back<P: Port>(caller: &Caller<P>, returned: &Returned, event: Orde
         part: returned.part.as_ref().map(|(lines, seats)| acts::part(caller, key, lines, seats)),
         names_restock: true,
         options: returned.options.clone(),
-        money: returned.settled.clone().map_or(Money::Due, Money::Settled),
+        money: match returned.settled {
+            None => Money::Due,
+            Some(Settled::All) => Money::Settled(None),
+            Some(Settled::Payment(order)) => Money::SettledFor(caller.port.restores().current(order)),
+        },
         ..StepBody::default()
     };
     let step = if returned.is_cancel { step::Step::Cancel } else { step::Step::Release };

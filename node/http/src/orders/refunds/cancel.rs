@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use holdfast_api::{ProblemType, RefundRecord};
 use holdfast_inventory::books::Account;
-use holdfast_inventory::{KeyHash, OrderLine, OrderOption, OrderOptions, OrderRef, RefundDue, Status};
+use holdfast_inventory::{KeyHash, OrderLine, OrderOption, OrderOptions, OrderRef, RefundDue, Settled, Status};
 use holdfast_storage::{OrderChange, OrderLog, StoredOrderHistory, StoredRefund};
 
 use super::shown;
@@ -34,6 +34,7 @@ pub(in crate::orders) async fn for_cancel<P: Port>(
     let settled = match money {
         Money::Due => None,
         Money::Settled(payment) => Some(account.settled(payment.as_deref()).ok_or_else(|| other_payment(found))?),
+        Money::SettledFor(order) => Some(Settled::Payment(*order)),
     };
     let mut options = account.for_cancel(returned, settled);
     options.extend(read);
