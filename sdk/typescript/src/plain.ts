@@ -22,7 +22,7 @@ export class Skus {
     return this.#caller.call("resumeSku", { id: sku }, options);
   }
 
-  /** Puts a sale off: its opening, closing and presales move together, and its line keeps every place. It needs the admin listener. */
+  /** Puts a sale off: its opening, closing and presales move together, and its queue keeps every place. It needs the admin listener. */
   async postpone(sku: string, body: types.Postpone, options?: CallOptions): Promise<types.Sku> {
     return this.#caller.call("postponeSku", { id: sku, body }, options);
   }
@@ -172,7 +172,7 @@ export class Exports {
     return this.#caller.call("exportPayments", { query }, options);
   }
 
-  /** Exports the places of a line as CSV, a page at a time. It needs the admin listener. */
+  /** Exports the places of a queue as CSV, a page at a time. It needs the admin listener. */
   places(query: types.ExportPlacesQuery, options?: CallOptions): AsyncGenerator<types.ExportPage, void> {
     const read = (cursor: string | undefined) => this.placesPage({ ...query, cursor }, options);
     return walk(query.cursor ?? undefined, read, (page) => [page]);
@@ -206,7 +206,7 @@ export class Cluster {
     return this.#caller.call("readCaller", {}, options);
   }
 
-  /** Lists what staff did, newest first. A merchant sees the entries of SKUs, plans, lines and orders. It needs the admin listener. */
+  /** Lists what staff did, newest first. A merchant sees the entries of SKUs, plans, queues and orders. It needs the admin listener. */
   async auditLog(query: types.ReadActsQuery = {}, options?: CallOptions): Promise<types.ActList> {
     return this.#caller.call("readActs", { query }, options);
   }

@@ -165,11 +165,11 @@ export interface Availability {
   title?: string | null;
   /** Of a train: the stop where that journey ends. */
   to?: string | null;
-  /** The topmost sale above it, which has the line and the presales. */
+  /** The topmost sale above it, which has the queue and the presales. */
   top_sale?: string | null;
   /** Whether nothing limits the units. Then `available` is a huge number. */
   unlimited?: boolean;
-  /** Places that wait in the line; absent if the SKU has none. While any wait, units go to them and orders are refused. */
+  /** Places that wait in the queue; absent if the SKU has none. While any wait, units go to them and orders are refused. */
   waiting?: number | null;
 }
 
@@ -330,7 +330,7 @@ export type ChangeKind = "join" | "promote" | "demote" | "drain" | "remove";
 /** How staff have entered an order. Later releases may add values. */
 export type Channel = "box_office" | "import" | "unknown";
 
-/** What the places in the line of a sale can choose: goods, or the best that is left of a sale. */
+/** What the places in the queue of a sale can choose: goods, or the best that is left of a sale. */
 export interface ChoiceBoard {
   /** The SKU's name. */
   sku: string;
@@ -347,7 +347,7 @@ export interface ChoiceBoard {
    * seats side by side, and is up to ten seconds old. Absent while another presale can sell first, and above a million places.
    */
   cutoff?: number | null;
-  /** Whether the line does not serve it because it is paused, or goods that compete with it are. */
+  /** Whether the queue does not serve it because it is paused, or goods that compete with it are. */
   held_back?: boolean;
   /** The highest rank that got it; absent before the first. */
   served_to?: number | null;
@@ -361,7 +361,7 @@ export interface ChoiceBoard {
 
 /** Query of `DELETE /v1/skus/{sku}/line/notice`. */
 export interface ClearNoticeQuery {
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
 }
 
@@ -374,8 +374,8 @@ export interface ClusterHealth {
   /** The history that is lost, oldest first: the accepted gaps, and those that no member can fill, if all have answered. */
   lost: HistoryGap[];
   /**
-   * What an operator should look at in the sales, as sentences: draws that are overdue or can serve nobody, and capacities that refuse
-   * buyers.
+   * What an operator should look at in the sales, as sentences: raffles that are overdue or can serve nobody, and capacities that
+   * refuse buyers.
    */
   alarms?: string[];
   /** The first 16 call-offs that are undecided, stuck or running. The first two kinds are also in `alarms`. */
@@ -555,7 +555,7 @@ export interface CreateOrder {
   /**
    * The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A held order
    * needs a new hold. For a confirmed one, send `confirm`, or else the new order is a pending exchange: a hold that replaces it once
-   * its surcharge is confirmed. A buyer's token can replace only her offer from a line.
+   * its surcharge is confirmed. A buyer's token can replace only her offer from a queue.
    */
   replaces?: string;
   /**
@@ -603,7 +603,7 @@ export interface CreateSku {
   late_confirm?: LateConfirm | null;
   /**
    * The longest hold that an order may ask for with its own `hold_ttl_ms`, in milliseconds; at most the cluster's
-   * `orders.max_hold_ttl_ms`. Default: `hold_ttl_ms`.
+   * `orders.max_hold_ttl_ms`. Default: `hold_ttl_ms`, and at least an hour for an extension `until` a time.
    */
   max_hold_ttl_ms?: number | null;
   /** The sale opens at this time. Earlier orders are refused. */
@@ -653,9 +653,9 @@ export interface Disk {
   free_bytes: number;
 }
 
-/** What is public of a draw. A field that is not `null` never changes once somebody has joined. */
+/** What is public of a raffle. A field that is not `null` never changes once somebody has joined. */
 export interface Draw {
-  /** Buyers who join before this time are in the draw. */
+  /** Buyers who join before this time are in the raffle. */
   draw_at: Time;
   /** SHA-256 of `secret`. */
   commitment: string;
@@ -663,13 +663,13 @@ export interface Draw {
   beacon?: string | null;
   /** Without a `beacon`: what this draw does not prove, for people. */
   caveat?: string | null;
-  /** From `draw_at` on: how many tickets are in the draw. */
+  /** From `draw_at` on: how many tickets are in the raffle. */
   drawn?: number | null;
-  /** After the draw: the public number, if the line has a `beacon`. */
+  /** After the draw: the public number, if the raffle has a `beacon`. */
   number?: string | null;
   /** From `draw_at` on: the hash chain over their receipts. */
   roll?: string | null;
-  /** After the draw: the random bytes that the line got when it was set. */
+  /** After the draw: the random bytes that the queue got when it was set. */
   secret?: string | null;
   /** After the draw: the seed of the shuffle. */
   seed?: string | null;
@@ -677,19 +677,19 @@ export interface Draw {
 
 /** Body of `POST /v1/skus/{sku}/line/draw`. */
 export interface DrawLine {
-  /** The public number that the line's `beacon` names, spelled as that says. */
+  /** The public number that the raffle's `beacon` names, spelled as that says. */
   beacon: string;
 }
 
 /** Query of `POST /v1/skus/{sku}/line/draw`. */
 export interface DrawLineQuery {
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
 }
 
 /** Query of `DELETE /v1/skus/{sku}/line`. */
 export interface EndLineQuery {
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
 }
 
@@ -717,7 +717,7 @@ export interface Entered {
   /** When it was first placed, which must be in the past. It is only shown: lists and retention go by `created_at`. */
   placed_at?: Time | Date | null;
   /**
-   * If the buyer waits in a line for goods of the same sale, the order ends her place. Default: it lowers the place by its own units
+   * If the buyer waits in a queue for goods of the same sale, the order ends her place. Default: it lowers the place by its own units
    * of the goods that she waits for.
    */
   settle_place?: boolean;
@@ -737,7 +737,7 @@ export interface Erasure {
   applied: boolean;
   /** Orders that lost their buyer, reference, payment and metadata. */
   orders: number;
-  /** Places in lines that lost their buyer. */
+  /** Places in queues that lost their buyer. */
   places: number;
   /** Log index up to which the buyer's orders and places were searched. */
   index: number;
@@ -806,11 +806,11 @@ export interface EventBackInStock {
   state?: SaleState | null;
 }
 
-/** A line was drawn. */
+/** A raffle was drawn. */
 export interface EventLineDrawn {
   /** The SKU's name. */
   sku: string;
-  /** How many tickets were in the draw. */
+  /** How many tickets were in the raffle. */
   drawn: number;
   /** The seed of the shuffle, in hex. */
   seed: string;
@@ -826,7 +826,7 @@ export interface EventLineDrawn {
    * marked. A partial refund that the shop has reported after a restore is marked too.
    */
   imported?: boolean;
-  /** The presale whose line was drawn. Absent for the SKU's own line. */
+  /** The presale whose raffle was drawn. Absent for the SKU's own queue. */
   presale?: string | null;
   /**
    * The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
@@ -1041,7 +1041,7 @@ export interface EventOrderReleased {
   retired?: boolean;
 }
 
-/** A place in a line got an order. It follows the order's own event. A buyer's stream has only that one. */
+/** A place in a queue got an order. It follows the order's own event. A buyer's stream has only that one. */
 export interface EventPlaceServed {
   /** The SKU's name. */
   sku: string;
@@ -1390,9 +1390,9 @@ export interface ExportPaymentsQuery {
 
 /** Query of `GET /v1/exports/places`. */
 export interface ExportPlacesQuery {
-  /** The SKU that has the line. */
+  /** The SKU that has the queue. */
   sku: string;
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
   /** Between the cells. Default: `comma`. */
   separator?: "comma" | "semicolon" | "tab";
@@ -1448,7 +1448,7 @@ export interface ExportStockQuery {
 export interface ExtendOrder {
   /**
    * For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
-   * chain, plus one extension. Default: one extension, once.
+   * chain, plus one extension. A SKU without `max_hold_ttl_ms` allows at least an hour. Default: one extension, once.
    */
   until?: Time | Date | null;
 }
@@ -1567,7 +1567,7 @@ export interface HistoryEvent {
   lines: Line[];
   /** The key of the operator or merchant who sold or returned the units, as in the audit log. History does not name shops and buyers. */
   by?: string | null;
-  /** Whether a line made the order, when the buyer's turn came. */
+  /** Whether a queue made the order, when the buyer's turn came. */
   by_line?: boolean;
   /** Of the first event: the seats that were blocked until the order took them as house seats. */
   house_seats?: string[];
@@ -1635,11 +1635,11 @@ export interface Holdings {
   more: boolean;
   /** Log index at which `units` and the place's status were true. The orders are at least as new. */
   index: number;
-  /** The buyer's latest place in the line of the SKU, or of the sale above it. An offer is its `order`. */
+  /** The buyer's latest place in the queue of the SKU, or of the sale above it. An offer is its `order`. */
   place?: LinePlace | null;
   /** The presale that the token entitles to. The availability says whether the SKU has one of this name. */
   presale?: string | null;
-  /** The buyer's latest place in the line of `presale`. */
+  /** The buyer's latest place in the queue of `presale`. */
   presale_place?: LinePlace | null;
 }
 
@@ -1724,17 +1724,17 @@ export interface JoinLine {
   /** The shop's identifier of the buyer: 1–255 visible ASCII characters. */
   buyer: string;
   /**
-   * Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units. A sale,
-   * also the line's own, stands for the best goods that are left under it.
+   * Required in the queue of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units. A
+   * sale, also the queue's own, stands for the best goods that are left under it.
    */
   choices?: string[];
   /** Confirm the order when the turn comes, instead of holding the units. Not for a buyer's token. */
   confirm?: boolean;
-  /** The presale whose line the buyer joins. A token may name only its own. Default: that of the token, if its line still runs. */
+  /** The presale whose queue the buyer joins. A token may name only its own. Default: that of the token, if its queue still runs. */
   presale?: string | null;
-  /** Join the SKU's own line, although the token's presale has one. */
+  /** Join the SKU's own queue, although the token's presale has one. */
   public?: boolean;
-  /** Number of units, which are served together: at most the line's `max_quantity`. Default: 1. */
+  /** Number of units, which are served together: at most the queue's `max_quantity`. Default: 1. */
   quantity?: number;
   /** Stay for the waiting list. To ask for that later, repeat the join with it: the place keeps its rank, even if it has lapsed. */
   stay?: boolean;
@@ -1860,13 +1860,13 @@ export interface LineAmount {
   amount: number;
 }
 
-/** A line as everybody sees it, at log index `index`. Hashes and the secret are lower-case hex. */
+/** A queue as everybody sees it, at log index `index`. Hashes and the secret are lower-case hex. */
 export interface LineBoard {
   /** The SKU's name. */
   sku: string;
-  /** How the line decides whose turn it is. */
+  /** How the queue decides whose turn it is. */
   order: LineOrder;
-  /** Whether the SKU is on sale, or for the line of a presale whether that runs. Only then are places served. */
+  /** Whether the SKU is on sale, or for the queue of a presale whether that runs. Only then are places served. */
   state: SaleState;
   /** Tickets given out. */
   joined: number;
@@ -1880,18 +1880,18 @@ export interface LineBoard {
   aside: number;
   /** Units that no order has. */
   available: number;
-  /** Units in held orders. Those that come back go to the next in line. */
+  /** Units in held orders. Those that come back go to the next in the queue. */
   held: number;
   /**
    * Whether nothing is held, and too little is available, or side by side, for any waiting place: only cancellations or new stock can
    * help.
    */
   final: boolean;
-  /** Whether an operator has ended the line: its places and its roll are gone. */
+  /** Whether an operator has ended the queue: its places and its roll are gone. */
   ended: boolean;
   /** Most units that one place may ask for. */
   max_quantity: number;
-  /** Most tickets that the line gives out. */
+  /** Most tickets that the queue gives out. */
   max_places: number;
   /** Log index at which the board was read. */
   index: number;
@@ -1907,19 +1907,22 @@ export interface LineBoard {
   per_second?: number | null;
   /** The only spelling in which the draw takes its number; absent if it takes any. */
   beacon_format?: string | null;
-  /** In the line of a sale: the best that is left of it, and of each sale under it that a place has chosen. */
+  /** In the queue of a sale: the best that is left of it, and of each sale under it that a place has chosen. */
   best?: ChoiceBoard[];
   /**
-   * What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
-   * `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0, and
-   * may gain others. Absent before the draw closes, and if it closed below level 14.
+   * What has changed since the raffle closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
+   * `removals` count changes. `units` and `returns` count units that left or came back past the queue. It has only counts above 0, and
+   * may gain others. Absent before the raffle closes, and if it closed below level 14.
    */
   changes?: Record<string, unknown> | null;
-  /** In the line of a sale: all goods that it sells, in order of creation. */
+  /** In the queue of a sale: all goods that it sells, in order of creation. */
   choices?: ChoiceBoard[];
-  /** How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a draw by its merchant. */
+  /**
+   * How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a raffle by its
+   * merchant.
+   */
   choices_changed?: number | null;
-  /** When the presale ends or ended. Its line serves nobody after that. */
+  /** When the presale ends or ended. Its queue serves nobody after that. */
   closes_at?: Time | null;
   /** For a SKU that is no sale: like the `cutoff` of a choice. */
   cutoff?: number | null;
@@ -1929,29 +1932,29 @@ export interface LineBoard {
   joins_at?: Time | null;
   /** The merchant's notice to the buyers; absent if there is none. */
   notice?: LineNotice | null;
-  /** Differs for each line that the SKU has or had. Absent if it is 0. */
+  /** Differs for each queue that the SKU has or had. Absent if it is 0. */
   number?: number;
-  /** Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order. */
+  /** Units that staff have entered past the waiting buyers or a raffle; absent if there is none. The audit log has each order. */
   passed?: number | null;
-  /** The presale whose line this is. Absent for the SKU's own line. */
+  /** The presale whose queue this is. Absent for the SKU's own queue. */
   presale?: string | null;
-  /** In the SKU's own line: the presales that have not ended and have no line. Their orders wait for nobody. */
+  /** In the SKU's own queue: the presales that have not ended and have no queue. Their orders wait for nobody. */
   presales_without_line?: string[];
   /** What counts as the best, best first; absent if all goods do, in order of creation. */
   ranking?: string[];
   /** Places that a shop or an operator has removed; absent if there is none. The roll says which. */
   removed?: number | null;
-  /** The shortest time for which an offer of this line was held, in milliseconds; absent before the first. */
+  /** The shortest time for which an offer of this queue was held, in milliseconds; absent before the first. */
   shortest_offer_ms?: number | null;
   /** With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`. */
   together?: number | null;
   /** Whether nothing limits the units. Then `available` is a huge number. */
   unlimited?: boolean;
-  /** The waiting list as which the line ends, if it has one. */
+  /** The waiting list as which the queue ends, if it has one. */
   waiting_list?: WaitingList | null;
 }
 
-/** The numbers of a line. */
+/** The numbers of a queue. */
 export interface LineCounts {
   /** Tickets given out. 0 once the SKU is retired. */
   joined: number;
@@ -1965,13 +1968,13 @@ export interface LineCounts {
   expired: number;
   /** Those whose offer was released. */
   released: number;
-  /** Tickets in the draw, once it is made. */
+  /** Tickets in the raffle, once it is drawn. */
   drawn?: number | null;
   /** When that was. */
   drawn_at?: Time | null;
 }
 
-/** What the merchant tells the buyers in a line. */
+/** What the merchant tells the buyers in a queue. */
 export interface LineNotice {
   /** Plain text. Never show it as markup. */
   text: string;
@@ -1979,7 +1982,7 @@ export interface LineNotice {
   posted_at: Time;
 }
 
-/** How a line decides whose turn it is. */
+/** How a queue decides whose turn it is. */
 export type LineOrder = "arrival" | "draw";
 
 /** A place, as it was at log index `index`. */
@@ -2008,7 +2011,7 @@ export interface LinePlace {
   rank?: number | null;
   /** Who caused the fate `returned`, `left` or `removed`. */
   by?: Party | null;
-  /** In the line of a sale: the goods that it asks for, best first. */
+  /** In the queue of a sale: the goods that it asks for, best first. */
   choices?: string[];
   /** Whether the buyer was erased. Then `buyer` is empty. */
   erased?: boolean;
@@ -2018,15 +2021,15 @@ export interface LinePlace {
   final?: boolean;
   /** Whether its buyer has paid and left it. Her next join gets a new place. */
   finished?: boolean;
-  /** In the line of a sale: the goods that a served place got. */
+  /** In the queue of a sale: the goods that a served place got. */
   goods?: string | null;
   /** In a list: when it got its ticket, in whole seconds. Absent if that was below level 14. */
   joined_at?: Time | null;
-  /** The `number` of that line's board. Absent if it is 0. */
+  /** The `number` of that queue's board. Absent if it is 0. */
   line_number?: number;
   /** In a list: the id of `order`. A list has `order` itself only if that is held or confirmed, and has seats. */
   order_id?: string | null;
-  /** The presale whose line it is in. Absent in the SKU's own line. */
+  /** The presale whose queue it is in. Absent in the SKU's own queue. */
   presale?: string | null;
   /** Whether its buyer has asked to stay for the waiting list. */
   stays?: boolean;
@@ -2073,7 +2076,7 @@ export interface ListOrdersQuery {
 
 /** Query of `GET /v1/skus/{sku}/line/places`. */
 export interface ListPlacesQuery {
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
   /** Only this buyer's latest place. */
   buyer?: string;
@@ -2365,7 +2368,7 @@ export interface Order {
   lines: Line[];
   /** Cluster time at which the order was accepted. */
   created_at: Time;
-  /** Id of the node that accepted the order; 0 if a line served it, or if it replaces an offer. */
+  /** Id of the node that accepted the order; 0 if a queue served it, or if it replaces an offer. */
   node: number;
   /**
    * Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order was
@@ -2661,7 +2664,7 @@ export interface PlanSummary {
 export interface Postpone {
   /**
    * The new opening. The closing time, the presales and the hours of the SKUs under a sale move by as much, unless they have passed. A
-   * sale that has opened is put off from now. A draw keeps its time.
+   * sale that has opened is put off from now. A raffle keeps its time.
    */
   opens_at: Time | Date;
   /** Change nothing, and only show in `moved` what would move. */
@@ -2703,7 +2706,7 @@ export interface PresaleAvailability {
   goods?: string[];
   /** The presale's own limit per buyer, if it has one. */
   per_buyer_limit?: number | null;
-  /** Places that wait in its line; absent if it has none. */
+  /** Places that wait in its queue; absent if it has none. */
   waiting?: number | null;
 }
 
@@ -2838,7 +2841,7 @@ export interface ReadAvailabilityQuery {
 
 /** Query of `GET /v1/skus/{sku}/line`. */
 export interface ReadBoardQuery {
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
 }
 
@@ -2875,7 +2878,7 @@ export interface ReadPlaceQuery {
 
 /** Query of `GET /v1/skus/{sku}/line/roll`. */
 export interface ReadRollQuery {
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
   /** The first ticket of the page. Default: 0. */
   from?: number;
@@ -2906,7 +2909,7 @@ export interface ReadSkuTableQuery {
 
 /** Query of `GET /v1/skus/{sku}/line/tags`. */
 export interface ReadTagsQuery {
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
 }
 
@@ -3072,7 +3075,7 @@ export interface Removals {
 
 /** Body of `POST /v1/skus/{sku}/line/removals`. It may be repeated. */
 export interface RemoveBuyers {
-  /** 1–1,000 buyers. Each loses the place, and cannot join this line again. */
+  /** 1–1,000 buyers. Each loses the place, and cannot join this queue again. */
   buyers: string[];
   /** Only say what the request would do. */
   dry_run?: boolean;
@@ -3082,7 +3085,7 @@ export interface RemoveBuyers {
 
 /** Query of `POST /v1/skus/{sku}/line/removals`. */
 export interface RemoveBuyersQuery {
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
 }
 
@@ -3090,7 +3093,7 @@ export interface RemoveBuyersQuery {
 export interface RemovePlaceQuery {
   /** The buyer whose latest place is removed. */
   buyer: string;
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
 }
 
@@ -3153,7 +3156,7 @@ export interface Retirement {
   available: number;
   /** Units in confirmed orders, which can still be cancelled. */
   confirmed: number;
-  /** Places that waited in its line, which is deleted. */
+  /** Places that waited in its queue, which is deleted. */
   waiting: number;
   /** Log index at which the answer was true. */
   index: number;
@@ -3184,7 +3187,7 @@ export interface ReturnUnits {
 /** Role of a member in elections. */
 export type Role = "voter" | "learner";
 
-/** Up to 1,000 tickets of a line. It names no buyer. */
+/** Up to 1,000 tickets of a queue. It names no buyer. */
 export interface RollPage {
   /** The first ticket of the page. */
   from: number;
@@ -3254,7 +3257,7 @@ export interface SaleReport {
   notes: string[];
   /** Where history begins, if an operator has dropped its oldest part. */
   history_begin?: HistoryBegin | null;
-  /** The line, if there is or was one. */
+  /** The queue, if there is or was one. */
   line?: LineCounts | null;
   /** The time from a hold to its payment. Absent if no hold was paid. */
   payment?: PaymentTimes | null;
@@ -3332,25 +3335,25 @@ export interface ServerTime {
  * somebody has joined.
  */
 export interface SetLine {
-  /** How the line decides whose turn it is. */
+  /** How the queue decides whose turn it is. */
   order: LineOrder;
-  /** Allows a new draw outside mode `keys`, where one person can join under many names. */
+  /** Allows a new raffle outside mode `keys`, where one person can join under many names. */
   any_name?: boolean;
   /**
    * Names a public number that is due at least ten minutes after `draw_at`, and shows how it is spelled. The draw waits for that
-   * number. Default: the line draws itself.
+   * number. Default: the cluster draws by itself.
    */
   beacon?: string | null;
   /**
    * The only spelling in which the draw takes the beacon's number: `ascending:N` (N whole numbers, such as `3 11 19`), `decimal:N` (a
-   * number with N digits behind its point), `digits:N` or `hex:N` (N digits). Default: the line's format, if its `beacon` stays.
+   * number with N digits behind its point), `digits:N` or `hex:N` (N digits). Default: the raffle's format, if its `beacon` stays.
    */
   beacon_format?: string | null;
-  /** Buyers who join before this time are in the draw. A draw requires it. It must be before the SKU's `closes_at`. */
+  /** Buyers who join before this time are in the raffle. A raffle requires it. It must be before the SKU's `closes_at`. */
   draw_at?: Time | Date | null;
-  /** Buyers can join from this time on, which must be before `draw_at`. Until then nobody orders past the line. Default: at once. */
+  /** Buyers can join from this time on, which must be before `draw_at`. Until then nobody orders past the queue. Default: at once. */
   joins_at?: Time | Date | null;
-  /** Most tickets that the line ever gives out: up to 50,000,000. Default: 1,000,000. */
+  /** Most tickets that the queue ever gives out: up to 50,000,000. Default: 1,000,000. */
   max_places?: number | null;
   /** Most units that one place may ask for: 1–16. Default: 1. */
   max_quantity?: number | null;
@@ -3366,13 +3369,13 @@ export interface SetLine {
    * goods. Default: all goods, in order of creation.
    */
   ranking?: string[];
-  /** Lets the line end as a waiting list. Not for the line of a presale. A list that has begun cannot be removed. */
+  /** Lets the queue end as a waiting list. Not for the queue of a presale. A list that has begun cannot be removed. */
   waiting_list?: SetWaitingList | null;
 }
 
 /** Query of `PUT /v1/skus/{sku}/line`. */
 export interface SetLineQuery {
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
 }
 
@@ -3384,13 +3387,13 @@ export interface SetNotice {
 
 /** Query of `PUT /v1/skus/{sku}/line/notice`. */
 export interface SetNoticeQuery {
-  /** The presale whose line is meant. Default: the SKU's own line. */
+  /** The presale whose queue is meant. Default: the SKU's own queue. */
   presale?: string;
 }
 
-/** The last stage of a SKU's own line. Once it has begun, only the buyers who have asked to stay wait on, in their old order. */
+/** The last stage of a SKU's own queue. Once it has begun, only the buyers who have asked to stay wait on, in their old order. */
 export interface SetWaitingList {
-  /** How long its offers are held, in milliseconds, if that is longer than the line's time. */
+  /** How long its offers are held, in milliseconds, if that is longer than the queue's time. */
   offer_ttl_ms?: number | null;
   /**
    * From this time on, every join asks to stay, and the list begins as soon as no free unit fits a waiting place. Default: it begins
@@ -3542,13 +3545,13 @@ export interface SkuOverview {
   held: number;
   /** Units in confirmed orders. */
   confirmed: number;
-  /** Whether the line stands still until an operator enters the number of its draw. */
+  /** Whether the queue stands still until an operator enters the number of its draw. */
   awaits_number?: boolean;
   /** When the sale starts or started. */
   opens_at?: Time | null;
   /** Its title. */
   title?: string | null;
-  /** Places that wait in the line; absent if the SKU has none. */
+  /** Places that wait in the queue; absent if the SKU has none. */
   waiting?: number | null;
 }
 
@@ -3577,13 +3580,13 @@ export interface SkuRow {
   is_sale: boolean;
   /** Number of goods under a sale; 1 for goods. */
   goods: number;
-  /** Whether the line stands still until an operator enters the number of its draw. */
+  /** Whether the queue stands still until an operator enters the number of its draw. */
   awaits_number?: boolean;
   /** When the sale starts or started. */
   opens_at?: Time | null;
   /** Its title. */
   title?: string | null;
-  /** Places that wait in the line; absent if the SKU has none. */
+  /** Places that wait in the queue; absent if the SKU has none. */
   waiting?: number | null;
   /** How far its call-off is, while it or a sale above it is called off. */
   call_off?: CallOffState | null;
@@ -3593,7 +3596,7 @@ export interface SkuRow {
   halt?: Halt | null;
   /** Units that buyers can still get, given the sales above it and the goods under it; `null` if nothing limits them. */
   left?: number | null;
-  /** The order of its line, if it has one that is not ended. */
+  /** The order of its queue, if it has one that is not ended. */
   line?: LineOrder | null;
   /** The name of a presale that runs now. */
   presale?: string | null;
@@ -3831,11 +3834,11 @@ export interface Upload {
   options?: string[];
 }
 
-/** The waiting list of a line, as everybody sees it. */
+/** The waiting list of a queue, as everybody sees it. */
 export interface WaitingList {
   /** When it began. Then the places without `stays` lapsed. */
   began_at?: Time | null;
-  /** How long its offers are held, in milliseconds, if that is longer than the line's time. */
+  /** How long its offers are held, in milliseconds, if that is longer than the queue's time. */
   offer_ttl_ms?: number | null;
   /** From when it can be joined. Absent if it waits for the sell-out. */
   opens_at?: Time | null;

@@ -44,7 +44,7 @@ class CreateOrder(TypedDict):
     replaces: NotRequired[str]
     """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A held order
     needs a new hold. For a confirmed one, send `confirm`, or else the new order is a pending exchange: a hold that replaces it once
-    its surcharge is confirmed. A buyer's token can replace only her offer from a line."""
+    its surcharge is confirmed. A buyer's token can replace only her offer from a queue."""
     restock: NotRequired[bool | None]
     """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. `true` puts it all on sale. By
     default it goes on sale, but house seats are blocked again."""
@@ -72,7 +72,7 @@ class CreateSku(TypedDict):
     """What confirming an expired hold does. Default: `refuse`."""
     max_hold_ttl_ms: NotRequired[int | None]
     """The longest hold that an order may ask for with its own `hold_ttl_ms`, in milliseconds; at most the cluster's
-    `orders.max_hold_ttl_ms`. Default: `hold_ttl_ms`."""
+    `orders.max_hold_ttl_ms`. Default: `hold_ttl_ms`, and at least an hour for an extension `until` a time."""
     opens_at: NotRequired[datetime | str | None]
     """The sale opens at this time. Earlier orders are refused."""
     per_buyer_limit: NotRequired[int | None]

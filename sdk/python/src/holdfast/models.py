@@ -210,7 +210,7 @@ class PresaleAvailability(Model):
     per_buyer_limit: int | None = None
     """The presale's own limit per buyer, if it has one."""
     waiting: int | None = None
-    """Places that wait in its line; absent if it has none."""
+    """Places that wait in its queue; absent if it has none."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -310,11 +310,11 @@ class Availability(Model):
     to: str | None = None
     """Of a train: the stop where that journey ends."""
     top_sale: str | None = None
-    """The topmost sale above it, which has the line and the presales."""
+    """The topmost sale above it, which has the queue and the presales."""
     unlimited: bool | None = None
     """Whether nothing limits the units. Then `available` is a huge number."""
     waiting: int | None = None
-    """Places that wait in the line; absent if the SKU has none. While any wait, units go to them and orders are refused."""
+    """Places that wait in the queue; absent if the SKU has none. While any wait, units go to them and orders are refused."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -455,7 +455,7 @@ class Order(Model):
     created_at: datetime
     """Cluster time at which the order was accepted."""
     node: int
-    """Id of the node that accepted the order; 0 if a line served it, or if it replaces an offer."""
+    """Id of the node that accepted the order; 0 if a queue served it, or if it replaces an offer."""
     index: int
     """Log index at which the answer was true. In the answer to `POST /v1/orders`, also a replayed one, the index at which the order
     was accepted."""
@@ -711,7 +711,7 @@ class Erasure(Model):
     orders: int
     """Orders that lost their buyer, reference, payment and metadata."""
     places: int
-    """Places in lines that lost their buyer."""
+    """Places in queues that lost their buyer."""
     index: int
     """Log index up to which the buyer's orders and places were searched."""
     gaps: list[HistoryGap] = field(default_factory=list)
@@ -770,12 +770,12 @@ class EventBackInStock(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class EventLineDrawn(Model):
-    """A line was drawn."""
+    """A raffle was drawn."""
 
     sku: str
     """The SKU's name."""
     drawn: int
-    """How many tickets were in the draw."""
+    """How many tickets were in the raffle."""
     seed: str
     """The seed of the shuffle, in hex."""
     type: Literal["line-drawn"]
@@ -789,7 +789,7 @@ class EventLineDrawn(Model):
     """Whether this is the arrival or the take-back of an imported order, or of the units that it brought. Its other changes are not
     marked. A partial refund that the shop has reported after a restore is marked too."""
     presale: str | None = None
-    """The presale whose line was drawn. Absent for the SKU's own line."""
+    """The presale whose raffle was drawn. Absent for the SKU's own queue."""
     repeats: str | None = None
     """The id that this event had before a restore, if the catch-up has repeated it. A webhook has that id, so it is an ordinary
     duplicate."""
@@ -971,7 +971,7 @@ class EventOrderReleased(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class EventPlaceServed(Model):
-    """A place in a line got an order. It follows the order's own event. A buyer's stream has only that one."""
+    """A place in a queue got an order. It follows the order's own event. A buyer's stream has only that one."""
 
     sku: str
     """The SKU's name."""
@@ -1165,7 +1165,7 @@ class LinePlace(Model):
     by: Party | None = None
     """Who caused the fate `returned`, `left` or `removed`."""
     choices: list[str] = field(default_factory=list)
-    """In the line of a sale: the goods that it asks for, best first."""
+    """In the queue of a sale: the goods that it asks for, best first."""
     erased: bool | None = None
     """Whether the buyer was erased. Then `buyer` is empty."""
     fate: TicketFate | None = None
@@ -1175,15 +1175,15 @@ class LinePlace(Model):
     finished: bool | None = None
     """Whether its buyer has paid and left it. Her next join gets a new place."""
     goods: str | None = None
-    """In the line of a sale: the goods that a served place got."""
+    """In the queue of a sale: the goods that a served place got."""
     joined_at: datetime | None = None
     """In a list: when it got its ticket, in whole seconds. Absent if that was below level 14."""
     line_number: int | None = None
-    """The `number` of that line's board. Absent if it is 0."""
+    """The `number` of that queue's board. Absent if it is 0."""
     order_id: str | None = None
     """In a list: the id of `order`. A list has `order` itself only if that is held or confirmed, and has seats."""
     presale: str | None = None
-    """The presale whose line it is in. Absent in the SKU's own line."""
+    """The presale whose queue it is in. Absent in the SKU's own queue."""
     stays: bool | None = None
     """Whether its buyer has asked to stay for the waiting list."""
     tag: str | None = None
@@ -1209,11 +1209,11 @@ class Holdings(Model):
     index: int
     """Log index at which `units` and the place's status were true. The orders are at least as new."""
     place: LinePlace | None = None
-    """The buyer's latest place in the line of the SKU, or of the sale above it. An offer is its `order`."""
+    """The buyer's latest place in the queue of the SKU, or of the sale above it. An offer is its `order`."""
     presale: str | None = None
     """The presale that the token entitles to. The availability says whether the SKU has one of this name."""
     presale_place: LinePlace | None = None
-    """The buyer's latest place in the line of `presale`."""
+    """The buyer's latest place in the queue of `presale`."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1294,7 +1294,7 @@ class KnownImports(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class ChoiceBoard(Model):
-    """What the places in the line of a sale can choose: goods, or the best that is left of a sale."""
+    """What the places in the queue of a sale can choose: goods, or the best that is left of a sale."""
 
     sku: str
     """The SKU's name."""
@@ -1310,7 +1310,7 @@ class ChoiceBoard(Model):
     """After a draw: the first rank that will miss it if everybody ahead takes her offer, or `joined` if none will. It counts units,
     not seats side by side, and is up to ten seconds old. Absent while another presale can sell first, and above a million places."""
     held_back: bool | None = None
-    """Whether the line does not serve it because it is paused, or goods that compete with it are."""
+    """Whether the queue does not serve it because it is paused, or goods that compete with it are."""
     served_to: int | None = None
     """The highest rank that got it; absent before the first."""
     title: str | None = None
@@ -1323,10 +1323,10 @@ class ChoiceBoard(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class Draw(Model):
-    """What is public of a draw. A field that is not `null` never changes once somebody has joined."""
+    """What is public of a raffle. A field that is not `null` never changes once somebody has joined."""
 
     draw_at: datetime
-    """Buyers who join before this time are in the draw."""
+    """Buyers who join before this time are in the raffle."""
     commitment: str
     """SHA-256 of `secret`."""
     beacon: str | None = None
@@ -1334,20 +1334,20 @@ class Draw(Model):
     caveat: str | None = None
     """Without a `beacon`: what this draw does not prove, for people."""
     drawn: int | None = None
-    """From `draw_at` on: how many tickets are in the draw."""
+    """From `draw_at` on: how many tickets are in the raffle."""
     number: str | None = None
-    """After the draw: the public number, if the line has a `beacon`."""
+    """After the draw: the public number, if the raffle has a `beacon`."""
     roll: str | None = None
     """From `draw_at` on: the hash chain over their receipts."""
     secret: str | None = None
-    """After the draw: the random bytes that the line got when it was set."""
+    """After the draw: the random bytes that the queue got when it was set."""
     seed: str | None = None
     """After the draw: the seed of the shuffle."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class LineNotice(Model):
-    """What the merchant tells the buyers in a line."""
+    """What the merchant tells the buyers in a queue."""
 
     text: str
     """Plain text. Never show it as markup."""
@@ -1356,31 +1356,31 @@ class LineNotice(Model):
 
 
 LineOrder: TypeAlias = Literal["arrival", "draw"]
-"""How a line decides whose turn it is."""
+"""How a queue decides whose turn it is."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class WaitingList(Model):
-    """The waiting list of a line, as everybody sees it."""
+    """The waiting list of a queue, as everybody sees it."""
 
     began_at: datetime | None = None
     """When it began. Then the places without `stays` lapsed."""
     offer_ttl_ms: int | None = None
-    """How long its offers are held, in milliseconds, if that is longer than the line's time."""
+    """How long its offers are held, in milliseconds, if that is longer than the queue's time."""
     opens_at: datetime | None = None
     """From when it can be joined. Absent if it waits for the sell-out."""
 
 
 @dataclass(frozen=True, kw_only=True)
 class LineBoard(Model):
-    """A line as everybody sees it, at log index `index`. Hashes and the secret are lower-case hex."""
+    """A queue as everybody sees it, at log index `index`. Hashes and the secret are lower-case hex."""
 
     sku: str
     """The SKU's name."""
     order: LineOrder
-    """How the line decides whose turn it is."""
+    """How the queue decides whose turn it is."""
     state: SaleState
-    """Whether the SKU is on sale, or for the line of a presale whether that runs. Only then are places served."""
+    """Whether the SKU is on sale, or for the queue of a presale whether that runs. Only then are places served."""
     joined: int
     """Tickets given out."""
     waiting: int
@@ -1394,16 +1394,16 @@ class LineBoard(Model):
     available: int
     """Units that no order has."""
     held: int
-    """Units in held orders. Those that come back go to the next in line."""
+    """Units in held orders. Those that come back go to the next in the queue."""
     final: bool
     """Whether nothing is held, and too little is available, or side by side, for any waiting place: only cancellations or new stock
     can help."""
     ended: bool
-    """Whether an operator has ended the line: its places and its roll are gone."""
+    """Whether an operator has ended the queue: its places and its roll are gone."""
     max_quantity: int
     """Most units that one place may ask for."""
     max_places: int
-    """Most tickets that the line gives out."""
+    """Most tickets that the queue gives out."""
     index: int
     """Log index at which the board was read."""
     as_of_ms: int
@@ -1419,18 +1419,18 @@ class LineBoard(Model):
     beacon_format: str | None = None
     """The only spelling in which the draw takes its number; absent if it takes any."""
     best: list[ChoiceBoard] = field(default_factory=list)
-    """In the line of a sale: the best that is left of it, and of each sale under it that a place has chosen."""
+    """In the queue of a sale: the best that is left of it, and of each sale under it that a place has chosen."""
     changes: dict[str, Any] | None = None
-    """What has changed since the draw closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
-    `removals` count changes. `units` and `returns` count units that left or came back past the line. It has only counts above 0,
-    and may gain others. Absent before the draw closes, and if it closed below level 14."""
+    """What has changed since the raffle closed, even if it was set back. `hours`, `stock`, `items`, `presales`, `limits`, `halts` and
+    `removals` count changes. `units` and `returns` count units that left or came back past the queue. It has only counts above 0,
+    and may gain others. Absent before the raffle closes, and if it closed below level 14."""
     choices: list[ChoiceBoard] = field(default_factory=list)
-    """In the line of a sale: all goods that it sells, in order of creation."""
+    """In the queue of a sale: all goods that it sells, in order of creation."""
     choices_changed: int | None = None
-    """How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a draw by its
+    """How often buyers, or shops for them, have changed their choices; absent if none has. That is no change of a raffle by its
     merchant."""
     closes_at: datetime | None = None
-    """When the presale ends or ended. Its line serves nobody after that."""
+    """When the presale ends or ended. Its queue serves nobody after that."""
     cutoff: int | None = None
     """For a SKU that is no sale: like the `cutoff` of a choice."""
     halt: Halt | None = None
@@ -1440,25 +1440,25 @@ class LineBoard(Model):
     notice: LineNotice | None = None
     """The merchant's notice to the buyers; absent if there is none."""
     number: int | None = None
-    """Differs for each line that the SKU has or had. Absent if it is 0."""
+    """Differs for each queue that the SKU has or had. Absent if it is 0."""
     passed: int | None = None
-    """Units that staff have entered past the waiting buyers or the draw; absent if there is none. The audit log has each order."""
+    """Units that staff have entered past the waiting buyers or a raffle; absent if there is none. The audit log has each order."""
     presale: str | None = None
-    """The presale whose line this is. Absent for the SKU's own line."""
+    """The presale whose queue this is. Absent for the SKU's own queue."""
     presales_without_line: list[str] = field(default_factory=list)
-    """In the SKU's own line: the presales that have not ended and have no line. Their orders wait for nobody."""
+    """In the SKU's own queue: the presales that have not ended and have no queue. Their orders wait for nobody."""
     ranking: list[str] = field(default_factory=list)
     """What counts as the best, best first; absent if all goods do, in order of creation."""
     removed: int | None = None
     """Places that a shop or an operator has removed; absent if there is none. The roll says which."""
     shortest_offer_ms: int | None = None
-    """The shortest time for which an offer of this line was held, in milliseconds; absent before the first."""
+    """The shortest time for which an offer of this queue was held, in milliseconds; absent before the first."""
     together: int | None = None
     """With a plan of seats: the most free ones side by side, counted up to 16. A place for more waits, whatever is `available`."""
     unlimited: bool | None = None
     """Whether nothing limits the units. Then `available` is a huge number."""
     waiting_list: WaitingList | None = None
-    """The waiting list as which the line ends, if it has one."""
+    """The waiting list as which the queue ends, if it has one."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1477,7 +1477,7 @@ class HistoryEvent(Model):
     by: str | None = None
     """The key of the operator or merchant who sold or returned the units, as in the audit log. History does not name shops and buyers."""
     by_line: bool | None = None
-    """Whether a line made the order, when the buyer's turn came."""
+    """Whether a queue made the order, when the buyer's turn came."""
     house_seats: list[str] = field(default_factory=list)
     """Of the first event: the seats that were blocked until the order took them as house seats."""
     paid: AmountPaid | None = None
@@ -1770,7 +1770,7 @@ class ClusterHealth(Model):
     lost: list[HistoryGap]
     """The history that is lost, oldest first: the accepted gaps, and those that no member can fill, if all have answered."""
     alarms: list[str] = field(default_factory=list)
-    """What an operator should look at in the sales, as sentences: draws that are overdue or can serve nobody, and capacities that
+    """What an operator should look at in the sales, as sentences: raffles that are overdue or can serve nobody, and capacities that
     refuse buyers."""
     call_offs: list[CallOffInfo] = field(default_factory=list)
     """The first 16 call-offs that are undecided, stuck or running. The first two kinds are also in `alarms`."""
@@ -2132,13 +2132,13 @@ class SkuOverview(Model):
     confirmed: int
     """Units in confirmed orders."""
     awaits_number: bool | None = None
-    """Whether the line stands still until an operator enters the number of its draw."""
+    """Whether the queue stands still until an operator enters the number of its draw."""
     opens_at: datetime | None = None
     """When the sale starts or started."""
     title: str | None = None
     """Its title."""
     waiting: int | None = None
-    """Places that wait in the line; absent if the SKU has none."""
+    """Places that wait in the queue; absent if the SKU has none."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -2386,7 +2386,7 @@ class HoldCounts(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class LineCounts(Model):
-    """The numbers of a line."""
+    """The numbers of a queue."""
 
     joined: int
     """Tickets given out. 0 once the SKU is retired."""
@@ -2401,7 +2401,7 @@ class LineCounts(Model):
     released: int
     """Those whose offer was released."""
     drawn: int | None = None
-    """Tickets in the draw, once it is made."""
+    """Tickets in the raffle, once it is drawn."""
     drawn_at: datetime | None = None
     """When that was."""
 
@@ -2567,7 +2567,7 @@ class SaleReport(Model):
     history_begin: HistoryBegin | None = None
     """Where history begins, if an operator has dropped its oldest part."""
     line: LineCounts | None = None
-    """The line, if there is or was one."""
+    """The queue, if there is or was one."""
     payment: PaymentTimes | None = None
     """The time from a hold to its payment. Absent if no hold was paid."""
     rush: Rush | None = None
@@ -2602,7 +2602,7 @@ class Retirement(Model):
     confirmed: int
     """Units in confirmed orders, which can still be cancelled."""
     waiting: int
-    """Places that waited in its line, which is deleted."""
+    """Places that waited in its queue, which is deleted."""
     index: int
     """Log index at which the answer was true."""
     kind: SkuKind | None = None
@@ -2633,7 +2633,7 @@ class TicketRecord(Model):
 
 @dataclass(frozen=True, kw_only=True)
 class RollPage(Model):
-    """Up to 1,000 tickets of a line. It names no buyer."""
+    """Up to 1,000 tickets of a queue. It names no buyer."""
 
     from_: int
     """The first ticket of the page."""
@@ -2832,13 +2832,13 @@ class SkuRow(Model):
     goods: int
     """Number of goods under a sale; 1 for goods."""
     awaits_number: bool | None = None
-    """Whether the line stands still until an operator enters the number of its draw."""
+    """Whether the queue stands still until an operator enters the number of its draw."""
     opens_at: datetime | None = None
     """When the sale starts or started."""
     title: str | None = None
     """Its title."""
     waiting: int | None = None
-    """Places that wait in the line; absent if the SKU has none."""
+    """Places that wait in the queue; absent if the SKU has none."""
     call_off: CallOffState | None = None
     """How far its call-off is, while it or a sale above it is called off."""
     closes_at: datetime | None = None
@@ -2848,7 +2848,7 @@ class SkuRow(Model):
     left: int | None = None
     """Units that buyers can still get, given the sales above it and the goods under it; `null` if nothing limits them."""
     line: LineOrder | None = None
-    """The order of its line, if it has one that is not ended."""
+    """The order of its queue, if it has one that is not ended."""
     presale: str | None = None
     """The name of a presale that runs now."""
     sale: str | None = None

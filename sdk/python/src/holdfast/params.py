@@ -112,7 +112,7 @@ class ClearNoticeQuery(TypedDict):
     """Query of `DELETE /v1/skus/{sku}/line/notice`."""
 
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
 
 
 class PaidLine(TypedDict):
@@ -227,8 +227,8 @@ class Entered(TypedDict):
     placed_at: NotRequired[datetime | str | None]
     """When it was first placed, which must be in the past. It is only shown: lists and retention go by `created_at`."""
     settle_place: NotRequired[bool]
-    """If the buyer waits in a line for goods of the same sale, the order ends her place. Default: it lowers the place by its own units
-    of the goods that she waits for."""
+    """If the buyer waits in a queue for goods of the same sale, the order ends her place. Default: it lowers the place by its own
+    units of the goods that she waits for."""
 
 
 class CreateOrder(TypedDict):
@@ -268,7 +268,7 @@ class CreateOrder(TypedDict):
     replaces: NotRequired[str]
     """The id of an order that ends in the same step. The buyer has that order or this one, never both and never neither. A held order
     needs a new hold. For a confirmed one, send `confirm`, or else the new order is a pending exchange: a hold that replaces it once
-    its surcharge is confirmed. A buyer's token can replace only her offer from a line."""
+    its surcharge is confirmed. A buyer's token can replace only her offer from a queue."""
     restock: NotRequired[bool | None]
     """With `replaces` and `confirm`: `false` keeps off sale what the old order has and this one lacks. `true` puts it all on sale. By
     default it goes on sale, but house seats are blocked again."""
@@ -357,7 +357,7 @@ class CreateSku(TypedDict):
     """What confirming an expired hold does. Default: `refuse`."""
     max_hold_ttl_ms: NotRequired[int | None]
     """The longest hold that an order may ask for with its own `hold_ttl_ms`, in milliseconds; at most the cluster's
-    `orders.max_hold_ttl_ms`. Default: `hold_ttl_ms`."""
+    `orders.max_hold_ttl_ms`. Default: `hold_ttl_ms`, and at least an hour for an extension `until` a time."""
     opens_at: NotRequired[datetime | str | None]
     """The sale opens at this time. Earlier orders are refused."""
     per_buyer_limit: NotRequired[int | None]
@@ -387,21 +387,21 @@ class DrawLine(TypedDict):
     """Body of `POST /v1/skus/{sku}/line/draw`."""
 
     beacon: str
-    """The public number that the line's `beacon` names, spelled as that says."""
+    """The public number that the raffle's `beacon` names, spelled as that says."""
 
 
 class DrawLineQuery(TypedDict):
     """Query of `POST /v1/skus/{sku}/line/draw`."""
 
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
 
 
 class EndLineQuery(TypedDict):
     """Query of `DELETE /v1/skus/{sku}/line`."""
 
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
 
 
 class EraseBuyer(TypedDict):
@@ -453,9 +453,9 @@ class ExportPlacesQuery(TypedDict):
     """Query of `GET /v1/exports/places`."""
 
     sku: str
-    """The SKU that has the line."""
+    """The SKU that has the queue."""
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
     separator: NotRequired[Literal["comma", "semicolon", "tab"]]
     """Between the cells. Default: `comma`."""
     cursor: NotRequired[str]
@@ -515,7 +515,7 @@ class ExtendOrder(TypedDict):
 
     until: NotRequired[datetime | str | None]
     """For shops: the hold lasts at least until this time. That must be within the longest hold, counted from the first order of its
-    chain, plus one extension. Default: one extension, once."""
+    chain, plus one extension. A SKU without `max_hold_ttl_ms` allows at least an hour. Default: one extension, once."""
 
 
 class FollowEventsQuery(TypedDict):
@@ -568,16 +568,16 @@ class JoinLine(TypedDict):
     buyer: str
     """The shop's identifier of the buyer: 1–255 visible ASCII characters."""
     choices: NotRequired[Sequence[str]]
-    """Required in the line of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units. A
-    sale, also the line's own, stands for the best goods that are left under it."""
+    """Required in the queue of a sale: 1–4 different goods under it, best first. The place gets the first that has all its units. A
+    sale, also the queue's own, stands for the best goods that are left under it."""
     confirm: NotRequired[bool]
     """Confirm the order when the turn comes, instead of holding the units. Not for a buyer's token."""
     presale: NotRequired[str | None]
-    """The presale whose line the buyer joins. A token may name only its own. Default: that of the token, if its line still runs."""
+    """The presale whose queue the buyer joins. A token may name only its own. Default: that of the token, if its queue still runs."""
     public: NotRequired[bool]
-    """Join the SKU's own line, although the token's presale has one."""
+    """Join the SKU's own queue, although the token's presale has one."""
     quantity: NotRequired[int]
-    """Number of units, which are served together: at most the line's `max_quantity`. Default: 1."""
+    """Number of units, which are served together: at most the queue's `max_quantity`. Default: 1."""
     stay: NotRequired[bool]
     """Stay for the waiting list. To ask for that later, repeat the join with it: the place keeps its rank, even if it has lapsed."""
     tag: NotRequired[str | None]
@@ -635,7 +635,7 @@ class ListPlacesQuery(TypedDict):
     """Query of `GET /v1/skus/{sku}/line/places`."""
 
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
     buyer: NotRequired[str]
     """Only this buyer's latest place."""
     status: NotRequired[PlaceStatus]
@@ -774,7 +774,7 @@ class Postpone(TypedDict):
 
     opens_at: datetime | str
     """The new opening. The closing time, the presales and the hours of the SKUs under a sale move by as much, unless they have passed.
-    A sale that has opened is put off from now. A draw keeps its time."""
+    A sale that has opened is put off from now. A raffle keeps its time."""
     dry_run: NotRequired[bool]
     """Change nothing, and only show in `moved` what would move."""
 
@@ -807,7 +807,7 @@ class ReadBoardQuery(TypedDict):
     """Query of `GET /v1/skus/{sku}/line`."""
 
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
 
 
 class ReadMapQuery(TypedDict):
@@ -846,7 +846,7 @@ class ReadRollQuery(TypedDict):
     """Query of `GET /v1/skus/{sku}/line/roll`."""
 
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
     from_: NotRequired[int]
     """The first ticket of the page. Default: 0."""
 
@@ -885,14 +885,14 @@ class ReadTagsQuery(TypedDict):
     """Query of `GET /v1/skus/{sku}/line/tags`."""
 
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
 
 
 class RemoveBuyers(TypedDict):
     """Body of `POST /v1/skus/{sku}/line/removals`. It may be repeated."""
 
     buyers: Sequence[str]
-    """1–1,000 buyers. Each loses the place, and cannot join this line again."""
+    """1–1,000 buyers. Each loses the place, and cannot join this queue again."""
     dry_run: NotRequired[bool]
     """Only say what the request would do."""
     undo: NotRequired[bool]
@@ -903,7 +903,7 @@ class RemoveBuyersQuery(TypedDict):
     """Query of `POST /v1/skus/{sku}/line/removals`."""
 
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
 
 
 class RemovePlaceQuery(TypedDict):
@@ -912,7 +912,7 @@ class RemovePlaceQuery(TypedDict):
     buyer: str
     """The buyer whose latest place is removed."""
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
 
 
 class RemovePlanQuery(TypedDict):
@@ -937,14 +937,14 @@ class ReturnUnits(TypedDict):
 
 
 LineOrder: TypeAlias = Literal["arrival", "draw"]
-"""How a line decides whose turn it is."""
+"""How a queue decides whose turn it is."""
 
 
 class SetWaitingList(TypedDict):
-    """The last stage of a SKU's own line. Once it has begun, only the buyers who have asked to stay wait on, in their old order."""
+    """The last stage of a SKU's own queue. Once it has begun, only the buyers who have asked to stay wait on, in their old order."""
 
     offer_ttl_ms: NotRequired[int | None]
-    """How long its offers are held, in milliseconds, if that is longer than the line's time."""
+    """How long its offers are held, in milliseconds, if that is longer than the queue's time."""
     opens_at: NotRequired[datetime | str | None]
     """From this time on, every join asks to stay, and the list begins as soon as no free unit fits a waiting place. Default: it begins
     when the sale has sold out."""
@@ -955,21 +955,22 @@ class SetLine(TypedDict):
     somebody has joined."""
 
     order: LineOrder
-    """How the line decides whose turn it is."""
+    """How the queue decides whose turn it is."""
     any_name: NotRequired[bool]
-    """Allows a new draw outside mode `keys`, where one person can join under many names."""
+    """Allows a new raffle outside mode `keys`, where one person can join under many names."""
     beacon: NotRequired[str | None]
     """Names a public number that is due at least ten minutes after `draw_at`, and shows how it is spelled. The draw waits for that
-    number. Default: the line draws itself."""
+    number. Default: the cluster draws by itself."""
     beacon_format: NotRequired[str | None]
     """The only spelling in which the draw takes the beacon's number: `ascending:N` (N whole numbers, such as `3 11 19`), `decimal:N`
-    (a number with N digits behind its point), `digits:N` or `hex:N` (N digits). Default: the line's format, if its `beacon` stays."""
+    (a number with N digits behind its point), `digits:N` or `hex:N` (N digits). Default: the raffle's format, if its `beacon`
+    stays."""
     draw_at: NotRequired[datetime | str | None]
-    """Buyers who join before this time are in the draw. A draw requires it. It must be before the SKU's `closes_at`."""
+    """Buyers who join before this time are in the raffle. A raffle requires it. It must be before the SKU's `closes_at`."""
     joins_at: NotRequired[datetime | str | None]
-    """Buyers can join from this time on, which must be before `draw_at`. Until then nobody orders past the line. Default: at once."""
+    """Buyers can join from this time on, which must be before `draw_at`. Until then nobody orders past the queue. Default: at once."""
     max_places: NotRequired[int | None]
-    """Most tickets that the line ever gives out: up to 50,000,000. Default: 1,000,000."""
+    """Most tickets that the queue ever gives out: up to 50,000,000. Default: 1,000,000."""
     max_quantity: NotRequired[int | None]
     """Most units that one place may ask for: 1–16. Default: 1."""
     offer_ttl_ms: NotRequired[int | None]
@@ -981,14 +982,14 @@ class SetLine(TypedDict):
     """For the buyers who choose a sale, and so wait for the best that is left under it: goods or sales, best first. They get no other
     goods. Default: all goods, in order of creation."""
     waiting_list: NotRequired[SetWaitingList | None]
-    """Lets the line end as a waiting list. Not for the line of a presale. A list that has begun cannot be removed."""
+    """Lets the queue end as a waiting list. Not for the queue of a presale. A list that has begun cannot be removed."""
 
 
 class SetLineQuery(TypedDict):
     """Query of `PUT /v1/skus/{sku}/line`."""
 
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
 
 
 class SetNotice(TypedDict):
@@ -1002,7 +1003,7 @@ class SetNoticeQuery(TypedDict):
     """Query of `PUT /v1/skus/{sku}/line/notice`."""
 
     presale: NotRequired[str]
-    """The presale whose line is meant. Default: the SKU's own line."""
+    """The presale whose queue is meant. Default: the SKU's own queue."""
 
 
 class TakeBack(TypedDict):

@@ -21,7 +21,7 @@ class AsyncSkus:
         return await self._caller.call(_contract.RESUME_SKU.request(sku))
 
     async def postpone(self, sku: str, **body: Unpack[params.Postpone]) -> models.Sku:
-        """Puts a sale off: its opening, closing and presales move together, and its line keeps every place. It needs the admin
+        """Puts a sale off: its opening, closing and presales move together, and its queue keeps every place. It needs the admin
         listener."""
         return await self._caller.call(_contract.POSTPONE_SKU.request(sku, body=body))
 
@@ -143,7 +143,7 @@ class AsyncExports:
         return await self._caller.call(_contract.EXPORT_PAYMENTS.request(query=query))
 
     async def places(self, **query: Unpack[params.ExportPlacesQuery]) -> AsyncIterator[models.ExportPage]:
-        """Exports the places of a line as CSV, a page at a time. It needs the admin listener."""
+        """Exports the places of a queue as CSV, a page at a time. It needs the admin listener."""
         async for page in walk(self._caller, lambda query: _contract.EXPORT_PLACES.request(query=query), query, "cursor"):
             yield page
 
@@ -169,6 +169,6 @@ class AsyncCluster:
         return await self._caller.call(_contract.READ_CALLER.request())
 
     async def audit_log(self, **query: Unpack[params.ReadActsQuery]) -> models.ActList:
-        """Lists what staff did, newest first. A merchant sees the entries of SKUs, plans, lines and orders. It needs the admin
+        """Lists what staff did, newest first. A merchant sees the entries of SKUs, plans, queues and orders. It needs the admin
         listener."""
         return await self._caller.call(_contract.READ_ACTS.request(query=query))
