@@ -59,7 +59,7 @@ def a_traveller_pays_for_a_journey(stage: Stage) -> None:
 
 def a_visitor_gets_a_print_in_the_end(stage: Stage) -> None:
     page = visit(stage, "Go to the raffle")
-    expect(page.locator("#go")).to_contain_text("draw")
+    expect(page.locator("#go")).to_contain_text("raffle")
     page.locator("#go").click()
     pay(stage, page, "draw", "1 × Harbour at Dusk", "€90")
 

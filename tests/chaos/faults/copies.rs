@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use rand::RngExt;
 use rand::rngs::StdRng;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::identity::{EXIT_DATA_DIRECTORY, refused_in_place};
 use crate::chaos::fault::Made;
@@ -68,14 +68,26 @@ async fn in_place(site: &mut Site, id: u64) -> Result<String> {
 async fn stranger(site: &mut Site, id: u64) -> Result<String> {
     let data = site.note("stranger");
     site.kill(id).await?;
-    let stranger = site.cluster.start_stranger(id, &data)?;
-    let has_met =
-        async || std::fs::read_to_string(data.with_extension("log")).ok()?.contains("another cluster with this name").then_some(());
-    wait::until("the meeting of both clusters", READY_WITHIN, has_met).await.with_context(|| log(&data))?;
-    drop(stranger);
-    remove(&data)?;
+    let began = Instant::now();
+    while !meets_members(site, id, &data).await? {
+        ensure!(began.elapsed() < READY_WITHIN, "the members always called the other cluster before it was founded");
+    }
     restart(site, id).await?;
     Ok(format!("the members met another cluster at the address of node {id}"))
+}
+
+/// False if a member called the stranger before it had founded its cluster. Until then it is a wiped disk, and is rightly refused as one.
+async fn meets_members(site: &Site, id: u64, data: &Path) -> Result<bool> {
+    let stranger = site.cluster.start_stranger(id, data)?;
+    let outcome = async || {
+        let said = std::fs::read_to_string(data.with_extension("log")).ok()?;
+        let has_met = said.contains("another cluster with this name");
+        (has_met || said.contains("a wiped disk may not vote again")).then_some(has_met)
+    };
+    let has_met = wait::until("the meeting of both clusters", READY_WITHIN, outcome).await.with_context(|| log(data))?;
+    drop(stranger);
+    remove(data)?;
+    Ok(has_met)
 }
 
 /// Fails if the node has exited by itself, or is refused now.
