@@ -35,21 +35,48 @@ fn read_table(path: &Path) -> Result<Vec<ShopPayment>, TableError> {
     let mut table = Table::open(path, None, None)?;
     let header = table.find_header("payments", |row| Header::of(&row))?;
     let mut payments = BTreeMap::<(String, String), (u64, ShopPayment)>::new();
+    let mut differences = payments.clone();
     table.each_row(|row| {
         if row.line <= header.line {
             return Ok(());
         }
         let cell = |name: &str| unguarded(row.cell(header.headings.iter().position(|heading| heading == name))).to_owned();
-        let (_, payment) = payments.entry((cell("order"), cell("payment"))).or_insert_with(|| (row.line, ShopPayment::default()));
+        let is_difference = cell("type").to_lowercase() == "refund" && cell("sku").is_empty() && !cell("amount").is_empty();
+        let items = if is_difference { &mut differences } else { &mut payments };
+        let (_, payment) = items.entry((cell("order"), cell("payment"))).or_insert_with(|| (row.line, ShopPayment::default()));
         let is_too_long = row.is_too_wide || (0..row.cells.len()).any(|column| row.is_cut(column));
         let has_more = row.cells.iter().skip(header.headings.len()).any(|cell| !cell.is_empty());
         let added = if is_too_long || has_more { Err("it has too many cells, or a cell is too long".into()) } else { add(payment, &cell) };
         added.map_err(|fault| TableError::Line { line: row.line, fault })
     })?;
     let mut payments: Vec<(u64, ShopPayment)> = payments.into_values().collect();
-    // Of several payments for one order, the first buys it. One with a partial refund had done so.
-    payments.sort_by_cached_key(|(line, payment)| (payment.order.clone(), payment.refunded, payment.returns.is_empty(), *line));
+    for (line, payment) in &payments {
+        check_amounts(payment).map_err(|fault| TableError::Line { line: *line, fault: fault.into() })?;
+    }
+    // Of several payments for one order, the first buys it. That of an exchange, or one with a partial refund, had done so.
+    payments.sort_by_cached_key(|(line, payment)| {
+        (payment.order.clone(), payment.refunded, payment.replaces.is_none(), payment.returns.is_empty(), *line)
+    });
+    // The refund of a difference names the old order, as its record does, and is sent with the exchange.
+    for (line, refund) in differences.into_values() {
+        let exchanges = payments.iter_mut().map(|(_, payment)| payment).filter(|payment| payment.replaces.as_ref() == Some(&refund.order));
+        let Some(exchange) = exchanges.min_by_key(|payment| payment.refunded) else {
+            let fault = "a refund with an amount and no sku is the difference of an exchange: add a payment row of the new order, with this \
+                         order in replaces. If the whole payment was refunded, leave the amount out";
+            return Err(TableError::Line { line, fault: fault.into() });
+        };
+        exchange.returns.extend(refund.returns);
+    }
     Ok(with_resold_last(payments.into_iter().map(|(_, payment)| payment).collect()))
+}
+
+fn check_amounts(payment: &ShopPayment) -> Result<(), &'static str> {
+    let has_amount = |lines: &[ShopLine]| lines.iter().any(|line| line.amount.is_some());
+    let lacks_amount = |lines: &[ShopLine]| lines.iter().any(|line| line.amount.is_none());
+    let has_fee = payment.fee.is_some() && payment.replaces.is_none();
+    let is_mixed = (has_fee || has_amount(&payment.lines)) && lacks_amount(&payment.lines)
+        || payment.returns.iter().any(|returned| has_amount(&returned.lines) && lacks_amount(&returned.lines));
+    if is_mixed { Err("only some rows of this payment, or of one of its refunds, have an amount") } else { Ok(()) }
 }
 
 /// If a newer order has a seat of an older one, the file lacks the refund or the exchange that has freed it. The seat belongs to the newer
@@ -111,20 +138,24 @@ fn add(payment: &mut ShopPayment, cell: &dyn Fn(&str) -> String) -> Result<(), S
             line.amount = amount;
             add_line(&mut payment.lines, line)?;
         }
+        ("payment", None) if amount.is_some() && payment.fee.is_some() => {
+            return Err("an earlier row has the fee or surcharge of this payment: write it in one row".into());
+        }
         ("payment", None) => payment.fee = amount.or(payment.fee),
-        ("refund", Some(line)) => {
-            let id = text("refund").ok_or("a refund of some units needs its id in the column refund, so that it counts only once")?;
+        ("refund", line) if line.is_some() || amount.is_some() => {
+            let id = text("refund").ok_or(
+                "a refund with an amount or units needs its id in the column refund, so that it counts only once. Leave both out if the \
+                 whole payment was refunded",
+            )?;
             let at = payment.returns.iter().position(|known| known.refund == id).unwrap_or_else(|| {
                 payment.returns.push(ShopReturn::default());
                 payment.returns.len() - 1
             });
-            payment.returns[at].refund = id;
+            let mut line = line.unwrap_or_default();
+            (payment.returns[at].refund, line.amount) = (id, amount);
             add_line(&mut payment.returns[at].lines, line)?;
         }
-        ("refund", None) if amount.is_some() => {
-            return Err("a refund with an amount needs its sku and quantity. Leave both out only if the whole payment was refunded".into());
-        }
-        ("refund", None) => payment.refunded = true,
+        ("refund", _) => payment.refunded = true,
         (other, _) => return Err(format!("the type {} is neither payment nor refund", shown(other))),
     }
     Ok(())
@@ -193,9 +224,22 @@ mod tests {
     }
 
     #[test]
+    fn the_refund_of_a_difference_is_sent_with_its_exchange() {
+        let text = "type,order,payment,sku,quantity,amount,refund,replaces\nrefund,a,p,,,400,rf-1,\npayment,b,p,tee,1,600,,a\n";
+        let exchange = json!({
+            "order": "b", "payment": "p", "replaces": "a", "lines": [{ "sku": "tee", "quantity": 1, "amount": 600 }],
+            "returns": [{ "refund": "rf-1", "lines": [{ "sku": "", "quantity": 0, "amount": 400 }] }],
+        });
+        assert_eq!(read_text(text), Ok(json!([exchange])));
+    }
+
+    #[test]
     fn a_row_that_could_be_misread_refuses_the_file() {
         for (rows, fault) in [
             ("refund,a,p,,,500,", "line 2: a refund with an amount"),
+            ("refund,a,p,,,500,rf-1", "difference of an exchange"),
+            ("payment,a,p,tee,1,500,\npayment,a,p,cap,1,,", "only some rows"),
+            ("payment,a,p,,,5,\npayment,a,p,,,6,", "line 3: an earlier row"),
             ("refund,a,p,tee,1,,", "needs its id"),
             ("refund,a,p,,1,,", "no sku"),
             ("payment,a,p,tee,1,5.00,", "whole number"),

@@ -1,7 +1,7 @@
 //! What a request needs to end a paid order for another: a replacement that is confirmed at once, or the confirm of a pending exchange.
 
 use holdfast_inventory::history::Origin;
-use holdfast_inventory::{Former, OrderLine, OrderOption, OrderOptions, OrderRef, Status, mask_order};
+use holdfast_inventory::{Former, OrderLine, OrderOption, OrderOptions, OrderRef, Status, Sums, mask_order};
 
 use super::chain::Side;
 use super::find::{self, Found};
@@ -19,7 +19,8 @@ pub(super) fn former<P: Port>(app: &App<P>, old: &Found, forgotten: &OrderOption
     Former::option(&content, &old.seats, forgotten.forgotten())
 }
 
-/// The options for the money of the confirmed order `old`, if one with these `lines` and `options` replaces it.
+/// The options for the money of the confirmed order `old`, if one with these `lines` and `options` replaces it. A catch-up says
+/// among the `options` that the difference is settled.
 pub(super) async fn money<P: Port>(
     caller: &Caller<P>,
     old: &Found,
@@ -32,6 +33,10 @@ pub(super) async fn money<P: Port>(
     }
     let (account, read) = refunds::account(caller, old, earlier).await?;
     let mut money = account.for_exchange(lines, options);
+    if let Some(stated) = options.sums() {
+        let sums = Sums { settled: stated.settled, ..Sums::clone(money.sums().unwrap_or(stated)) };
+        money.set(OrderOption::Sums(sums.into()));
+    }
     money.extend(read);
     Ok(money)
 }

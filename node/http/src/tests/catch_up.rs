@@ -151,6 +151,53 @@ async fn the_shops_payments_get_their_goods_and_its_refunds_are_not_due_again() 
 }
 
 #[tokio::test]
+async fn the_shops_exchanges_come_back_with_their_money() {
+    let caps = |amount: u64| value!([{ "sku": "cap", "quantity": 2, "amount": amount }]);
+    let difference = |amount: u64| value!([{ "refund": "r1", "lines": [{ "sku": "", "quantity": 0, "amount": amount }] }]);
+    for price in [800, 1200, 1500] {
+        let lost = shop();
+        let old = hold(&lost, "ann", 2).await;
+        post(&lost, &old, "confirm", &value!({ "payment": "first", "paid": { "amount": 1250, "lines": caps(1200) } })).await;
+        let point = last_index(&lost);
+        let mut exchange = basket("ann", &[("cap", 2)]);
+        (exchange["replaces"], exchange["value"], exchange["confirm"]) = (value!(old), caps(price), value!(price <= 1200));
+        let new = lost.buy("other", &exchange.to_string()).await.body["id"].as_str().unwrap().to_owned();
+        let mut item = value!({ "order": new, "payment": "first", "buyer": "ann", "replaces": old, "lines": caps(price) });
+        let mut wrong = item.clone();
+        if price > 1200 {
+            post(&lost, &new, "confirm", &value!({ "payment": "more", "paid": { "amount": 300 } })).await;
+            (item["payment"], item["fee"], wrong["payment"]) = (value!("more"), value!(300), value!("more"));
+        } else {
+            wrong["returns"] = difference(399);
+        }
+        if price < 1200 {
+            item["returns"] = difference(400);
+        }
+
+        let (shop, _) = restored(&lost, point, false);
+        let misread = value!({ "order": old, "payment": "first", "returns": [{ "refund": "r1", "lines": caps(400) }] });
+        for _ in 0..2 {
+            let taken = send(&shop, "payments", &value!({ "payments": [misread, wrong] })).await.body;
+            assert_eq!(rows(&taken["results"], "result"), value!([["failed"], ["failed"]]), "{taken}");
+        }
+        assert_eq!(fields(&shop.get("/v1/skus/cap").await.body, "held confirmed"), value!([0, 2]));
+        for result in ["done", "known"] {
+            assert_eq!(results(&shop, "payments", &value!({ "payments": [item] })).await, [result]);
+        }
+        send(&shop, "end", &value!({})).await;
+
+        let (records, names) = (listed(&shop, "").await, "status lines payment paid value replaces replaced_by");
+        assert_eq!(records.len(), usize::from(price < 1200));
+        assert!(records.iter().all(|record| record["settled"] == true && record["settled_parts"][0]["amount"] == 400), "{records:?}");
+        for id in [&old, &new] {
+            assert_eq!(shown(&shop, id, names).await, shown(&lost, id, names).await);
+        }
+        let refund = post(&shop, &new, "cancel", &value!({})).await.body["refund"].clone();
+        assert_eq!(fields(&refund, "amount check"), value!([price + 50, null]));
+    }
+}
+
+#[tokio::test]
 async fn steps_are_repeated_although_their_orders_are_due_to_be_forgotten_or_were_erased() {
     let lost = shop();
     let (ann, bob) = (bought(&lost, "ann", "cap", 1).await, bought(&lost, "bob", "cap", 3).await);

@@ -7,9 +7,11 @@
 //! |---|---|
 //! | `steps` | the steps of a backup |
 //! | `payments` | the payments and refunds of a shop |
-//! | `acts` | the requests that both make |
+//! | `exchanges` | the exchanges among those payments |
+//! | `acts` | the requests that all make |
 
 mod acts;
+mod exchanges;
 mod payments;
 mod steps;
 

@@ -5,15 +5,19 @@
 //!
 //! A payment that can get no goods is refunded by a record if the lost time cannot have sold them for it either. Otherwise its item fails.
 
+use std::sync::Arc;
+
+use futures_util::FutureExt as _;
 use futures_util::future::join_all;
 use holdfast_api::limits::MAX_TEXT_CHARS;
 use holdfast_api::{CatchUpOutcome, CatchUpResult, NewLine, Paid, PaidLine, ProblemKind, ShopLine, ShopPayment, ShopReturn};
 use holdfast_inventory::catch_up::Begun;
 use holdfast_inventory::{
-    Millis, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, RefundDue, RefundReason, SeatList, Seated, SkuId, Status,
+    Doubt, Millis, OrderLine, OrderLines, OrderOption, OrderOptions, OrderRef, RefundDue, RefundReason, SeatList, Seated, SkuId, Status,
+    Sums,
 };
 
-use super::{Brought, acts, lacks_room, result, waves};
+use super::{Brought, acts, exchanges, lacks_room, result, waves};
 use crate::app::App;
 use crate::gate::Caller;
 use crate::orders::find::Found;
@@ -63,35 +67,71 @@ fn order_of<P: Port>(app: &App<P>, item: &ShopPayment) -> Result<OrderRef, Reply
     app.id_codec()?.parse_order_id(&item.order)
 }
 
-fn is_lost<P: Port>(app: &App<P>, order: OrderRef) -> bool {
+pub(super) fn is_lost<P: Port>(app: &App<P>, order: OrderRef) -> bool {
     app.port.inventory().restores().is_lost(order)
 }
 
-fn unfit(detail: &'static str) -> Reply {
+pub(super) fn unfit(detail: &'static str) -> Reply {
+    Reply::new(ProblemKind::CatchUpState, detail)
+}
+
+/// The refusal of a refund whose `stated` amount is not the one that is `due`.
+pub(super) fn contradicts(stated: u64, due: u64) -> Reply {
+    let detail = format!(
+        "The refund has the amount {stated}, but by the books it is {due}. Correct the amounts. The refund of an exchange has no sku, and \
+         needs the row of the new order."
+    );
     Reply::new(ProblemKind::CatchUpState, detail)
 }
 
 async fn take_one<P: Port>(caller: &Caller<P>, item: &ShopPayment) -> Brought {
     let (order, paid_by) = (order_of(caller, item)?, payment::options(Some(&item.payment))?);
-    let mut changed = false;
-    if is_lost(caller, order) {
-        if item.refunded {
-            return Ok(false);
-        }
-        changed = Box::pin(acts::begin(caller, &lost_order(caller, item, order).await?, None)).await?;
-    }
-    let order = caller.port.restores().current(order);
-    let found = acts::read(caller, order).await?;
+    let old = Box::pin(exchanges::old_books(caller, item, order)).await?;
     if item.refunded {
-        return Box::pin(refund_all(caller, order, &item.payment)).await;
+        let paid_for = match old {
+            Some(old) if exchanges::has_bought(&old, &item.payment) => old.chain.own.order.at,
+            _ if is_lost(caller, order) => return Ok(false),
+            _ => caller.port.restores().current(order),
+        };
+        acts::read(caller, paid_for).await?;
+        return Box::pin(refund_all(caller, paid_for, &item.payment)).await;
     }
-    if changed || Reading::for_payment(caller, order).await?.books.is_new(&item.payment) {
-        changed |= Box::pin(buy(caller, &found, item, paid_by)).await?;
-    }
+    let mut changed = match &old {
+        Some(old) => exchanges::take(caller, item, order, old, paid_by).boxed().await?,
+        None => take_purchase(caller, item, order, paid_by).boxed().await?,
+    };
+    let order = caller.port.restores().current(order);
     for returned in &item.returns {
-        changed |= Box::pin(refund_part(caller, order, returned)).await?;
+        if !exchanges::is_difference(returned) {
+            changed |= Box::pin(refund_part(caller, order, returned)).await?;
+        }
     }
     Ok(changed)
+}
+
+/// Takes a payment that is not for the exchange of a paid order.
+async fn take_purchase<P: Port>(caller: &Caller<P>, item: &ShopPayment, order: OrderRef, paid_by: OrderOptions) -> Brought {
+    if item.returns.iter().any(exchanges::is_difference) {
+        return Err(unfit("A refund without sku is the difference of an exchange, but the order in replaces is not paid."));
+    }
+    // Wrong amounts must not leave a hold behind.
+    amounts(item)?;
+    let is_begun = is_lost(caller, order) && Box::pin(acts::begin(caller, &lost_order(caller, item, order).await?, None)).await?;
+    let order = caller.port.restores().current(order);
+    let found = acts::read(caller, order).await?;
+    Ok(Box::pin(take_payment(caller, &found, item, paid_by)).await? || is_begun)
+}
+
+/// Buys the order, unless the books have the payment. One that an earlier run has left to a person fails again.
+pub(super) async fn take_payment<P: Port>(caller: &Caller<P>, found: &Found, item: &ShopPayment, options: OrderOptions) -> Brought {
+    let books = Reading::for_payment(caller, found.order.at).await?.books;
+    if books.is_new(&item.payment) {
+        return Box::pin(buy(caller, found, item, options)).await;
+    }
+    if books.records.iter().any(|record| record.doubt == Some(Doubt::Restored) && record.names(&item.payment)) {
+        return Err(unfit("The payment has no goods, and the record of its refund needs a person."));
+    }
+    Ok(false)
 }
 
 /// Lets the holds expire that are in the way of the payment, and takes it again.
@@ -123,27 +163,39 @@ async fn offer<P: Port>(caller: &Caller<P>, found: &Found, item: &ShopPayment, m
     let has_not_bought = item.returns.is_empty() && !is_ended_by_shop;
     // The amounts are for its record. An order that was sold without a payment takes this one, whatever its lines.
     let may_take_it = matches!(found.status, Status::Confirmed | Status::Cancelled) && found.options().payment().is_none();
-    let paid = amounts(item)?.filter(|_| !may_take_it && found.pending().is_none() && found.replaces().is_none());
+    let paid = if may_take_it || found.pending().is_some() || found.replaces().is_some() { None } else { amounts(item)? };
     acts::confirm(caller, found, StepBody { options, paid, has_not_bought, ..StepBody::default() }).await
 }
 
-/// The amounts of a payment, if each of its lines has one. Those of an exchange are not the prices of its lines.
+/// The lines with their amounts. Empty if none has one.
+pub(super) fn prices(lines: &[ShopLine]) -> Result<Vec<PaidLine>, Reply> {
+    let priced: Vec<_> = lines.iter().filter_map(|line| Some(PaidLine::new(&line.sku, line.quantity, line.amount?))).collect();
+    if priced.is_empty() || priced.len() == lines.len() { Ok(priced) } else { Err(unfit("Give each line an amount, or none.")) }
+}
+
+/// The amounts of a payment that is no surcharge, if it has any.
 fn amounts(item: &ShopPayment) -> Result<Option<Paid>, Reply> {
-    let priced = item.lines.iter().map(|line| Some(PaidLine::new(&line.sku, line.quantity, line.amount?))).collect::<Option<Vec<_>>>();
-    let Some(priced) = priced.filter(|priced| !priced.is_empty()) else { return Ok(None) };
+    let priced = prices(&item.lines)?;
+    if priced.is_empty() {
+        return if item.fee.is_some() {
+            Err(unfit("A fee needs the amounts of the lines, and a surcharge needs replaces."))
+        } else {
+            Ok(None)
+        };
+    }
     let paid = Paid::new(priced.iter().fold(item.fee.unwrap_or(0), |sum, line| sum.saturating_add(line.amount)), priced);
     payment::check_bounds("", &paid).map(|()| Some(paid))
 }
 
 /// The order that this one has replaced, unless that was a cart which has ended anyway.
-async fn replaced<P: Port>(caller: &Caller<P>, item: &ShopPayment) -> Result<Option<Found>, Reply> {
+pub(super) async fn replaced<P: Port>(caller: &Caller<P>, item: &ShopPayment) -> Result<Option<Found>, Reply> {
     let old = item.replaces.as_deref().map(|id| caller.id_codec()?.parse_order_id(id)).transpose()?;
     let Some(old) = old.filter(|old| !is_lost(caller, *old)) else { return Ok(None) };
     Ok(Some(acts::read(caller, old).await?).filter(|old| !matches!(old.status, Status::Expired | Status::Released)))
 }
 
 /// The hold that the payment was made for.
-async fn lost_order<P: Port>(caller: &Caller<P>, item: &ShopPayment, order: OrderRef) -> Result<Begun, Reply> {
+pub(super) async fn lost_order<P: Port>(caller: &Caller<P>, item: &ShopPayment, order: OrderRef) -> Result<Begun, Reply> {
     let buyer = item.buyer.as_deref().filter(|_| !item.lines.is_empty());
     let buyer = buyer.ok_or_else(|| unfit("The backup lacks this order, so its payment needs buyer, sku and quantity."))?;
     let Goods { lines, mut options } = goods(caller, item)?;
@@ -218,7 +270,9 @@ async fn buy<P: Port>(caller: &Caller<P>, found: &Found, item: &ShopPayment, mut
         acts::expire(caller, order, None).await?;
         options.extend(paid_for.options.iter().cloned());
     }
-    if let Some(paid) = amounts(item)?.filter(|_| found.pending().is_none()) {
+    if found.pending().is_none()
+        && let Some(paid) = amounts(item)?
+    {
         options.set(OrderOption::Paid(payment::amounts(caller, &paid, &paid_for.lines).into()));
     }
     acts::pay(caller, order, options, None).await
@@ -254,13 +308,28 @@ async fn refund_part<P: Port>(caller: &Caller<P>, order: OrderRef, returned: &Sh
     }
     let (reading, part) = (Reading::of(caller, order).await?, Returned { key: returned.refund.clone(), lines: asked(&returned.lines) });
     let key = part.key_hash(&caller.id_codec()?.hashes, &reading.chain.own.order.buyer);
-    let is_known =
-        reading.books.records.iter().any(|record| record.key == Some(key) || returned.refund.starts_with(&record.id.to_string()));
-    if is_known || reading.chain.newest().is_some_and(|newest| newest.status == Status::Cancelled) {
+    let stated = prices(&returned.lines)?.iter().map(|line| line.amount).reduce(u64::saturating_add);
+    let known = reading.books.records.iter().find(|record| record.key == Some(key) || returned.refund.starts_with(&record.id.to_string()));
+    if let Some(record) = known {
+        return check_amount(stated, record.sums.as_ref()).map(|()| false);
+    }
+    if reading.chain.newest().is_some_and(|newest| newest.status == Status::Cancelled) {
         return Ok(false);
+    }
+    if let Some(found) = reading.chain.newest().filter(|_| stated.is_some()) {
+        let lines = part.of(caller, found)?.lines;
+        let money = refunds::for_cancel(caller, found, Some(lines.as_slice()), &Money::Due).await?;
+        check_amount(stated, money.sums())?;
     }
     let body = StepBody { part: Some(part), money: Money::Settled(None), ..StepBody::default() };
     acts::give_back(caller, newest(&reading)?, Step::Cancel, body, None).await
+}
+
+/// A refund's amount must be that of its record, or of one of its parts, if the books have amounts.
+fn check_amount(stated: Option<u64>, sums: Option<&Arc<Sums>>) -> Result<(), Reply> {
+    let Some((stated, parts)) = stated.zip(sums.and_then(|sums| sums.parts.as_ref())) else { return Ok(()) };
+    let due: u64 = parts.iter().map(|part| part.amount).sum();
+    if due == stated || parts.iter().any(|part| part.amount == stated) { Ok(()) } else { Err(contradicts(stated, due)) }
 }
 
 /// The order of the chain that has the goods.
