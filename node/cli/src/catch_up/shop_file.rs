@@ -61,8 +61,8 @@ fn read_table(path: &Path) -> Result<Vec<ShopPayment>, TableError> {
     for (line, refund) in differences.into_values() {
         let exchanges = payments.iter_mut().map(|(_, payment)| payment).filter(|payment| payment.replaces.as_ref() == Some(&refund.order));
         let Some(exchange) = exchanges.min_by_key(|payment| payment.refunded) else {
-            let fault = "a refund with an amount and no sku is the difference of an exchange: add a payment row of the new order, with this \
-                         order in replaces. If the whole payment was refunded, leave the amount out";
+            let fault = "a refund with an amount and no sku is the difference of an exchange: add a payment row of the new order, with \
+                         this order in replaces. If the whole payment was refunded, leave the amount out";
             return Err(TableError::Line { line, fault: fault.into() });
         };
         exchange.returns.extend(refund.returns);
