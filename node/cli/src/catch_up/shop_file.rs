@@ -53,6 +53,7 @@ fn read_table(path: &Path) -> Result<Vec<ShopPayment>, TableError> {
     for (line, payment) in &payments {
         check_amounts(payment).map_err(|fault| TableError::Line { line: *line, fault: fault.into() })?;
     }
+    follow_exchanges(&mut payments)?;
     // Of several payments for one order, the first buys it. That of an exchange, or one with a partial refund, had done so.
     payments.sort_by_cached_key(|(line, payment)| {
         (payment.order.clone(), payment.refunded, payment.replaces.is_none(), payment.returns.is_empty(), *line)
@@ -68,6 +69,29 @@ fn read_table(path: &Path) -> Result<Vec<ShopPayment>, TableError> {
         exchange.returns.extend(refund.returns);
     }
     Ok(with_resold_last(payments.into_iter().map(|(_, payment)| payment).collect()))
+}
+
+/// The refund of a whole payment may name any order of a chain of exchanges. `payments` are sorted by their orders.
+fn follow_exchanges(payments: &mut [(u64, ShopPayment)]) -> Result<(), TableError> {
+    let replaced: BTreeMap<String, String> =
+        payments.iter().filter_map(|(_, item)| Some((item.order.clone(), item.replaces.clone()?))).collect();
+    // By order and payment, whether that was refunded.
+    let mut earlier = BTreeMap::<String, BTreeMap<String, bool>>::new();
+    for (line, item) in payments {
+        if item.refunded && item.replaces.is_none() {
+            item.replaces = replaced.get(&item.order).cloned();
+        }
+        if let Some(old) = item.replaces.as_ref().and_then(|old| earlier.get(old)) {
+            item.refunded |= old.get(&item.payment) == Some(&true);
+            if !item.refunded && item.fee.is_some() && old.values().all(|is_refunded| *is_refunded) {
+                let fault = "every payment of the order in replaces was refunded, so this surcharge buys nothing: refund it, and add that \
+                             row. If another payment has bought that order, add its row. If it was an unpaid cart, leave replaces empty";
+                return Err(TableError::Line { line: *line, fault: fault.into() });
+            }
+        }
+        earlier.entry(item.order.clone()).or_default().insert(item.payment.clone(), item.refunded);
+    }
+    Ok(())
 }
 
 fn check_amounts(payment: &ShopPayment) -> Result<(), &'static str> {
@@ -231,6 +255,19 @@ mod tests {
             "returns": [{ "refund": "rf-1", "lines": [{ "sku": "", "quantity": 0, "amount": 400 }] }],
         });
         assert_eq!(read_text(text), Ok(json!([exchange])));
+    }
+
+    #[test]
+    fn a_whole_refund_may_name_either_order_of_an_exchange() {
+        let read_rows = |rows: &str| read_text(&format!("type,order,payment,sku,quantity,amount,replaces\npayment,a,p,cap,1,600,\n{rows}"));
+        let equal = read_rows("payment,b,p,tee,1,600,a\nrefund,a,p,,,,\n").unwrap();
+        assert_eq!([&equal[0]["refunded"], &equal[1]["refunded"]], [true, true]);
+
+        let dearer = "payment,b,q,tee,1,900,a\npayment,b,q,,,300,\n";
+        let cancelled = read_rows(&format!("{dearer}refund,b,p,,,,\nrefund,b,q,,,,\n")).unwrap();
+        assert_eq!(cancelled[2], json!({ "order": "b", "payment": "p", "replaces": "a", "refunded": true }));
+        let charged_back = read_rows(&format!("{dearer}refund,a,p,,,,\n")).unwrap_err();
+        assert!(charged_back.contains("line 3: every payment"), "{charged_back}");
     }
 
     #[test]
