@@ -72,12 +72,17 @@ impl Rig {
     /// Writes the entries of the generated history `story` that the log lacks. The entries in `GAP` are skipped at first, and are fetched
     /// from `peer` in small blocks while the last entries are appended.
     fn tell(&self, story: &Story, peer: &Rig) {
+        self.tell_and_rise(story, peer, ONCE_AFTER);
+    }
+
+    /// The same, with level 16 from the entry after `once_after` on.
+    fn tell_and_rise(&self, story: &Story, peer: &Rig, once_after: u64) {
         let log = self.log();
         for step in (1..).filter(|index| !GAP.contains(index)) {
             if step > PLAIN_THROUGH {
                 self.core.form.allow_packs();
             }
-            if step > ONCE_AFTER {
+            if step > once_after {
                 self.core.form.allow_writing_once();
             }
             if step <= ENTRIES {
@@ -162,9 +167,15 @@ fn reads_equal_those_of_plain_items_also_while_keys_are_packed() {
 
 #[test]
 fn a_crash_behind_any_batch_leaves_a_whole_log_that_goes_on() {
+    // Packs grow and are split far more often below level 16.
+    crash_behind_each_batch(u64::MAX);
+    crash_behind_each_batch(ONCE_AFTER);
+}
+
+fn crash_behind_each_batch(once_after: u64) {
     let story = Story::new(2);
     let (plain, first, mut left) = (Rig::plain(&story), Rig::new(), Rig::new());
-    first.tell(&story, &plain);
+    first.tell_and_rise(&story, &plain, once_after);
     let batches: Vec<Batch> = first.core.layers().open.engine.applied.lock().unwrap().clone();
     for batch in &batches {
         left.core.layers().open.engine.apply(batch.clone()).unwrap();
@@ -176,7 +187,7 @@ fn a_crash_behind_any_batch_leaves_a_whole_log_that_goes_on() {
         let left = Rig::new();
         batches[..survivors].iter().for_each(|batch| left.core.layers().open.engine.apply(batch.clone()).unwrap());
         let left = left.restarted();
-        left.tell(&story, &plain);
+        left.tell_and_rise(&story, &plain, once_after);
         left.assert_whole(&story);
         assert!(story.reads(&left.log(), ENTRIES) == expected, "reads differ after a crash behind batch {survivors}");
     }
