@@ -51,7 +51,7 @@ class StandIns(ExitStack):
         self.seen: list[tuple[int, str]] = []
         self.drained: set[int] = set()
         self.health = 200
-        self.turns = threading.Semaphore(0)
+        self.turns, self.taken = threading.Semaphore(0), threading.Semaphore(0)
         # The connections of HAProxy's own reads of the clock. The first ones are held until all have arrived.
         self.warmed: set[object] = set()
         self.is_warm = threading.Event()
@@ -106,8 +106,14 @@ class StandIns(ExitStack):
         respond = request.headers.get("respond", "200")
         if respond == "in turn":
             self.turns.acquire()
+            self.taken.release()
             return 200
         return int(respond)
+
+    def answer(self, count: int) -> None:
+        """Lets held requests go, and waits for them: a later request could otherwise take one of their turns."""
+        self.turns.release(count)
+        assert all(self.taken.acquire(timeout=60) for _ in range(count))
 
     def await_requests(self, count: int) -> None:
         until(f"{count} requests", lambda: len(self.seen) >= count, lambda _: time.sleep(0.002))
@@ -216,11 +222,11 @@ def a_crowd_is_queued(checks: Checks, cluster: SecureCluster, public: httpx.Clie
         nodes.lines()
 
         for count in range(1, CROWD - AT_ONCE + 1):
-            nodes.turns.release()
+            nodes.answer(1)
             nodes.await_requests(count)
         following = [int(line.split()[-1]) for line in nodes.lines()]
         checks.that(following == list(range(AT_ONCE, CROWD)), f"the others follow in the order of arrival: {following}")
-        nodes.turns.release(AT_ONCE)
+        nodes.answer(AT_ONCE)
 
 
 def the_excess_is_refused(checks: Checks, cluster: SecureCluster, shops: httpx.Client, nodes: StandIns) -> None:
@@ -237,7 +243,7 @@ def the_excess_is_refused(checks: Checks, cluster: SecureCluster, shops: httpx.C
         )
         checks.that("got" in shops.post(f"/v1/orders/{ID}/confirm").headers, "a confirm passes the orders of shops too")
         nodes.lines()
-        nodes.turns.release(SHOPS_AT_ONCE)
+        nodes.answer(SHOPS_AT_ONCE)
 
 
 def polls_and_feeds_take_no_place(checks: Checks, cluster: SecureCluster, public: httpx.Client, nodes: StandIns) -> None:
@@ -247,7 +253,7 @@ def polls_and_feeds_take_no_place(checks: Checks, cluster: SecureCluster, public
             nodes.await_requests(count)
         statuses = public.post("/v1/orders").status_code, public.get(f"/v1/orders/{ID}").status_code
         checks.that(statuses == (200, 200), f"an order and a read pass beside {CROWD} long polls and {CROWD} feeds")
-        nodes.turns.release(2 * CROWD)
+        nodes.answer(2 * CROWD)
     for respond in ("503", "0"):
         with caller(cluster, 0) as new:
             feed = new.get("/v1/events?buyer=ann", headers={"authorization": "Bearer x", "respond": respond})
