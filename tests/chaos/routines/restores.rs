@@ -109,6 +109,14 @@ async fn restore(
         if event["sku"] == POSTER {
             event["place"].take();
         }
+        // A stage's plan may have been removed or added again since, and the names of its seats with it.
+        for line in ["/order/lines/0", "/returned/0"] {
+            if let Some(line) = event.pointer_mut(line)
+                && line["sku"].as_str().is_some_and(|sku| sku.starts_with(SEASON) && sku.contains("stage-"))
+            {
+                line["seats"].take();
+            }
+        }
         // An erasure or a retirement also changes these fields of earlier events.
         event["retired"].take();
         for field in ["erased", "payment", "refund", "retired", "replaced_by"] {
@@ -117,7 +125,8 @@ async fn restore(
         erased.iter().fold(event.to_string(), |text, name| text.replace(name, ""))
     };
     let until = |events: &[ChangeEvent]| events.iter().filter(|event| event.index <= index).map(nameless).collect::<Vec<_>>();
-    ensure!(until(old_events) == until(&new_events), "the events of lines and payments differ");
+    let (due, got) = (until(old_events), until(&new_events));
+    ensure!(due == got, "the events of lines and payments differ: {:?}", due.iter().zip(&got).find(|(due, got)| due != got));
     if let Some((id, _)) = promised.iter().find(|(id, _)| new.number(*id).is_none()) {
         bail!("the acknowledged order {} is lost", recorder.book().history.names.text(*id));
     }
