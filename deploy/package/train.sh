@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The sale that compile.sh trains the program on: three nodes on loopback, for under three minutes.
+# The sale that compile.sh trains the program on: three nodes on loopback, for about five minutes on two cores.
 #
 #   deploy/package/train.sh PROGRAM
 #
@@ -131,13 +131,16 @@ shop=$("$program" key create shop --role shop)
 quietly access keys
 bench purchase --seconds 5
 # Batched calls, as the SDKs send them, and crowds that the nodes cannot serve.
-HOLDFAST_SHOP_KEY=$shop bench purchase --joined --open-holds 20000 --seconds 10
+# These are counted and not timed: only about a million purchases fill a journal, which then becomes a volume.
+HOLDFAST_SHOP_KEY=$shop bench purchase --joined --open-holds 100000 --purchases 700000
+HOLDFAST_SHOP_KEY=$shop bench purchase --joined --seconds 3
 HOLDFAST_SHOP_KEY=$shop bench overload --joined --at 500 --connections 384 --seconds 4
 HOLDFAST_SHOP_KEY=$shop bench overload --at 500 --buyers 384 --connections 384 --seconds 2
 bench "${orders[@]}" --seconds 3
 bench mix --seconds 3
 
 export HOLDFAST_API=${HOLDFAST_API//http:/https:} HOLDFAST_CA=$data/cluster/tls/ca.pem
+HOLDFAST_SHOP_KEY=$shop bench purchase --joined --amounts --open-holds 20000 --purchases 200000
 bench purchase --seconds 5
 bench "${orders[@]}" --seconds 3
 bench mix --seconds 2
