@@ -20,7 +20,7 @@ use crate::disk::durable_file::DurableFile;
 use crate::disk::lock::DirLock;
 use crate::limits::{FULL_PACKING, PACK_BYTES, PACKING, Packing};
 use crate::log::group::{Edit, Group};
-use crate::log::segment::Segment;
+use crate::log::segment::{Fill, Segment};
 use crate::orders::format::form::{Form, Owner};
 use crate::orders::format::marks::{self, Marks};
 use crate::orders::format::pages::{Page, puts_of};
@@ -47,7 +47,7 @@ fn record(index: u64) -> LogRecord {
 
 /// The bytes of a Raft log file (segment) with two writes (groups of records), which together have every kind of record.
 fn segment(dir: &Path) -> Vec<u8> {
-    let segment = Segment::make(&dir.join("new"), 1, 0xfeed_beef, 4_096, &DataSync, &false.into()).unwrap();
+    let segment = Segment::make(&dir.join("new"), 1, 0xfeed_beef, 4_096, Fill::Zeros, &DataSync, &false.into()).unwrap();
     let mut first = Group::default();
     first.add_edit(Edit::Begin { next: None });
     first.add_edit(Edit::Vote(Bytes::from_static(b"vote")));

@@ -30,7 +30,7 @@ pub const RECORD_OVERHEAD_BYTES: usize = 64;
 /// Size of a disk sector, which a disk writes completely or not at all. Each write of Raft log records begins at a multiple of this size.
 pub const LOG_SECTOR_BYTES: usize = 512;
 
-/// Size of the Raft log's first file (segment). Files are filled with zeros in advance, so a small first one lets a new node start quickly.
+/// Size of the Raft log's first file (segment). It is filled with zeros in advance, so a small one lets a new node start quickly.
 /// Each next file is twice as large.
 pub const LOG_FIRST_SEGMENT_BYTES: u64 = 1 << 20;
 

@@ -1,5 +1,5 @@
-//! The calls that only Linux has, and what other systems do instead: they use the page cache, punch no holes, and run all threads at
-//! one priority.
+//! The calls that only Linux has, and what other systems do instead: they use the page cache, neither allocate blocks nor punch holes,
+//! and run all threads at one priority.
 //!
 //! Syncs need no code for each system: on macOS `sync_all` and `sync_data` of `std` are `F_FULLFSYNC`, which also empties the drive's
 //! cache.
@@ -7,11 +7,11 @@
 #[cfg(all(target_os = "linux", not(holdfast_portable)))]
 pub use linux::forget_cached;
 #[cfg(all(target_os = "linux", not(holdfast_portable)))]
-pub(crate) use linux::{end_direct, lower_priority, open_direct, punch_hole};
+pub(crate) use linux::{allocate, end_direct, lower_priority, open_direct, punch_hole};
 #[cfg(not(all(target_os = "linux", not(holdfast_portable))))]
 pub use portable::forget_cached;
 #[cfg(not(all(target_os = "linux", not(holdfast_portable))))]
-pub(crate) use portable::{end_direct, lower_priority, open_direct, punch_hole};
+pub(crate) use portable::{allocate, end_direct, lower_priority, open_direct, punch_hole};
 
 /// Runs `work` at a low priority, and waits for it. That needs a new thread, because a thread may not raise its priority again.
 pub fn in_background<T: Send>(work: impl FnOnce() -> T + Send) -> T {
@@ -65,6 +65,11 @@ mod linux {
         }
     }
 
+    /// Lengthens the file to `bytes`, and reserves its disk blocks without writing them. They read as zeros.
+    pub(crate) fn allocate(file: &File, bytes: u64) -> io::Result<()> {
+        Ok(fallocate(file, FallocateFlags::empty(), 0, bytes)?)
+    }
+
     /// Frees the disk blocks of the first `bytes` of the file. They read as zeros from then on.
     pub(crate) fn punch_hole(path: &Path, bytes: u64) -> io::Result<()> {
         Ok(fallocate(OpenOptions::new().write(true).open(path)?, FallocateFlags::PUNCH_HOLE | FallocateFlags::KEEP_SIZE, 0, bytes)?)
@@ -102,6 +107,12 @@ pub(crate) mod portable {
     /// Does nothing, so a later read may come from the page cache.
     #[cfg_attr(test, allow(dead_code, unreachable_pub, reason = "tests on Linux use only a part of this module"))]
     pub fn forget_cached(_: &File, _: u64, _: u64) {}
+
+    /// Fails, so the caller has to write zeros.
+    #[cfg_attr(test, allow(dead_code, reason = "tests on Linux use only a part of this module"))]
+    pub(crate) fn allocate(_: &File, _: u64) -> io::Result<()> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
 
     /// Fails, so the blocks stay in use until the file is removed.
     #[cfg_attr(test, allow(dead_code, reason = "tests on Linux use only a part of this module"))]

@@ -12,7 +12,7 @@ use std::os::unix::fs::OpenOptionsExt;
 #[cfg(not(feature = "simulation"))]
 use crate::platform;
 #[cfg(not(feature = "simulation"))]
-pub(crate) use crate::platform::{end_direct, forget_cached, punch_hole};
+pub(crate) use crate::platform::{allocate, end_direct, forget_cached, punch_hole};
 
 #[cfg(not(feature = "simulation"))]
 pub(crate) use std::fs::{
@@ -128,6 +128,12 @@ pub(crate) fn end_direct(_: &File) -> io::Result<()> {
 /// A simulated disk has no cache.
 #[cfg(feature = "simulation")]
 pub(crate) fn forget_cached(_: &File, _: u64, _: u64) {}
+
+/// Fails, because a simulated file has no blocks to reserve. The caller has to write zeros.
+#[cfg(feature = "simulation")]
+pub(crate) fn allocate(_: &File, _: u64) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
 
 /// Turns the first `bytes` of the file into zeros, as a hole reads.
 #[cfg(feature = "simulation")]

@@ -3,6 +3,10 @@
 //!
 //! The next segment is made while the current one fills up. Its first group repeats the vote, the committed mark and the purge marker, so
 //! that older segments can be removed once their entries are purged. A group larger than a segment makes its segment longer.
+//!
+//! While groups are small, a new segment is filled with zeros, which makes each sync cheaper. While they are large, it is only allocated,
+//! because zeros would double the written bytes. If groups become small within such a segment, as after a sale, a group now and then
+//! carries zeros for those that follow it.
 
 use std::io;
 use std::os::unix::fs::FileExt;
@@ -13,13 +17,19 @@ use super::group::{Edit, Group};
 use super::record::Completion;
 use super::recovery::{Position, created_file};
 use super::seen::LogSeen;
-use super::segment::Segment;
+use super::segment::{Fill, Segment};
 use super::supply::Supply;
 use crate::disk::abort;
 use crate::limits::LOG_SECTOR_BYTES;
 use crate::planted::{self, Planted};
 
 const HEADER: u64 = LOG_SECTOR_BYTES as u64;
+/// From this average size of a group on, zeros cost more bytes than a commit of the file system's journal, which is about four blocks.
+const LARGE_GROUP_BYTES: u64 = 24 << 10;
+/// Each new group has one part in this many of the moving average.
+const AVERAGED_GROUPS: u64 = 16;
+/// Bytes of zeros that a group carries. They last for hundreds of single orders.
+const ZEROS_AHEAD_BYTES: usize = 256 << 10;
 
 /// Writes at the end of the log. After an error it must not be used again.
 pub(crate) struct Appender<'a> {
@@ -29,6 +39,8 @@ pub(crate) struct Appender<'a> {
     current: Option<Current>,
     /// The sequence number of the last group of records that was written.
     sequence: u64,
+    /// The moving average of the groups' sizes.
+    average_bytes: u64,
     is_made: bool,
 }
 
@@ -37,11 +49,15 @@ struct Current {
     segment: Arc<Segment>,
     capacity: u64,
     end: u64,
+    /// Blocks from this offset on may never have been written.
+    filled: u64,
 }
 
 impl Current {
     fn open(segment: Arc<Segment>, end: u64) -> io::Result<Self> {
-        Ok(Self { capacity: segment.capacity()?, segment, end })
+        let capacity = segment.capacity()?;
+        let filled = if segment.may_be_unwritten { end } else { capacity };
+        Ok(Self { segment, capacity, end, filled })
     }
 
     fn is_fresh(&self) -> bool {
@@ -57,7 +73,7 @@ impl<'a> Appender<'a> {
     pub(crate) fn new(core: &'a LogCore, supply: Supply, position: &Position, seen: LogSeen) -> io::Result<Self> {
         let last = core.image().segments.back().cloned();
         let current = last.map(|segment| Current::open(segment, position.end)).transpose()?;
-        Ok(Self { core, supply, seen, current, sequence: position.sequence, is_made: position.is_made })
+        Ok(Self { core, supply, seen, current, sequence: position.sequence, average_bytes: 0, is_made: position.is_made })
     }
 
     /// Writes a group of records, syncs it, and applies its changes to the `LogImage`, the in-memory index of the log on disk.
@@ -67,7 +83,9 @@ impl<'a> Appender<'a> {
     pub(crate) fn append(&mut self, group: Group) -> io::Result<()> {
         let (segment, offset, group) = self.place(group)?;
         let sequence = self.sequence + 1;
-        let (bytes, edits) = group.seal(segment.salt, sequence);
+        self.average_bytes = (self.average_bytes * (AVERAGED_GROUPS - 1) + group.padded_bytes()) / AVERAGED_GROUPS;
+        let (mut bytes, edits) = group.seal(segment.salt, sequence);
+        self.add_zeros(&mut bytes);
         abort::point(abort::Point::LogWrite);
         segment.file.write_all_at(&bytes, offset)?;
         abort::point(abort::Point::LogSync);
@@ -94,7 +112,7 @@ impl<'a> Appender<'a> {
     pub(crate) fn stop_reuse(&mut self) -> io::Result<()> {
         self.supply.stop_reuse()?;
         let number = self.current.as_ref().map_or(0, |current| current.segment.number);
-        self.supply.ask(number + 1, self.core.segment_bytes.first)
+        self.supply.ask(number + 1, self.core.segment_bytes.first, self.fill())
     }
 
     /// Continues the log in a new segment, even if the current one has room, and writes the new segment's opening records.
@@ -161,12 +179,29 @@ impl<'a> Appender<'a> {
     }
 
     fn next_segment(&mut self, number: u32, capacity: u64) -> io::Result<Current> {
-        self.supply.ask(number + 1, self.core.segment_bytes.after(capacity))?;
+        self.supply.ask(number + 1, self.core.segment_bytes.after(capacity), self.fill())?;
         let made = self.supply.take()?;
         // It may have been deleted while it waited. If no copy succeeds now, `rewrite` tries again.
         let segment = Arc::new(if made.is_deleted() { made.copy_back().unwrap_or(made) } else { made });
         self.core.image().segments.push_back(Arc::clone(&segment));
         Current::open(segment, HEADER)
+    }
+
+    /// What suits groups like the recent ones.
+    fn fill(&self) -> Fill {
+        if self.average_bytes < LARGE_GROUP_BYTES { Fill::Zeros } else { Fill::Allocation }
+    }
+
+    /// Appends zeros to the `bytes` of the group that was just placed, if groups are small and this one reaches unwritten blocks.
+    fn add_zeros(&mut self, bytes: &mut Vec<u8>) {
+        if self.fill() == Fill::Zeros
+            && let Some(current) = &mut self.current
+            && current.end > current.filled
+            && current.has_room(ZEROS_AHEAD_BYTES as u64)
+        {
+            current.filled = current.end + ZEROS_AHEAD_BYTES as u64;
+            bytes.resize(bytes.len() + ZEROS_AHEAD_BYTES, 0);
+        }
     }
 
     /// Writes the file `log.made`, so that a later start never mistakes a lost log for a new one. Must precede the first write of records.
@@ -182,7 +217,7 @@ impl<'a> Appender<'a> {
     fn make_ahead(&mut self) -> io::Result<()> {
         match &self.current {
             Some(current) if current.end > current.capacity / 2 => {
-                self.supply.ask(current.segment.number + 1, self.core.segment_bytes.after(current.capacity))
+                self.supply.ask(current.segment.number + 1, self.core.segment_bytes.after(current.capacity), self.fill())
             }
             _ => Ok(()),
         }

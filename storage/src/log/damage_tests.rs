@@ -13,7 +13,7 @@ use bytes::Bytes;
 
 use super::group::{GROUP_HEADER_BYTES, GroupHeader};
 use super::recovery::recover;
-use super::segment::{Segment, SegmentBytes, number_of, segment_path};
+use super::segment::{Fill, Segment, SegmentBytes, number_of, segment_path};
 use crate::disk::lock::DirLock;
 use crate::{Disk, LogBounds, LogRecord, LogStore, OpenError, Syncer};
 
@@ -388,7 +388,7 @@ fn a_log_that_was_made_and_not_marked_is_begun_again() {
     let root = tempfile::tempdir().unwrap();
     let log = root.path().join("log");
     std::fs::create_dir(&log).unwrap();
-    Segment::make(&log.join("next.unfinished"), 1, 7, 4_096, &NoSync, &false.into()).unwrap();
+    Segment::make(&log.join("next.unfinished"), 1, 7, 4_096, Fill::Zeros, &NoSync, &false.into()).unwrap();
     assert_eq!(found(root.path()).unwrap().bounds, LogBounds::default());
     append(&open(root.path()), vec![record(0, 10)]);
     assert_eq!(found(root.path()).unwrap().records, [record(0, 10)]);

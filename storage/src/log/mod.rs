@@ -11,7 +11,7 @@
 //!
 //! The log has its own file format instead of using a database, because a database commits in several writes, wakes its own threads for
 //! each, and copies records again when others are purged. Here a *group* of records takes one write and one sync. It goes into a *segment*,
-//! a file that was filled with zeros beforehand.
+//! a file that was created at its full size beforehand.
 //!
 //! Besides entries, there are records for a truncation (removing the newest entries), a purge (removing the oldest), the vote, and the
 //! *committed mark*, which is the caller's note of the last committed entry. A new segment begins with copies of the vote, the committed

@@ -26,6 +26,8 @@ use crate::limits::{LOG_SECTOR_BYTES, LOG_TAIL_BYTES};
 use crate::{OpenError, Syncer};
 
 const MADE_KIND: u8 = 3;
+/// The page cache is dropped this far around the last group: past the zeros that it may carry, and past the cache's largest pages.
+const UNCACHED_BYTES: u64 = 4 << 20;
 
 /// What recovery found.
 pub(crate) struct Recovered {
@@ -76,11 +78,12 @@ pub(crate) fn recover(dir: &Path) -> Result<Recovered, OpenError> {
 
 /// Makes durable what [`recover`] found. A killed process, or one that stopped after a failed sync, may have left one group that was
 /// written and not synced. Its bytes are written again, because after a failed sync the kernel treats pages as clean that never reached the
-/// disk.
+/// disk. Those pages are dropped first: they may count their blocks as written while the file system still has them as only allocated.
 pub(crate) fn sync_recovered(dir: &Path, position: &Position, image: &LogImage, syncer: &dyn Syncer) -> io::Result<()> {
     if let Some((segment, from, to)) = &position.last {
         let mut bytes = vec![0; usize::try_from(to - from).map_err(io::Error::other)?];
         segment.file.read_exact_at(&mut bytes, *from)?;
+        files::forget_cached(&segment.file, from.saturating_sub(UNCACHED_BYTES), to - from + 2 * UNCACHED_BYTES);
         segment.file.write_all_at(&bytes, *from)?;
         syncer.sync(&segment.file)?;
     }

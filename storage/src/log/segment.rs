@@ -1,12 +1,11 @@
-//! A *segment* is one file of the Raft log. It is created at its full size and filled with zeros, so that a later sync changes no metadata
-//! of the file system.
+//! A *segment* is one file of the Raft log. It is created at its full size, so that a full disk fails the creation and not an append.
 //!
 //! Layout of the header, one sector: `HFLS`, version, number, salt and CRC-32 of all before it (u32 LE each), zeros. Groups follow from
 //! [`LOG_SECTOR_BYTES`] on. Each time a file becomes a segment it gets a new random salt, which is part of every group's checksum. So
 //! neither the old content of a reused file nor bytes that a buyer sent can look like a group.
 //!
-//! Zeros are written and not only allocated, because the first write to an allocated extent costs a commit of the file system's journal. A
-//! file counts as a segment only once it is renamed to a segment's name, which happens after its header and zeros are synced.
+//! A new file reads as zeros, whichever way it was [filled](Fill). It counts as a segment only once it is renamed to a segment's name,
+//! which happens after its header and zeros are synced.
 
 use std::io;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
@@ -36,6 +35,18 @@ pub(crate) struct Segment {
     pub(crate) salt: u32,
     pub(crate) path: PathBuf,
     pub(crate) file: File,
+    /// Whether the file may have blocks that are allocated and were never written. The disk does not record this.
+    pub(crate) may_be_unwritten: bool,
+}
+
+/// How a new file gets its size.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Fill {
+    /// Zeros are written, so that a later sync changes no metadata of the file system. Every block reaches the disk twice.
+    Zeros,
+    /// Blocks are only allocated. The sync after the first write to a block then also commits the file system's journal. Where allocation
+    /// fails, zeros are written.
+    Allocation,
 }
 
 /// The sizes of the Raft log's files. They double from `first` bytes up to `most`.
@@ -86,10 +97,10 @@ impl Segment {
         let mut header = [0; HEADER_BYTES];
         file.read_exact_at(&mut header, 0)?;
         let salt = read_header(&header, number)?;
-        Ok(Self { number, salt, path, file })
+        Ok(Self { number, salt, path, file, may_be_unwritten: true })
     }
 
-    /// Turns the unused file at `path` into the segment `number`. If there is no file, it is created with `bytes` zeros.
+    /// Turns the unused file at `path` into the segment `number`. If there is no file, it is created with `bytes` zeros, as `how` says.
     ///
     /// Order: write and sync zeros and header, rename, sync the directory. A crash before the last step leaves a file that is no segment
     /// yet, or an empty segment.
@@ -97,16 +108,26 @@ impl Segment {
     /// Each piece of zeros is synced, so that a concurrent sync of the log never waits for all of them. These syncs stop once `is_awaited`
     /// is set. The writer is then waiting for this segment and syncs nothing itself, and on a slow disk the extra syncs would stall the
     /// log for many seconds.
-    pub(crate) fn make(path: &Path, number: u32, salt: u32, bytes: u64, syncer: &dyn Syncer, is_awaited: &AtomicBool) -> io::Result<Self> {
+    pub(crate) fn make(
+        path: &Path,
+        number: u32,
+        salt: u32,
+        bytes: u64,
+        how: Fill,
+        syncer: &dyn Syncer,
+        is_awaited: &AtomicBool,
+    ) -> io::Result<Self> {
         let dir = path.parent().ok_or_else(|| io::Error::from(io::ErrorKind::InvalidInput))?;
         let file = OpenOptions::new().read(true).write(true).create(true).truncate(false).mode(0o600).open(path)?;
+        let may_be_unwritten = how == Fill::Allocation && file.metadata()?.len() < bytes && files::allocate(&file, bytes).is_ok();
+        // Writes only what the file still lacks. If the allocation has failed for a full disk, this reports it.
         write_zeros(&file, bytes, || if is_awaited.load(Ordering::Relaxed) { Ok(()) } else { syncer.sync(&file) })?;
         file.write_all_at(&header(number, salt), 0)?;
         syncer.sync(&file)?;
         let named = segment_path(dir, number);
         files::rename(path, &named)?;
         sync_dir(dir)?;
-        Ok(Self { number, salt, path: named, file })
+        Ok(Self { number, salt, path: named, file, may_be_unwritten })
     }
 
     /// Whether the next start would not find this file. Blocks on the disk.
@@ -116,7 +137,8 @@ impl Segment {
 
     /// Writes the deleted file again, and returns the segment in the new one.
     pub(crate) fn copy_back(&self) -> io::Result<Self> {
-        Ok(Self { number: self.number, salt: self.salt, path: self.path.clone(), file: copy_back(&self.file, &self.path, UNFINISHED)? })
+        let file = copy_back(&self.file, &self.path, UNFINISHED)?;
+        Ok(Self { number: self.number, salt: self.salt, path: self.path.clone(), file, may_be_unwritten: false })
     }
 
     /// Bytes that the segment can hold, including its header.

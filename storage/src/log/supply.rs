@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use super::record::Completion;
-use super::segment::{Segment, UNFINISHED};
+use super::segment::{Fill, Segment, UNFINISHED};
 use crate::Syncer;
 use crate::disk::chance;
 use crate::disk::durable_file::sync_dir;
@@ -28,6 +28,7 @@ pub(crate) enum Request {
     Make {
         number: u32,
         bytes: u64,
+        fill: Fill,
         /// Set when the writer waits for the segment, or has ended.
         is_awaited: Arc<AtomicBool>,
     },
@@ -57,12 +58,12 @@ impl Supply {
     }
 
     /// Requests the segment of `number`, unless one was requested or is ready.
-    pub(crate) fn ask(&mut self, number: u32, bytes: u64) -> io::Result<()> {
+    pub(crate) fn ask(&mut self, number: u32, bytes: u64, fill: Fill) -> io::Result<()> {
         if self.has_next() {
             return Ok(());
         }
         let is_awaited = Arc::clone(self.asked.insert(Arc::default()));
-        (self.serve)(Request::Make { number, bytes, is_awaited })
+        (self.serve)(Request::Make { number, bytes, fill, is_awaited })
     }
 
     /// The requested segment; waits until it is made.
@@ -166,9 +167,9 @@ impl Maker {
             none => none.insert(despite_deletion(|| find_spares(&self.dir))?),
         };
         match request {
-            Request::Make { number, bytes, is_awaited } => {
+            Request::Make { number, bytes, fill, is_awaited } => {
                 let path = spares.pop().unwrap_or_else(|| self.dir.join("next").with_extension(UNFINISHED));
-                despite_deletion(|| Segment::make(&path, number, chance::random(), bytes, &*self.syncer, &is_awaited)).map(Some)
+                despite_deletion(|| Segment::make(&path, number, chance::random(), bytes, fill, &*self.syncer, &is_awaited)).map(Some)
             }
             Request::Recycle(segments) => {
                 for segment in segments {
@@ -251,7 +252,7 @@ mod tests {
     /// Counts the syncs that it takes to make one new segment, while `meanwhile` plays the part of the log's writer.
     fn syncs(is_slow: bool, meanwhile: impl FnOnce(Supply)) -> u64 {
         let (dir, (mut supply, work)) = (tempfile::tempdir().unwrap(), supply(None));
-        supply.ask(1, BYTES).unwrap();
+        supply.ask(1, BYTES, Fill::Zeros).unwrap();
         let disk = Arc::new(SlowDisk(AtomicU64::new(0), supply.asked.clone().filter(|_| is_slow)));
         let maker = Maker::new(dir.path(), BYTES, disk.clone());
         std::thread::scope(|scope| {

@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io;
+use std::os::unix::fs::FileExt;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc::channel;
@@ -112,6 +113,44 @@ fn old_records_leave_memory_and_are_read_from_disk() {
     assert!((850..=1_000).contains(&upto), "{upto}");
     log.truncate_after(Some(20)).unwrap();
     assert_eq!(log.bounds().last, Some((20, record(20, 0).head)), "its head was read from disk");
+}
+
+#[test]
+fn zeros_are_written_for_small_groups_and_not_for_large_ones() {
+    const SEGMENT: u64 = 2 << 20;
+    let root = tempfile::tempdir().unwrap();
+    let log = started(root.path()).log_sized(Arc::new(DataSync), SEGMENT, SEGMENT).unwrap();
+    let mut records = Vec::new();
+    let mut append = |groups: usize, bytes: usize| {
+        for _ in 0..groups {
+            let next = record(records.len() as u64, bytes);
+            append_and_wait(&log, vec![next.clone()]);
+            records.push(next);
+        }
+    };
+    // Puts a byte 128 KiB beyond the end of the log, where only zeros can reach it. Returns a function that reads it again.
+    let plant = |segment: u32| {
+        let path = root.path().join(format!("log/{segment:010}.segment"));
+        let at = std::fs::read(&path).unwrap().iter().rposition(|byte| *byte != 0).unwrap() + (128 << 10);
+        File::options().write(true).open(&path).unwrap().write_all_at(&[1], at as u64).unwrap();
+        move || std::fs::read(&path).unwrap()[at]
+    };
+
+    append(1, 100);
+    let planted = plant(1);
+    append(40, 100);
+    assert_eq!(planted(), 1, "the first segment was filled beforehand");
+
+    append(25, 100_000);
+    let planted = plant(2);
+    append(1, 100_000);
+    assert_eq!(planted(), 1, "large groups carry no zeros");
+    append(40, 100);
+    let can_allocate = cfg!(all(target_os = "linux", not(holdfast_portable)));
+    assert_eq!(planted() == 0, can_allocate, "small groups fill a segment that was only allocated");
+
+    let log = reopen(root.path(), log);
+    assert_eq!(log.read(0, 999, usize::MAX).unwrap(), records);
 }
 
 /// A `Syncer` that counts its calls, fails from call number `fail_from` on, and blocks while a test holds it with `hold`.
