@@ -12,11 +12,13 @@ use crate::limits::KEY_LISTS_MERGED;
 
 /// Length of the longest key. That is the key which records that an order's status changed to `Held`.
 const KEY_BYTES: usize = 41;
+/// A list of this many keys is merged no further. A larger one would need fresh memory, which the kernel must clear.
+const LONG_LIST_KEYS: usize = 1 << 16;
 
 /// A key of the order log, stored inline without an allocation. It sorts like its bytes.
 ///
 /// The key is padded with zeros, and the last byte of the array holds its length.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Eq)]
 pub(crate) struct Key([u8; KEY_BYTES + 1]);
 
 impl Key {
@@ -74,6 +76,14 @@ impl PartialOrd for Key {
     }
 }
 
+impl PartialEq for Key {
+    /// The derived one calls `memcmp`.
+    #[inline]
+    fn eq(&self, other: &Self) -> bool {
+        self.cmp(other).is_eq()
+    }
+}
+
 /// A sorted list of distinct keys. Clones share the memory.
 #[derive(Clone, Default)]
 pub(crate) struct KeyList(Arc<Vec<Key>>);
@@ -101,13 +111,6 @@ impl KeyList {
         Self(Arc::new(sorted))
     }
 
-    fn merged(lists: &[Self]) -> Self {
-        match lists {
-            [only] => only.clone(),
-            _ => Self::of(lists.iter().map(|list| &list[..]).collect::<Vec<_>>().concat()),
-        }
-    }
-
     pub(crate) fn range(&self, from: &[u8], to: &[u8]) -> &[Key] {
         let rest = &self[self.partition_point(|key| **key < *from)..];
         // Most ranges are empty.
@@ -128,8 +131,8 @@ impl Deref for KeyList {
     }
 }
 
-/// A set of keys, kept as sorted lists. It has fewer than [`KEY_LISTS_MERGED`] lists of similar length (of one `size_class`), and a key may
-/// be in several lists. Clones share the lists.
+/// A set of keys, kept as sorted lists. It has fewer than [`KEY_LISTS_MERGED`] lists of similar length (of one `size_class`), except for
+/// [long](LONG_LIST_KEYS) ones, and a key may be in several lists. Clones share the lists.
 #[derive(Clone, Default)]
 pub(crate) struct KeySet(Vec<KeyList>);
 
@@ -139,13 +142,13 @@ impl KeySet {
             return;
         }
         loop {
-            let (class, count) = (list.size_class(), self.0.len() + 1);
+            let (class, is_long, count) = (list.size_class(), list.len() >= LONG_LIST_KEYS, self.0.len() + 1);
             self.0.push(list);
             let small = self.0.iter().rev().take_while(|list| list.size_class() <= class).count();
-            if small < KEY_LISTS_MERGED {
+            if small < KEY_LISTS_MERGED || is_long {
                 return;
             }
-            list = KeyList::merged(&self.0.split_off(count - small));
+            list = Self(self.0.split_off(count - small)).sorted();
         }
     }
 
@@ -156,7 +159,32 @@ impl KeySet {
 
     /// All keys in one list.
     pub(crate) fn sorted(&self) -> KeyList {
-        KeyList::merged(&self.0)
+        if let [only] = &self.0[..] { only.clone() } else { KeyList(Arc::new(self.following(None, usize::MAX))) }
+    }
+
+    /// The `most` smallest keys above `after`, sorted and distinct. Each is copied once.
+    pub(crate) fn following(&self, after: Option<&Key>, most: usize) -> Vec<Key> {
+        let mut lists: Vec<&[Key]> = self.0.iter().map(|list| &list[list.partition_point(|key| Some(key) <= after)..]).collect();
+        lists.retain(|list| !list.is_empty());
+        // The lists stay in the order of their first keys.
+        lists.sort_unstable_by_key(|list| list[0]);
+        let mut keys: Vec<Key> = Vec::with_capacity(most.min(self.len()));
+        while keys.len() < most && !lists.is_empty() {
+            let (list, mut at) = (lists[0], 0);
+            if keys.last() != list.first() {
+                keys.push(list[0]);
+            }
+            let Some(next) = list.get(1) else {
+                lists.remove(0);
+                continue;
+            };
+            while at + 1 < lists.len() && lists[at + 1][0] < *next {
+                lists[at] = lists[at + 1];
+                at += 1;
+            }
+            lists[at] = &list[1..];
+        }
+        keys
     }
 
     /// The keys in `from..to`, as one sorted slice for each of the set's lists.
@@ -191,6 +219,8 @@ mod tests {
                 model.extend(list);
             }
             prop_assert!(set.sorted().iter().map(|key| &key[..]).eq(model.iter().map(Vec::as_slice)));
+            let following = set.following(Some(&Key::joined(&[&from])), 7);
+            prop_assert!(following.iter().map(|key| key.to_vec()).eq(model.iter().filter(|key| **key > from).take(7).cloned()));
             let found: BTreeSet<_> = set.ranges(&from, &to).flatten().map(|key| key.to_vec()).collect();
             model.retain(|key| (&from..&to).contains(&key));
             prop_assert_eq!(found, model);

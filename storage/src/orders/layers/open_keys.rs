@@ -32,13 +32,9 @@ impl OpenKeys {
 
     /// Returns all waiting keys for packing, and moves them to the frozen set, where readers still find them. This replaces the previous
     /// frozen set, so the writer must have finished packing it.
-    pub(crate) fn freeze(&self) -> KeyList {
-        let keys = self.sets().open.sorted();
-        self.change(|sets| {
-            *sets = Sets::default();
-            sets.frozen.add(keys.clone());
-        });
-        keys
+    pub(crate) fn freeze(&self) -> KeySet {
+        self.change(|sets| sets.frozen = std::mem::take(&mut sets.open));
+        self.sets().frozen.clone()
     }
 
     pub(crate) fn drop_frozen(&self) {

@@ -26,7 +26,7 @@ use super::memtable::Table;
 use crate::disk::watchdog::Watchdog;
 use crate::orders::format::filter::Filter;
 use crate::orders::format::form::Form;
-use crate::orders::format::key_set::{Key, KeyList};
+use crate::orders::format::key_set::{Key, KeyList, KeySet};
 use crate::orders::format::keys::{
     ALL_PAGES, INDEXED_KEY, LOSSES_KEY, MISSING_KEY, RUN_BYTES, fits_run, is_hashed, is_open, meta_item, page_key, run_key, sku_key,
 };
@@ -55,10 +55,10 @@ pub(crate) struct Packer {
 }
 
 struct Frozen {
-    keys: KeyList,
+    keys: KeySet,
     reach: Reach,
-    /// How many of the keys are packed.
-    packed: usize,
+    /// The last key that is packed.
+    packed: Option<Key>,
 }
 
 impl Packer {
@@ -161,7 +161,7 @@ impl Packer {
     pub(crate) fn freeze_if_due(&mut self, form: &Form, watchdog: &Watchdog) -> io::Result<()> {
         if self.items.open.count() >= form.sizes.set_keys || self.page_bytes >= form.sizes.set_page_bytes {
             while self.pack_slice(form, watchdog)? {}
-            self.frozen = Some(Frozen { keys: self.items.open.freeze(), reach: self.written.clone(), packed: 0 });
+            self.frozen = Some(Frozen { keys: self.items.open.freeze(), reach: self.written.clone(), packed: None });
             self.page_bytes = 0;
             if planted::is(Planted::MarkBeforeKeys) {
                 store_mark(&self.items, &self.written, self.items.runs.count())?;
@@ -175,9 +175,10 @@ impl Packer {
     pub(crate) fn pack_slice(&mut self, form: &Form, watchdog: &Watchdog) -> io::Result<bool> {
         let Some(frozen) = &mut self.frozen else { return Ok(false) };
         let watched = watchdog.watch();
-        if let Some(slice) = frozen.keys[frozen.packed..].chunks(form.sizes.slice_keys).next() {
-            pack(form, &self.items, slice)?;
-            frozen.packed += slice.len();
+        let slice = frozen.keys.following(frozen.packed.as_ref(), form.sizes.slice_keys);
+        if let Some(&last) = slice.last() {
+            pack(form, &self.items, &slice)?;
+            frozen.packed = Some(last);
             if planted::is(Planted::SetDroppedEarly) {
                 self.items.open.drop_frozen();
             }
@@ -196,7 +197,7 @@ fn pack(form: &Form, items: &Items, keys: &[Key]) -> io::Result<()> {
     let is_for_run = if writes_once { fits_run } else { is_hashed };
     let (for_run, others): (Vec<&[u8]>, Vec<&[u8]>) = keys.iter().map(|key| &key[..]).partition(|key| is_for_run(key));
     // With the prefix, the key of a status may be too long for a `Key`.
-    let mut joined: Vec<u8> = Vec::new();
+    let mut joined: Vec<u8> = Vec::with_capacity(for_run.len() * (RUN_BYTES + size_of::<Key>()));
     for key in &for_run {
         joined.extend_from_slice(&prefix);
         joined.extend_from_slice(key);
