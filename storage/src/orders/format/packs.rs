@@ -59,8 +59,8 @@ impl Cutter {
         if self.last.first() != key.first() || self.value.len() + bytes_of((key, value)) > self.pack_bytes {
             self.cut();
         }
-        assert!(*key > *self.last && key.len() < HAS_VALUE.into(), "the items of a pack ascend, and have short keys");
         let shared = self.last.iter().zip(key).take_while(|(one, other)| one == other).count();
+        assert!(key.get(shared) > self.last.get(shared) && key.len() < HAS_VALUE.into(), "the items of a pack ascend, and have short keys");
         let rest = &key[shared..];
         self.value.extend_from_slice(&[shared as u8, rest.len() as u8 | if value.is_empty() { 0 } else { HAS_VALUE }]);
         self.value.extend_from_slice(rest);
@@ -94,7 +94,8 @@ pub(crate) fn unpack(pack: &[u8], value: &[u8], mut visit: impl FnMut(&[u8], &[u
     let (mut body, mut key) = (unseal(pack, value)?, Vec::with_capacity(HAS_VALUE.into()));
     while !body.is_empty() {
         let (shared, rest, value) = take_item(&mut body).ok_or_else(|| damaged("a pack ends within an item"))?;
-        if key.get(shared..).is_none_or(|replaced| rest <= replaced) || shared + rest.len() >= HAS_VALUE.into() {
+        // The first byte nearly always decides, so a call of `memcmp` would cost more than the comparison.
+        if key.get(shared..).is_none_or(|replaced| rest.iter().le(replaced.iter())) || shared + rest.len() >= HAS_VALUE.into() {
             return Err(damaged("the items of a pack are not in order"));
         }
         key.truncate(shared);
@@ -202,7 +203,11 @@ pub(crate) fn each_in(store: &impl Packs, from: &[u8], to: &[u8], mut visit: imp
     let mut from = from.to_vec();
     while *from < *to {
         let Some((pack, value)) = stale.as_mut().map_or_else(|| seek(store, &from), |packs| packs.next().transpose())? else { break };
-        unpack(&pack, &value, |key, value| if *from <= *key && key < to { visit(key, value) } else { Ok(()) })?;
+        let (mut has_begun, ends_within) = (false, pack[1..] < *to);
+        unpack(&pack, &value, |key, value| {
+            has_begun = has_begun || *from <= *key;
+            if has_begun && (ends_within || key < to) { visit(key, value) } else { Ok(()) }
+        })?;
         from = [&pack[1..], &[0]].concat();
     }
     Ok(())
@@ -246,11 +251,12 @@ pub(crate) fn last_in(store: &impl Packs, from: &[u8], to: &[u8]) -> io::Result<
 
 /// Fails if a pack can't be read, or overlaps the one before.
 pub(crate) fn check(store: &impl Packs) -> io::Result<()> {
-    let mut before = Vec::new();
+    let mut before: Option<Slice> = None;
     for item in store.packs(ALL_PACKS.0, ALL_PACKS.1) {
         let (pack, value) = item?;
-        unpack(&pack, &value, |key, _| if *key > *before { Ok(()) } else { Err(damaged("two packs overlap")) })?;
-        before = pack[1..].to_vec();
+        let mut overlaps = |key: &[u8]| before.take().is_some_and(|last| *key <= last[1..]);
+        unpack(&pack, &value, |key, _| if overlaps(key) { Err(damaged("two packs overlap")) } else { Ok(()) })?;
+        before = Some(pack);
     }
     Ok(())
 }
