@@ -41,9 +41,8 @@ pub(crate) const FIRST_RECORD: u64 = 2 * SLOT_BYTES as u64;
 const MAGIC: [u8; 4] = *b"HFJ\x01";
 const HEAD_BYTES: usize = 8;
 const POSITION_BYTES: usize = 10;
-/// The bytes of a record before its first page, and those before the value of each page.
+/// The bytes of a record before its first page.
 pub(crate) const RECORD_HEAD_BYTES: usize = HEAD_BYTES + FRAME_BYTES + 2 * POSITION_BYTES;
-pub(crate) const PAGE_HEAD_BYTES: usize = POSITION_BYTES + size_of::<u32>();
 
 /// The state of the order log when the journal had `bytes` bytes. The serialized layout is frozen: never add a field.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,7 +67,8 @@ pub(crate) struct Record {
     pub(crate) span: Span,
     /// The offset of the next record.
     pub(crate) end: u64,
-    framed: Vec<u8>,
+    /// The whole record, as the file has it.
+    pub(crate) bytes: Vec<u8>,
 }
 
 /// An open journal.
@@ -97,6 +97,11 @@ impl JournalFile {
             [Err(error), _] | [_, Err(error)] if !is_damage(&error) => Err(error),
             slots => slots.into_iter().flatten().max_by_key(|slot| slot.sequence).ok_or_else(|| damaged("the journal has no checkpoint")),
         }
+    }
+
+    /// All bytes before the first record.
+    pub(crate) fn slots(&self) -> io::Result<Vec<u8>> {
+        self.read(0, 2 * SLOT_BYTES)
     }
 
     fn read_slot(&self, slot: Slot) -> io::Result<Checkpoint> {
@@ -133,10 +138,10 @@ impl JournalFile {
         let head = self.read(at, HEAD_BYTES)?;
         let length = head.strip_prefix(&MAGIC).and_then(<[u8]>::first_chunk).map(|length| u32::from_le_bytes(*length) as usize);
         let length = length.filter(|length| *length <= MAX_FRAMED_BYTES).ok_or_else(unreadable)?;
-        let framed = self.read(at + HEAD_BYTES as u64, length)?;
-        let mut body = unseal(&self.key_at(at), &framed).map_err(|_| unreadable())?;
+        let bytes = self.read(at, HEAD_BYTES + length)?;
+        let mut body = unseal(&self.key_at(at), &bytes[HEAD_BYTES..]).map_err(|_| unreadable())?;
         let span = take_position(&mut body).zip(take_position(&mut body)).map(|(start, end)| start..end).ok_or_else(unreadable)?;
-        Ok(Record { span, end: at + (HEAD_BYTES + length) as u64, framed })
+        Ok(Record { span, end: at + (HEAD_BYTES + length) as u64, bytes })
     }
 
     /// The span and the offset of each readable record, in the order of the file.
@@ -185,7 +190,7 @@ impl Slot {
 impl Record {
     /// The log position and the value of each page, in order.
     pub(crate) fn pages(&self) -> io::Result<Vec<(LogPosition, &[u8])>> {
-        let (mut body, mut pages) = (&self.framed[FRAME_BYTES + 2 * POSITION_BYTES..], Vec::new());
+        let (mut body, mut pages) = (&self.bytes[RECORD_HEAD_BYTES..], Vec::new());
         while !body.is_empty() {
             pages.push(take_position(&mut body).zip(take_sized(&mut body)).ok_or_else(|| damaged("a record ends within a page"))?);
         }

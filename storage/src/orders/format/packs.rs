@@ -249,10 +249,10 @@ pub(crate) fn last_in(store: &impl Packs, from: &[u8], to: &[u8]) -> io::Result<
     Ok(last.filter(|(key, _)| **key >= *from).map(|(key, value)| (key, value[..].into())))
 }
 
-/// Fails if a pack can't be read, or overlaps the one before.
-pub(crate) fn check(store: &impl Packs) -> io::Result<()> {
+/// Fails if a pack of the items from `from` on can't be read, or overlaps the one before.
+pub(crate) fn check(store: &impl Packs, from: &[u8]) -> io::Result<()> {
     let mut before: Option<Slice> = None;
-    for item in store.packs(ALL_PACKS.0, ALL_PACKS.1) {
+    for item in store.packs(&pack_key(from), ALL_PACKS.1) {
         let (pack, value) = item?;
         let mut overlaps = |key: &[u8]| before.take().is_some_and(|last| *key <= last[1..]);
         unpack(&pack, &value, |key, _| if overlaps(key) { Err(damaged("two packs overlap")) } else { Ok(()) })?;
@@ -303,7 +303,7 @@ pub(crate) mod tests {
                 add(&engine, &round, 80);
                 model.extend(round);
             }
-            check(&engine).unwrap();
+            check(&engine, &[]).unwrap();
             let in_one_letter = bounds.into_iter().filter(|(from, to)| from[1..] < to[1..]).map(|(from, to)| ([&from[..1], &to[1..]].concat(), from));
             for (to, from) in in_one_letter.chain((b'A'..=b'C').map(|letter| (vec![letter + 1], vec![letter]))) {
                 let expected: Vec<Put> = model.range(from.clone()..to.clone()).map(|(key, value)| (key.clone(), value[..].into())).collect();

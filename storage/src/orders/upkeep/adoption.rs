@@ -12,13 +12,13 @@
 use std::io;
 
 use super::pace::Pace;
-use super::volume_writer::{VolumeWriter, in_volume};
+use super::volume_writer::{Row, VolumeWriter, in_volume};
 use crate::disk::files;
 use crate::disk::frame::{damaged, is_damage};
-use crate::orders::format::journal_file::{FIRST_RECORD, JournalFile, PAGE_HEAD_BYTES, RECORD_HEAD_BYTES};
+use crate::orders::format::journal_file::{FIRST_RECORD, JournalFile, RECORD_HEAD_BYTES, take_page};
 use crate::orders::format::key_set::Key;
 use crate::orders::format::keys::{ALL_MARK_LISTS, ALL_PAGES, page_key, sku_key};
-use crate::orders::format::log_position::{LogPosition, Span};
+use crate::orders::format::log_position::Span;
 use crate::orders::format::marks;
 use crate::orders::format::names::{journal_path, volume_path};
 use crate::orders::layers::closed::Closed;
@@ -38,7 +38,8 @@ pub(crate) fn adopt(core: &OrderCore, closed: &Closed, number: u64) -> io::Resul
         return Ok(None);
     }
     // Not in the background: a reader of sled holds up the writer.
-    let read = merged_keys(core, items, span).and_then(|keys| Ok((keys, crate::in_background(|| rows_of(core, &journal.file, span))?)));
+    let read = merged_keys(core, items, span, journal.bytes);
+    let read = read.and_then(|keys| Ok((keys, crate::in_background(|| rows_of(core, &journal.file, span))?)));
     let (keys, rows) = match read {
         Err(error) if is_damage(&error) => return Ok(None),
         read => read?,
@@ -56,11 +57,13 @@ pub(crate) fn adopt(core: &OrderCore, closed: &Closed, number: u64) -> io::Resul
 }
 
 /// The index keys of the database, sorted as in a volume. `InvalidData` if it has pages outside `span`, or too many keys for one volume.
-fn merged_keys(core: &OrderCore, items: &Items, span: &Span) -> io::Result<Vec<Key>> {
+fn merged_keys(core: &OrderCore, items: &Items, span: &Span, journal_bytes: u64) -> io::Result<Vec<Key>> {
     if items.first_in(ALL_PAGES.0, &page_key(span.start))?.or(items.first_in(&page_key(span.end), ALL_PAGES.1)?).is_some() {
         return Err(damaged("the database has other pages too"));
     }
-    let (mut keys, mut sorted, mut pace) = (Vec::<Key>::new(), 0, Pace::new(core));
+    // Growing would copy the keys into fresh memory. Room that stays unused is never touched.
+    let room = usize::try_from(journal_bytes).map_or(0, |bytes| bytes / size_of::<Key>()).min(core.form.sizes.adopted_keys);
+    let (mut keys, mut sorted, mut pace) = (Vec::<Key>::with_capacity(room), 0, Pace::new(core));
     let add = |keys: &mut Vec<Key>, key: &[u8]| {
         keys.push(in_volume(key));
         if keys.len() > core.form.sizes.adopted_keys { Err(damaged("the database has too many keys")) } else { Ok(()) }
@@ -85,33 +88,44 @@ fn merged_keys(core: &OrderCore, items: &Items, span: &Span) -> io::Result<Vec<K
     Ok(keys)
 }
 
-/// Divides the journal into parts that each have the pages of one pack. Returns the last page of each, and the offset at which it ends.
-/// `InvalidData` unless the file has just the history `span`, in order.
-fn rows_of(core: &OrderCore, journal: &JournalFile, span: &Span) -> io::Result<Vec<(LogPosition, u64)>> {
-    let (mut rows, mut row_bytes, mut pace) = (Vec::<(LogPosition, u64)>::new(), 0, Pace::new(core));
+/// Divides the journal into parts that each have the pages of one pack. `InvalidData` unless the file has just the history `span`, in sound
+/// pages and in order. This is the only reading of these pages, so the checksums are of the bytes that were checked.
+fn rows_of(core: &OrderCore, journal: &JournalFile, span: &Span) -> io::Result<Vec<Row>> {
+    let (mut rows, mut row_bytes, mut pace) = (Vec::<Row>::new(), 0, Pace::new(core));
     let (mut at, mut reached, end) = (FIRST_RECORD, span.start, journal.bytes()?);
+    // The bytes since the last page. They belong to the part of the next one.
+    let mut between = journal.slots()?;
     while at < end {
         core.refuse_if_closed()?;
         let record = journal.record_at(at)?;
         if record.span.start != reached {
             return Err(damaged("the records of the journal are not in order"));
         }
-        at += RECORD_HEAD_BYTES as u64;
-        for (first, page) in record.pages()? {
-            let length = PAGE_HEAD_BYTES + page.len();
-            at += length as u64;
-            if row_bytes + length <= core.form.sizes.pack_bytes {
-                rows.pop();
-                row_bytes += length;
-            } else {
-                row_bytes = length;
-            }
-            rows.push((first, at));
+        let (head, mut rest) = record.bytes.split_at(RECORD_HEAD_BYTES);
+        between.extend_from_slice(head);
+        while !rest.is_empty() {
+            let before = rest;
+            let taken = take_page(&mut rest).filter(|(key, _)| rows.last().is_none_or(|row| row.last < *key));
+            let (last, _) = taken.ok_or_else(|| damaged("a page of the journal is damaged, or not in order"))?;
+            let length = before.len() - rest.len();
+            let joined = rows.pop_if(|_| row_bytes + length <= core.form.sizes.pack_bytes);
+            row_bytes = if joined.is_some() { row_bytes + length } else { length };
+            let sum = continued(continued(joined.map_or(0, |row| row.sum), &between), &before[..length]);
+            rows.push(Row { last, end: record.end - rest.len() as u64, sum });
+            between.clear();
             pace.work(length);
         }
-        reached = record.span.end;
+        (at, reached) = (record.end, record.span.end);
     }
     // Records without pages may follow the last page.
-    rows.last_mut().filter(|_| reached == span.end).ok_or_else(|| damaged("the journal has no page, or other history"))?.1 = end;
+    let row = rows.last_mut().filter(|_| reached == span.end).ok_or_else(|| damaged("the journal has no page, or other history"))?;
+    (row.end, row.sum) = (end, continued(row.sum, &between));
     Ok(rows)
+}
+
+/// The CRC-32 of the bytes that have the checksum `sum`, followed by `bytes`.
+fn continued(sum: u32, bytes: &[u8]) -> u32 {
+    let mut hasher = crc32fast::Hasher::new_with_initial(sum);
+    hasher.update(bytes);
+    hasher.finalize()
 }

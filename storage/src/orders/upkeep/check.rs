@@ -71,7 +71,7 @@ impl Check<'_> {
     /// has no matching event, or an event in a completely written page has no index key. This covers the indexes of SKUs, partial returns,
     /// options, references and audit entries. A key may be stored in several forms at once, so every count includes the duplicates.
     fn all(&self) -> io::Result<()> {
-        packs::check(&self.items.engine)?;
+        packs::check(&self.items.engine, &[])?;
         self.items.runs.check(&self.items.engine)?;
         let (mut from, mut singles, mut indexed) = ((LogIndex(0), 0), 0, 0);
         while let Some(next) = self.first_page_or_list(from)? {

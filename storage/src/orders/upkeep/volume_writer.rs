@@ -12,7 +12,7 @@ use crate::limits::VOLUME_SYNC_BYTES;
 use crate::orders::format::filter::Filter;
 use crate::orders::format::key_set::Key;
 use crate::orders::format::keys::{ALL_ITEMS, ALL_PAGES, RUN_BYTES, entry_of_order, is_hashed, pack_key, page_key, run_key};
-use crate::orders::format::log_position::{LogPosition, Span};
+use crate::orders::format::log_position::Span;
 use crate::orders::format::names::volume_path;
 use crate::orders::format::packs::{self, Cutter, Packs};
 use crate::orders::format::pages::{Page, keys_of};
@@ -38,6 +38,16 @@ pub(crate) struct VolumeWriter<'a> {
     sums: Vec<u32>,
     keys: Keys,
     pace: Pace<'a>,
+}
+
+/// A part of a journal that has the pages of one pack.
+pub(crate) struct Row {
+    /// The key of its last page.
+    pub(crate) last: Vec<u8>,
+    /// The offset at which it ends.
+    pub(crate) end: u64,
+    /// The CRC-32 of its bytes.
+    pub(crate) sum: u32,
 }
 
 /// The index keys derived from a volume's pages.
@@ -78,15 +88,12 @@ impl<'a> VolumeWriter<'a> {
         Self::open(core, number, OpenOptions::new().create(true).truncate(true))
     }
 
-    /// Continues a journal that has the volume's name too. `rows` has the last page and the end of each of its parts, and `keys` the keys
-    /// of all its pages.
-    pub(crate) fn behind_journal(core: &'a OrderCore, number: u64, rows: &[(LogPosition, u64)], keys: Vec<Key>) -> io::Result<Self> {
-        let (mut writer, mut part) = (Self::open(core, number, &mut OpenOptions::new())?, Vec::<u8>::new());
-        for &(last, end) in rows {
-            part.resize(usize::try_from(end - writer.bytes).map_err(io::Error::other)?, 0);
-            writer.file.read_exact_at(&mut part, writer.bytes)?;
-            writer.sums.push(crc32fast::hash(&part));
-            writer.add_row(&pack_key(&page_key(last)), part.len())?;
+    /// Continues a journal that has the volume's name too. `rows` are its parts, and `keys` the keys of all its pages.
+    pub(crate) fn behind_journal(core: &'a OrderCore, number: u64, rows: &[Row], keys: Vec<Key>) -> io::Result<Self> {
+        let mut writer = Self::open(core, number, &mut OpenOptions::new())?;
+        for row in rows {
+            writer.sums.push(row.sum);
+            writer.add_row(&pack_key(&row.last), row.end)?;
         }
         (writer.written, writer.keys) = (writer.bytes, Keys(keys));
         Ok(writer)
@@ -112,8 +119,8 @@ impl<'a> VolumeWriter<'a> {
         self.take_packs()
     }
 
-    /// Completes the volume: appends the index keys, the table of packs, the Bloom filter and the label. Then syncs the file, reads it
-    /// back as a check, and syncs the directory.
+    /// Completes the volume: appends the index keys, the table of packs, the Bloom filter and the label. Then syncs the file, reads back
+    /// what this writer has written, and syncs the directory.
     pub(crate) fn finish(mut self, span: Span) -> io::Result<Volume> {
         let (keys, filter) = std::mem::take(&mut self.keys).finish(&span, || self.pace.work(1));
         for key in keys {
@@ -128,22 +135,22 @@ impl<'a> VolumeWriter<'a> {
         }
         self.write()?;
         let volume = Volume::open(&self.path, self.number)?.expect(&span, None)?;
-        packs::check(&volume)?;
+        packs::check(&volume, if volume.was_journal { ALL_PAGES.1 } else { ALL_PAGES.0 })?;
         sync_dir(&self.core.dir).map(|()| volume)
     }
 
     fn take_packs(&mut self) -> io::Result<()> {
         for (key, value) in std::mem::take(&mut self.cutter.full) {
-            self.add_row(&key, value.len())?;
+            self.add_row(&key, self.bytes + value.len() as u64)?;
+            self.pace.work(value.len());
             self.unwritten.extend_from_slice(&value);
         }
         if self.unwritten.len() >= VOLUME_SYNC_BYTES { self.write() } else { Ok(()) }
     }
 
-    fn add_row(&mut self, key: &[u8], length: usize) -> io::Result<()> {
-        self.bytes += length as u64;
+    fn add_row(&mut self, key: &[u8], end: u64) -> io::Result<()> {
+        self.bytes = end;
         add_row(&mut self.table, key, u32::try_from(self.bytes).map_err(|_| io::Error::other("a volume would have over 4 GiB"))?);
-        self.pace.work(length);
         Ok(())
     }
 
@@ -161,7 +168,7 @@ impl<'a> VolumeWriter<'a> {
 impl Volume {
     /// Fails unless the volume has exactly the keys and the filter that are derived from its pages, and no page outside its span.
     pub(crate) fn check(&self) -> io::Result<()> {
-        packs::check(self)?;
+        packs::check(self, &[])?;
         if self.hidden_bytes() > 0 {
             // The keys of its dropped pages cannot be derived any more.
             return Ok(());
