@@ -195,7 +195,9 @@ impl<V: Clone + StateHash> Pages<V> {
     pub(in crate::state) fn remove(&mut self, at: Packed) -> Option<V> {
         let (number, place) = self.find(at)?;
         let page = Shared::make_mut(&mut self.by_first[number].1);
-        let (_, value) = page.remove(place);
+        // Not `Vec::remove`: above 2 KB, glibc moves memory with `rep movsb`, which is very slow if source and target overlap closely.
+        let last = page.pop()?;
+        let (_, value) = page[place..].iter_mut().rev().fold(last, |later, record| std::mem::replace(record, later));
         if page.is_empty() {
             self.by_first.remove(number);
         }
