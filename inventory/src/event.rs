@@ -23,7 +23,7 @@ pub struct Event {
 }
 
 /// The kinds of events. The serialized layout is frozen: append variants, but never add a field.
-// Nearly every event is an acceptance, so boxing the order would cost more than the memory that other variants waste.
+// Every purchase has two events with its order, so boxing the order would cost more than the memory that other variants waste.
 #[allow(clippy::large_enum_variant)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EventKind {
@@ -41,7 +41,7 @@ pub enum EventKind {
         /// The new status.
         status: Status,
         /// The order's data, such as its buyer and order lines, if the replicated state still had it.
-        content: Option<Arc<Order>>,
+        content: Option<Order>,
     },
     /// Stock was adjusted.
     Adjusted {

@@ -1,8 +1,6 @@
 //! A hand-written codec for the most frequent events: an order's acceptance, its options and its status changes. It has the same results
 //! as serde, several times faster. It also encodes the outcomes of a batch.
 
-use std::sync::Arc;
-
 use crate::fast_codec::{Onto, Rest};
 use crate::{BatchOutcomes, Event, EventKind, Outcome, Stamp, Status, Transitioned, codec};
 
@@ -61,7 +59,7 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Event> {
         [1] => EventKind::Changed {
             order: rest.place()?,
             status: rest.status()?,
-            content: if rest.flag()? { Some(Arc::new(rest.order()?)) } else { None },
+            content: if rest.flag()? { Some(rest.order()?) } else { None },
         },
         [6] => EventKind::Noted {
             order: rest.place()?,
@@ -153,7 +151,7 @@ mod tests {
             (place(), status(), prop::option::of(order())).prop_map(|(order, status, content)| EventKind::Changed {
                 order,
                 status,
-                content: content.map(Arc::new)
+                content
             }),
             (place(), prop::option::of(".{0,300}"), prop::option::of(".{0,9}"), prop::option::of(".{0,9}"), any::<bool>()).prop_map(
                 |(order, reference, metadata, payment, is_linked)| {

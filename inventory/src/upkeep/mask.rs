@@ -16,7 +16,8 @@ pub fn mask(kind: &mut EventKind, erased: &ErasedOrders) -> bool {
     planted!(MaskOnlyAccepted if !matches!(kind, EventKind::Accepted { .. }) => return false);
     match kind {
         EventKind::Accepted { order, status: _ } => mask_order(order, erased),
-        EventKind::Changed { content, order: _, status: _ } | EventKind::Reduced { content, order: _, returned: _, left: _, status: _ } => {
+        EventKind::Changed { content, order: _, status: _ } => content.as_mut().is_some_and(|order| mask_order(order, erased)),
+        EventKind::Reduced { content, order: _, returned: _, left: _, status: _ } => {
             content.as_mut().is_some_and(|order| needs_mask(order, erased) && mask_order(Arc::make_mut(order), erased))
         }
         EventKind::BuyerForgotten { buyer, latest } => erased.contains(*latest) && std::mem::replace(buyer, BuyerHash(0)) != BuyerHash(0),

@@ -127,9 +127,8 @@ pub(super) fn has_events(kept: &[Event], produced: &[Event]) -> bool {
     let is_masked = |kept: &Event, produced: &Event| {
         let (own, previous) = match &produced.kind {
             EventKind::Accepted { order, .. } => (order.at, order.previous),
-            EventKind::Changed { order, content, .. } | EventKind::Reduced { order, content, .. } => {
-                (*order, content.as_ref().and_then(|content| content.previous))
-            }
+            EventKind::Changed { order, content, .. } => (*order, content.as_ref().and_then(|content| content.previous)),
+            EventKind::Reduced { order, content, .. } => (*order, content.as_deref().and_then(|content| content.previous)),
             EventKind::RefundDue(refund) | EventKind::RefundWithSums(refund) => return is_masked_refund(kept, produced, refund),
             EventKind::BuyerForgotten { latest: order, .. } | EventKind::Served { order, .. } => (*order, None),
             other => match other.options() {

@@ -26,7 +26,7 @@ fn write_history(log: &OrderLog) {
     append(log, 2, &[changed(0, at(1, 0), Status::Confirmed), paid]);
     append(log, 3, &[forgotten(0, ANN_HASH, at(1, 0))]);
     append(log, 4, &[accepted(order(at(4, 0), ANN, &[1], None))]);
-    let content = Some(Arc::new(order(at(4, 0), ANN, &[1], None)));
+    let content = Some(order(at(4, 0), ANN, &[1], None));
     append(log, 5, &[Event { position: 0, kind: EventKind::Changed { order: at(4, 0), status: Status::Released, content } }]);
     append(log, 6, &[accepted(order(at(6, 0), "cy", &[1], None))]);
 }

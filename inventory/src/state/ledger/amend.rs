@@ -48,7 +48,7 @@ impl Inventory {
             self.ledger.hold_deadlines.push(until, at);
         }
         let reduced = HeldOrder { order: Order { lines: left.clone(), ..held.order.clone() }, until, ..held.clone() };
-        let order = reduced.content();
+        let order = Arc::new(reduced.order.clone());
         self.ledger.held.update(at, |hold| *hold = Hold::new(reduced));
         if seats.is_empty() {
             self.ledger.held_seats.remove(at);

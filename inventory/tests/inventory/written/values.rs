@@ -148,7 +148,7 @@ fn events() -> Vec<Written> {
     let kinds = vec![
         ("accepted", EventKind::Accepted { order: order.clone(), status: held }),
         ("accepted first", EventKind::Accepted { order: first, status: Status::Confirmed }),
-        ("changed", EventKind::Changed { order: ORDER, status: Status::Expired, content: Some(order.into()) }),
+        ("changed", EventKind::Changed { order: ORDER, status: Status::Expired, content: Some(order) }),
         ("changed without content", EventKind::Changed { order: ORDER, status: Status::Cancelled, content: None }),
         ("adjusted", adjusted),
         ("sold out", EventKind::SoldOut { sku: SKU }),

@@ -138,7 +138,7 @@ pub(super) fn no_event_of_an_erased_order_keeps_a_text_or_a_hash_of_its_buyer() 
         let shared = Some(Arc::new(content.clone()));
         [
             EventKind::Accepted { order: content, status },
-            EventKind::Changed { order, status, content: shared.clone() },
+            EventKind::Changed { order, status, content: shared.as_deref().cloned() },
             EventKind::Reduced { order, returned: lines.clone(), left: lines.clone(), status, content: shared },
             EventKind::BuyerForgotten { buyer: BuyerHash(hash), latest: order },
             EventKind::Noted { order, reference: Some(NAME.into()), metadata: Some(NAME.into()) },

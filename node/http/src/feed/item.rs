@@ -161,7 +161,7 @@ pub(super) fn reported<P: Port>(
             return Ok(Reported::Nothing);
         }
         EventKind::Accepted { order, status } => return of_order(order.at, Some(Arc::new(order)), status, OrderUpdate::Status),
-        EventKind::Changed { order, status, content } => return of_order(order, content, status, OrderUpdate::Status),
+        EventKind::Changed { order, status, content } => return of_order(order, content.map(Arc::new), status, OrderUpdate::Status),
         EventKind::Reduced { order, returned, status, content, .. } => {
             return of_order(order, content, status, OrderUpdate::Reduced(returned));
         }

@@ -83,7 +83,8 @@ impl World {
             mask(&mut masked, self.head.erased());
             let content = match &masked {
                 EventKind::Accepted { order, .. } => Some(order),
-                EventKind::Changed { content, .. } | EventKind::Reduced { content, .. } => content.as_deref(),
+                EventKind::Changed { content, .. } => content.as_ref(),
+                EventKind::Reduced { content, .. } => content.as_deref(),
                 _ => None,
             };
             hold!(ErasedIsGone, !content.and_then(|order| order.previous).is_some_and(is_erased), "{masked:?} leads to an erased order");

@@ -101,7 +101,7 @@ impl Inventory {
     fn sell_held(&mut self, cx: &mut EntryContext, found: &Found) {
         // A feature has moved the deadline without an event. Record the new one, or history would show a late confirm without an expiry.
         if let Some(held) = found.held.as_ref().filter(|held| held.until <= cx.clock && self.level >= Level::HALTS) {
-            self.record_change(cx, found.at, Some(held.content()), found.seats.clone());
+            self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());
         }
         self.end_hold(cx, found.at, Phase::Confirmed);
     }

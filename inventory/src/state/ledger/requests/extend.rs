@@ -72,7 +72,7 @@ impl Inventory {
     }
 
     fn put_off(&mut self, cx: &mut EntryContext, at: Packed, extended: HeldOrder, seats: Option<Seats>) {
-        let order = extended.content();
+        let order = extended.order.clone();
         // Change the state. The old deadline stays in `hold_deadlines`. When it is due, `expire_holds` skips it, because the order now has
         // a later one.
         self.ledger.hold_deadlines.push(extended.until, at);

@@ -14,7 +14,7 @@ use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::ledger::requests::batch::Proposer;
 use crate::state::ledger::sku::{Taken, Use};
-use crate::state::tables::records::{HeldOrder, Marks, Phase};
+use crate::state::tables::records::{Marks, Phase};
 use crate::state::{Inventory, Sku, hashing, hooks};
 use crate::{Content, LateConfirm, OrderLine, OrderOption, OrderOptions, Refusal, SeatPreference, Seated, Seats, Transition};
 
@@ -107,7 +107,7 @@ impl Inventory {
             self.ledger.orders.update(found.at, |record| record.content = fingerprint);
         }
         self.set_phase(cx, found.at, Phase::Confirmed, order.lines, order.created);
-        self.record_change(cx, found.at, found.held.as_deref().map(HeldOrder::content), seats);
+        self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()), seats);
         if reseated.is_some() {
             cx.annotate(found.at.order(), &OrderOption::Reseated.into());
         }

@@ -2,8 +2,6 @@
 //! cancelled`, and by a late confirm `expired → confirmed`. Every step goes through [`Inventory::set_phase`], which asserts that it is
 //! legal.
 
-use std::sync::Arc;
-
 use crate::planted::planted;
 use crate::state::entry::EntryContext;
 use crate::state::hashing;
@@ -100,11 +98,10 @@ impl Inventory {
     /// Ends a hold. Its units and seats either become confirmed, or return to the pool and no longer count towards the buyer's limits.
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
         let Some(held) = self.ledger.held.remove(at) else { return };
-        let (order, seats) = (held.content(), self.ledger.held_seats.remove(at));
-        self.ledger.spare_holds.keep(held);
+        let (order, seats) = (&held.order, self.ledger.held_seats.remove(at));
         let taken = seats.as_deref().unwrap_or_default();
         if let Some(pending) = self.ledger.pending.remove(at) {
-            self.end_pending(cx, &pending, &order, taken, phase);
+            self.end_pending(cx, &pending, order, taken, phase);
         } else if phase == Phase::Confirmed {
             hooks::move_seats(self, taken, Use::Held, Use::Confirmed);
             for line in self.with_implied(&order.lines).iter() {
@@ -117,9 +114,10 @@ impl Inventory {
         let Some(record) = self.set_phase(cx, at, phase, &order.lines, order.created) else { return };
         self.ledger.key_deadlines.push(record.key_until(), order.key);
         if let Some(status) = record.status() {
-            cx.record(EventKind::Changed { order: at.order(), status, content: Some(order) });
+            cx.record(EventKind::Changed { order: at.order(), status, content: Some(order.clone()) });
             cx.annotate_seats(at.order(), seats);
         }
+        self.ledger.spare_holds.keep(held);
     }
 
     /// Changes an order's phase, and how long its idempotency key is kept. Returns the updated record, or None for a forgotten order.
@@ -206,7 +204,7 @@ impl Inventory {
     }
 
     /// Records an event with the order's new status, and its seats.
-    pub(super) fn record_change(&self, cx: &mut EntryContext, at: Packed, content: Option<Arc<Order>>, seats: Option<Seats>) {
+    pub(super) fn record_change(&self, cx: &mut EntryContext, at: Packed, content: Option<Order>, seats: Option<Seats>) {
         let Some(status) = self.status_of(at) else { return };
         cx.record(EventKind::Changed { order: at.order(), status, content });
         cx.annotate_seats(at.order(), seats);

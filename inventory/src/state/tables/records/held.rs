@@ -1,6 +1,6 @@
 //! An order whose units are kept for its buyer.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 
 use crate::fast_codec::{Onto, Rest};
 use crate::state::hashing::{Keyed, StateHash};
@@ -73,12 +73,6 @@ impl HeldOrder {
     #[inline]
     pub(in crate::state) fn new(order: &Order, until: Stamp, extended: bool, options: &OrderOptions) -> Self {
         Self { until, extended, order: order.clone(), notes: HoldNotes::of(options).into() }
-    }
-
-    /// A copy of the order, for an event.
-    #[inline]
-    pub(in crate::state) fn content(&self) -> Arc<Order> {
-        Arc::new(self.order.clone())
     }
 
     /// Begins to load the hold into the processor's cache.
