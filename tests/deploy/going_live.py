@@ -19,8 +19,9 @@ from http.client import HTTPException
 from pathlib import Path
 
 import balancers
-from harness import PATIENCE_SECONDS, TOP, Checks, Site, arguments, blocks, http, isolate, run, until
+from harness import HOST, NODES, PATIENCE_SECONDS, SKU, TOP, Checks, Cluster, Site, arguments, blocks, http, isolate, run, until
 from machines import BRIDGE, PATH, Machine, Network, address
+from receiver import receive
 
 PAGE, MACHINES_PAGE = "docs/operating/going-live.md", "docs/operating/machines.md"
 SURROUND = "Add a load balancer, monitoring and backups"
@@ -130,14 +131,14 @@ def is_printed(output: str) -> bool:
 
 
 @contextmanager
-def capture(site: Site, name: str) -> Iterator[Path]:
-    """All packets of the peer ports on the bridge. They are in the file when the block has ended."""
-    file = site.dir / f"{name}.pcap"
-    tcpdump = site.start(name, "tcpdump", "-i", BRIDGE, "-Z", "root", "--immediate-mode", "-B", 65536, "-U", "-w", file, "port", PEER)
+def capture(site: Site, name: str, interface: str, host: str, *ports: int) -> Iterator[Path]:
+    """All packets of these ports on the interface that leads to `host`. They are in the file when the block has ended."""
+    file, wanted = site.dir / f"{name}.pcap", " or ".join(f"port {port}" for port in ports)
+    tcpdump = site.start(name, "tcpdump", "-i", interface, "-Z", "root", "--immediate-mode", "-B", 65536, "-U", "-w", file, wanted)
     until("tcpdump", lambda: "listening on" in site.log(name))
     yield file
     # A packet of its own marks the end: when that is in the file, all earlier ones are.
-    subprocess.run(["bash", "-c", f"echo end-of-capture >/dev/udp/{address(1)}/{PEER}"], check=True)
+    subprocess.run(["bash", "-c", f"echo end-of-capture >/dev/udp/{host}/{ports[0]}"], check=True)
     until("the last packet", lambda: b"end-of-capture" in file.read_bytes())
     tcpdump.terminate()
     tcpdump.wait()
@@ -234,7 +235,7 @@ def surround(checks: Checks, operator: Operator, network: Network) -> None:
         machine.types(install)
         until("Prometheus", partial(machine.types, "ss --no-header --listening --tcp --numeric 'sport = :9090'"))
         checks.that(not machine.types("ss --no-header --listening --tcp 'sport = :9090 and not src 127.0.0.1'"), "Prometheus is on loopback")
-    pair[min(pair)].types(sender_by_hand("http://127.0.0.1/hooks"))
+    pair[min(pair)].types(sender_by_hand(receive(network.site, lambda *_: None, balancers.OWN)))
     until("doctor to print what the page shows", lambda: is_printed(operator.awaits(*blocks(PAGE, "Ask the doctor"))))
     key = (operator.dir / "cluster/shop-web.key").read_text().strip()
     operator.types("holdfast sku create crowd --stock 100000")
@@ -247,13 +248,14 @@ def surround(checks: Checks, operator: Operator, network: Network) -> None:
     balancers.one_may_fail(checks, key, pair)
 
 
-def sell_without_a_secret(operator: Operator, machines: dict[int, Machine]) -> None:
-    for node, machine in machines.items():
-        machine.types(f"systemctl stop holdfast@{node} && sed -i /cluster.secret/d /etc/holdfast/cluster.toml")
-    for node, machine in machines.items():
-        machine.types(f"systemctl start holdfast@{node}")
-    until("the nodes", lambda: all(map(operator.is_ready, machines)))
-    operator.types(f"holdfast buy tee-m --buyer {BUYER}")
+def capture_without_a_secret(site: Site) -> Path:
+    """The control: a capture shows the name if the peers do not encrypt. Such nodes start only on loopback."""
+    with Cluster(site.program, site.base_port) as cluster:
+        (cluster.dir / "cluster.toml").write_text("".join(cluster.entry(node, HOST) for node in NODES))
+        cluster.open()
+        with capture(site, "control", "lo", HOST, *(cluster.port(node, "peer") for node in NODES)) as file:
+            cluster.run("buy", SKU, "--buyer", BUYER)
+    return file
 
 
 def main() -> None:
@@ -264,7 +266,7 @@ def main() -> None:
         machines = {node: Machine(network, node) for node in (*FOUNDERS, NEWCOMER)}
         operator, strangers = Operator(site, network), [Stranger(node) for node in machines]
         until("the strangers", lambda: all(stranger.seen["https", 0] for stranger in strangers))
-        with capture(site, "encrypted") as encrypted:
+        with capture(site, "encrypted", BRIDGE, address(1), PEER) as encrypted:
             go_live(checks, operator)
             a_node_joins(checks, operator)
             a_certificate_is_renewed(checks, operator, machines[1])
@@ -279,9 +281,7 @@ def main() -> None:
             is_refused = seen.keys() <= {("https", 0), ("https", 401), ("https", 503), ("http", 0), ("http", 400)}
             checks.that(is_refused, f"no call to node {stranger.node} succeeds without a key: {dict(sorted(seen.items()))}")
         surround(checks, operator, network)
-        with capture(site, "control") as control:
-            sell_without_a_secret(operator, machines)
-        for file, is_plain in ((encrypted, False), (control, True)):
+        for file, is_plain in ((encrypted, False), (capture_without_a_secret(site), True)):
             packets = file.read_bytes()
             names = packets.count(BUYER.encode())
             checks.that(bool(names) == is_plain, f"{file.name} has {len(packets):,} bytes of peer traffic, and the buyer's name {names} times")
