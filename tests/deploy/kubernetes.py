@@ -25,7 +25,7 @@ VALUES = f"""
 preStopSeconds: {PROXY_LAG_SECONDS + 2}
 backup: {{ options: [--every, 2s] }}
 webhooks: {{ shop: {{ url: "http://{BRIDGE}:8000/", options: [--from, "0"] }} }}
-shop: {{ enabled: true, replicas: 1, settings: {{ colour: teal }}, ingress: {{ host: shop.example }} }}
+shop: {{ enabled: true, replicas: 1, settings: {{ colour: teal }}, ingress: {{ host: shop.example, tlsSecret: shop }} }}
 """
 
 
