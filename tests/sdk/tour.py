@@ -234,7 +234,7 @@ def back_office() -> None:
     skus.close(show)
     assert skus.open(show).halt and not skus.open(show, end_call_off=True).halt
     entered["payment"] = "p-again"
-    order = operator.orders.create(buyer="py-guest", lines=two, confirm=True, entered=entered, idempotency_key="again")
+    order = operator.orders.create(buyer="py-vip", lines=two, confirm=True, entered=entered, idempotency_key="again")
     skus.call_off(show, orders="refund")
     while skus.call_off_progress(show).state == "running":
         time.sleep(0.1)
@@ -271,11 +271,13 @@ def money() -> None:
 
 def amounts() -> None:
     belt, parts = operator.skus.create(sku="py-belt", stock=9).sku, list[Part]()
-    cart = orders.create(buyer="py-payer", lines=[{"sku": belt, "quantity": 2}])
+    cart = orders.create(buyer="py-belts", lines=[{"sku": belt, "quantity": 2}])
     payments = shop.payments(since=cart.created_at, refund_part=parts.append, review=TestCase().fail)
     assert payments.confirm(cart.id, payment="p-9", paid={"amount": 2100, "lines": [{"sku": belt, "quantity": 2, "amount": 2000}]})
     value: list[params.PaidLine] = [{"sku": belt, "quantity": 3, "amount": 3000}]
-    more = orders.create(buyer="py-payer", lines=[{"sku": belt, "quantity": 3}], replaces=cart.id, if_units=2, value=value)
+    # It is her second order.
+    with Holdfast(API, key=KEY, max_puzzle_bits=8) as solver:
+        more = solver.orders.create(buyer="py-belts", lines=[{"sku": belt, "quantity": 3}], replaces=cart.id, if_units=2, value=value)
     assert more.pending_exchange and payments.confirm(more.id, payment="p-10", paid={"amount": 1000})
     payments.chargeback(cart.id, "p-9")
     for event in shop.events(refunds=True, from_=cart.index, follow=False):

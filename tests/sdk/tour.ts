@@ -178,7 +178,8 @@ assert.match((await all(operator.exports.refunds({ sku: show.sku }))).map(({ csv
 await operator.skus.close(show.sku);
 assert.equal((await operator.skus.open(show.sku)).halt?.kind, "called_off");
 assert.ok(!(await operator.skus.open(show.sku, { endCallOff: true })).halt);
-const guest = await operator.orders.create({ ...ticket, entered: { pass: ["hours"], payment: "p-again" } }, { idempotencyKey: "again" });
+const vip = { ...ticket, buyer: "ts-vip" };
+const guest = await operator.orders.create({ ...vip, entered: { pass: ["hours"], payment: "p-again" } }, { idempotencyKey: "again" });
 await operator.skus.callOff(show.sku, { orders: "refund" });
 while ((await operator.skus.callOffProgress(show.sku)).state === "running") await sleep(100);
 assert.equal((await operator.orders.get(guest.id)).status, "cancelled");
@@ -217,7 +218,7 @@ for (const event of ofHats) await Promise.all([payments.handle(event), lateSwitc
 assert.deepEqual(paidBack.slice(2), paidBack.slice(0, 2));
 
 const { sku: belt } = await operator.skus.create({ sku: "ts-belt", stock: 9 });
-const belts = await orders.create({ buyer: "ts-payer", lines: [{ sku: belt, quantity: 2 }] });
+const belts = await orders.create({ buyer: "ts-belts", lines: [{ sku: belt, quantity: 2 }] });
 const parts: string[] = [];
 const byParts = shop.payments({
   since: belts.created_at,
@@ -226,7 +227,9 @@ const byParts = shop.payments({
 });
 assert.ok(await byParts.confirm(belts.id, { payment: "p-9", paid: { amount: 2100, lines: [{ sku: belt, quantity: 2, amount: 2000 }] } }));
 const value = [{ sku: belt, quantity: 3, amount: 3000 }];
-const moreBelts = await orders.create({ buyer: "ts-payer", lines: [{ sku: belt, quantity: 3 }], replaces: belts.id, if_units: 2, value });
+// It is her second order.
+const solver = new Holdfast({ api, key, maxPuzzleBits: 8 }).orders;
+const moreBelts = await solver.create({ buyer: "ts-belts", lines: [{ sku: belt, quantity: 3 }], replaces: belts.id, if_units: 2, value });
 assert.ok(moreBelts.pending_exchange && (await byParts.confirm(moreBelts.id, { payment: "p-10", paid: { amount: 1000 } })));
 await byParts.chargeback(belts.id, "p-9");
 for await (const event of shop.events({ refunds: true, from: belts.index, follow: false })) await byParts.handle(event);
