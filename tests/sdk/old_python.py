@@ -9,6 +9,7 @@ import argparse
 import ast
 import os
 import re
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -18,6 +19,8 @@ from tempfile import TemporaryDirectory
 from harness import TOP, Checks, run
 
 PACKAGE = "sdk/python/src/holdfast"
+# Release 0.8.0, whose three calls for returns and adjustments needed no idempotency key. The changelog has that step.
+KEYLESS = "f3c44ea"
 HEAD = """import builtins
 from collections.abc import *
 from datetime import datetime
@@ -92,6 +95,19 @@ def write_programs(commit: str, folder: Path) -> int:
     return len(uses)
 
 
+def todays_package(commit: str, folder: Path) -> Path:
+    """Copies it, and takes back exactly what the changelog tells the users of that release to change."""
+    shutil.copytree(TOP / PACKAGE, folder / "holdfast")
+    if commit.startswith(KEYLESS):
+        changed = 0
+        for file in (folder / f"holdfast/{kind}/{module}.py" for kind in ("_sync", "_async") for module in ("orders", "skus")):
+            text, count = re.subn(r"idempotency_key: str(?=[,\n])", "idempotency_key: str | None = None", file.read_text())
+            file.write_text(text)
+            changed += count
+        assert changed == 2 * 3, f"{changed} methods of both clients need a key"
+    return folder
+
+
 def main() -> None:
     parser, checks = argparse.ArgumentParser(description=__doc__), Checks()
     parser.add_argument("commits", nargs="+", help="of the releases")
@@ -100,7 +116,8 @@ def main() -> None:
             (folder := Path(temporary, commit)).mkdir()
             uses, programs = write_programs(commit, folder), sorted(path.name for path in folder.glob("*.py"))
             command = [sys.executable, "-m", "mypy", "--strict", "--follow-imports=silent", "--pretty", "--cache-dir=../cache", *programs]
-            code = subprocess.run(command, cwd=folder, env=os.environ | {"MYPYPATH": str((TOP / PACKAGE).parent)}, check=False).returncode
+            package = todays_package(commit, Path(temporary, f"for-{commit}"))
+            code = subprocess.run(command, cwd=folder, env=os.environ | {"MYPYPATH": str(package)}, check=False).returncode
             checks.that(code == 0, f"{commit}: {', '.join(programs)}; uses.py has {uses} uses")
     checks.end()
 

@@ -14,6 +14,8 @@ from tempfile import TemporaryDirectory
 from harness import TOP, Checks, run
 
 PROGRAMS = ("tests/sdk", "examples/shop/src")
+# Release 0.8.0, whose three calls for returns and adjustments needed no idempotency key. The changelog has that step.
+KEYLESS = "f3c44ea"
 # Responses may gain members of a union, such as event types and statuses. Classes with private fields are compared by their public ones.
 HEAD = """import type * as Old from "./sdk/typescript/dist/index.js";
 import type * as New from "holdfast-sdk";
@@ -43,6 +45,19 @@ def use_of_every_type(dist: Path) -> str:
     return "\n".join(lines)
 
 
+def edit(file: Path, pattern: str, replacement: str, times: int) -> None:
+    text, count = re.subn(pattern, replacement, file.read_text())
+    assert count == times, f"{file} has {pattern} {count} times"
+    file.write_text(text)
+
+
+def allow_announced_changes(old: Path, new: Path) -> None:
+    """Takes back the required keys. A shop's callback gets records, whose reasons have gained a member like any response."""
+    for name, times in (("orders", 2), ("skus", 1)):
+        edit(new / f"{name}.d.ts", "options: WithKey", "options?: Partial<WithKey>", times)
+    edit(old / "types.d.ts", r"export type RefundReason =\s*\|?", 'export type RefundReason = "exchange" | ', 1)
+
+
 def complaints(folder: Path) -> str:
     types = Path(shutil.which("tsc") or "").parents[1] / "@types"
     files = [file.relative_to(folder) for place in PROGRAMS for file in (folder / place).rglob("*.ts")]
@@ -66,7 +81,10 @@ def main() -> None:
             (top / commit).mkdir()
             run("tar", "-xf", top / "release.tar", "-C", top / commit)
             run("tsc", "--project", top / commit / "sdk/typescript")
-            program = use_of_every_type(top / commit / "sdk/typescript/dist")
+            dist = top / commit / "sdk/typescript/dist"
+            if commit.startswith(KEYLESS):
+                allow_announced_changes(dist, package / "dist")
+            program = use_of_every_type(dist)
             (top / commit / "every.ts").write_text(program)
             found = complaints(top / commit)
             checks.that(not found, f"the programs of {commit}, and {program.count('const take')} of its types {found}")
