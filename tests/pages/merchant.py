@@ -115,14 +115,14 @@ def a_presale_lets_in_only_its_buyers(stage: Stage) -> None:
     expect(page.locator("[data-key=fans] .chip")).to_have_text("begun")
     stage.look(page, "merchant-presales")
     assert refusal(buy(stage, "ann", "court-eu-41")) == "not-open"
-    assert refusal(buy(stage, "ann", "court-eu-41", 2, presale="fans")) == "buyer-limit"
-    assert [buy(stage, fan, "court-eu-42", presale="fans").status for fan in ("ann", "bob")] == [201, 201]
-    assert refusal(buy(stage, "cy", "court-eu-41", presale="fans")) == "presale-full"
+    assert refusal(buy(stage, "ann", "court-eu-41", 2, presale="fans", presale_of="court")) == "buyer-limit"
+    assert [buy(stage, fan, "court-eu-42", presale="fans", presale_of="court").status for fan in ("ann", "bob")] == [201, 201]
+    assert refusal(buy(stage, "cy", "court-eu-41", presale="fans", presale_of="court")) == "presale-full"
     act(page, "Edit: fans")
     enter(page, {"Ceiling": "3"})
     act(page, "Save the presale")
     expect(page.locator("[data-key=fans]")).to_contain_text("3 units")
-    assert buy(stage, "cy", "court-eu-41", presale="fans").status == 201
+    assert buy(stage, "cy", "court-eu-41", presale="fans", presale_of="court").status == 201
     act(page, "Remove: fans", "Remove the presale")
     says(page, "This sale has no presale")
 

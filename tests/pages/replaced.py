@@ -98,7 +98,7 @@ def a_stock_is_set_once_and_only_if_it_is_unchanged(stage: Stage) -> None:
     assert stage.call("GET", "/v1/skus/bar")["stock"] == 50
 
     limit_is_entered(stage, page, "pub")
-    stage.run("sku", "create", "pub-entry", "--sale", "pub")
+    stage.run("sku", "create", "pub-entry", "--sale", "pub", "--stock", "none")
     for buyer in range(4):
         sell(stage, f"guest-{buyer}", {"pub-entry": 10})
     act(page, "Change the capacity")

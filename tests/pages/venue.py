@@ -232,7 +232,7 @@ def with_a_limit_of_one_a_click_chooses_the_category(stage: Stage) -> None:
 def two_dates_with_one_picture_keep_their_own_seats(stage: Stage) -> None:
     stage.run("sale", "create", "season")
     for date in ("may", "june"):
-        sell_file(stage, date, opera(), settings=("--sale", "season"))
+        sell_file(stage, date, opera(), "--separate-seats", settings=("--sale", "season"))
     take(stage, "june-Silver", "Stalls-A-1")
     page = device(stage, f"{stage.front}/shop/season", "ann")
     plan_with(page, "1,000 of 1,000 seats are free")

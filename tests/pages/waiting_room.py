@@ -45,7 +45,7 @@ def queue_for_seats(stage: Stage, sale: str) -> str:
 
 def wait_choose_and_pay(stage: Stage, sale: str, page: Page, move: Callable[[], list[str]], words: dict[str, str]) -> None:
     """Every button is pressed by keyboard. `move` chooses two other seats, and returns their names."""
-    page.get_by_role("checkbox").first.press("Space")
+    page.locator(f"#options input[value={sale}-Front-Adult]").press("Space")
     page.get_by_role("combobox").press("ArrowDown")
     choose(page, words.get("joinLine", "Join the queue"))
     shows_large(page, "1", "At most 1 person ahead of you")
