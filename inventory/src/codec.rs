@@ -107,7 +107,7 @@ pub fn encode_into<T: Serialize>(value: &T, room: &mut [u8]) -> usize {
 /// # Panics
 /// See [`encode`].
 #[allow(clippy::expect_used)]
-pub(crate) fn length<T: Serialize + ?Sized>(value: &T) -> usize {
+pub fn length<T: Serialize + ?Sized>(value: &T) -> usize {
     let mut size = SizeWriter::default();
     bincode::serde::encode_into_writer(value, &mut size, CONFIG).expect("in-memory encoding of a plain type");
     size.bytes_written

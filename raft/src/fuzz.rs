@@ -40,7 +40,7 @@ pub const TARGETS: &[Target] = &[
 fn peer_frame(bytes: &[u8]) {
     let Some((&kind, body)) = bytes.split_first() else { return };
     let raw = BytesMut::from(bytes);
-    let sealed = BytesMut::from(&seal(kind, body)[..]);
+    let sealed = BytesMut::from(&seal(kind, body.len(), |frame| frame.extend_from_slice(body))[..]);
     for frame in [&raw, &sealed] {
         read::<Hello>(frame);
         read::<Welcome>(frame);

@@ -158,20 +158,19 @@ pub(crate) trait Message: Serialize + DeserializeOwned {
 
 /// The frame of `message`.
 pub(crate) fn pack<M: Message>(message: &M) -> Bytes {
-    seal(M::KIND, &codec::encode(message))
+    seal(M::KIND, codec::length(message), |frame| codec::encode_onto(message, frame))
 }
 
-/// Builds a frame from an encoded `body`, by putting the version, `kind` and the checksum before it.
-pub(crate) fn seal(kind: u8, body: &[u8]) -> Bytes {
+/// Builds a frame: the version, `kind` and the checksum, and then the body of `bytes` bytes that `append` adds.
+pub(crate) fn seal(kind: u8, bytes: usize, append: impl FnOnce(&mut Vec<u8>)) -> Bytes {
+    let mut frame = Vec::with_capacity(HEAD_BYTES + bytes);
+    frame.extend_from_slice(&[FRAME_VERSION, kind, 0, 0, 0, 0]);
+    append(&mut frame);
     let mut hasher = crc32fast::Hasher::new();
     hasher.update(&[kind]);
-    hasher.update(body);
-    let mut frame = BytesMut::with_capacity(HEAD_BYTES + body.len());
-    frame.put_u8(FRAME_VERSION);
-    frame.put_u8(kind);
-    frame.put_u32_le(hasher.finalize());
-    frame.put_slice(body);
-    frame.freeze()
+    hasher.update(&frame[HEAD_BYTES..]);
+    frame[SUM].copy_from_slice(&hasher.finalize().to_le_bytes());
+    Bytes::from(frame)
 }
 
 /// The message in a frame from [`pack`].
