@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, Mutex};
 
+use holdfast_inventory::desk::Answer;
 use holdfast_node_http::port::Answered;
 use holdfast_node_process::locks::locked;
 use tokio::sync::oneshot;
@@ -33,37 +34,33 @@ pub(crate) struct Many {
 
 #[derive(Debug)]
 struct ManyInner {
-    answers: Vec<Option<Answered>>,
+    answers: Vec<Answered>,
     missing: usize,
     done: Option<oneshot::Sender<Vec<Answered>>>,
 }
 
 impl Many {
-    /// Collects `count` answers, at least 1.
+    /// Collects `count` answers, at least 1. Each position must have exactly one [`Waiter`].
     pub(crate) fn new(count: usize) -> (Arc<Self>, oneshot::Receiver<Vec<Answered>>) {
         let (done, receiver) = oneshot::channel();
-        let inner = ManyInner { answers: vec![None; count], missing: count, done: Some(done) };
+        let inner = ManyInner { answers: vec![Answered::from(Answer::OutcomeUnknown); count], missing: count, done: Some(done) };
         (Arc::new(Self { inner: Mutex::new(inner) }), receiver)
     }
 
     fn put(&self, index: usize, answer: Answered) {
         let mut inner = locked(&self.inner);
-        if inner.answers[index].replace(answer).is_none() {
-            inner.missing -= 1;
-        }
+        inner.answers[index] = answer;
+        inner.missing -= 1;
         if inner.missing == 0
             && let Some(done) = inner.done.take()
         {
-            let answers = inner.answers.drain(..).flatten().collect();
-            drop(done.send(answers));
+            drop(done.send(std::mem::take(&mut inner.answers)));
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use holdfast_inventory::desk::Answer;
-
     use super::*;
 
     #[tokio::test]
