@@ -73,7 +73,8 @@ impl<W> Desk<W> {
         let (effects, forming) = (self.effects.len(), self.forming.len());
         let outcomes = &batch.outcomes.outcomes;
         let piece = outcomes[outcomes.len() - batch.items.len()..].iter().take(self.config.settle_at_once.max(1));
-        self.effects.reserve(piece.len());
+        // One more for the proposal of the next batch.
+        self.effects.reserve(piece.len() + 1);
         for (outcome, pending) in piece.zip(&mut batch.items) {
             self.settle_one(now, pending, *outcome, &batch.outcomes, records);
         }
