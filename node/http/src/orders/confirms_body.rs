@@ -4,8 +4,12 @@ use holdfast_api::limits::MAX_BATCH_CONFIRMS;
 use holdfast_api::{Confirms, KeyedConfirm};
 
 use super::plain_order::{Rest, once};
+use crate::limits::USUAL_BATCH_ORDERS;
 use crate::reply::Reply;
 use crate::request::json;
+
+/// No valid confirm of a batch is shorter.
+const LEAST_CONFIRM_BYTES: usize = 32;
 
 /// Parses the confirms of a body, without validating their order ids and payments.
 pub(super) fn read(body: &[u8]) -> Result<Vec<KeyedConfirm<'_>>, Reply> {
@@ -21,7 +25,7 @@ pub(super) fn read(body: &[u8]) -> Result<Vec<KeyedConfirm<'_>>, Reply> {
 fn plain(body: &[u8]) -> Option<Vec<KeyedConfirm<'_>>> {
     let (mut rest, mut all) = (Rest(str::from_utf8(body).ok()?), None);
     rest.object(|name, rest| {
-        let mut confirms = Vec::new();
+        let mut confirms = Vec::with_capacity(body.len().div_ceil(LEAST_CONFIRM_BYTES).min(USUAL_BATCH_ORDERS));
         (name == "confirms").then_some(())?;
         rest.list(*b"[]", |rest| (confirms.len() < MAX_BATCH_CONFIRMS).then(|| rest.confirm(true))?.map(|one| confirms.push(one)))?;
         once(&mut all, confirms)
