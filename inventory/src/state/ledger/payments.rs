@@ -16,10 +16,17 @@ impl Inventory {
 
     /// Records the first payment of a remembered order.
     pub(in crate::state) fn keep_payment(&mut self, at: Packed, payment: Fingerprint) {
-        if self.level >= Level::PAYMENT_IN_RECORD {
-            self.ledger.orders.update(at, |record| record.payment = Some(payment.0.to_le_bytes()));
-        } else {
-            self.ledger.payments.insert(at, payment);
+        if let Some(bytes) = self.route_payment(at, payment) {
+            self.ledger.orders.update(at, |record| record.payment = Some(bytes));
         }
+    }
+
+    /// Returns what the caller must write into the order's record. Below level 13, puts the payment into its own table instead.
+    pub(in crate::state) fn route_payment(&mut self, at: Packed, payment: Fingerprint) -> Option<[u8; 8]> {
+        if self.level < Level::PAYMENT_IN_RECORD {
+            self.ledger.payments.insert(at, payment);
+            return None;
+        }
+        Some(payment.0.to_le_bytes())
     }
 }

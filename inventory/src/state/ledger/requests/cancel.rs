@@ -71,7 +71,7 @@ impl Inventory {
     pub(in crate::state) fn return_confirmed(&mut self, cx: &mut EntryContext, at: Packed, order: Ended<'_>, seats: &[Seated]) {
         hooks::move_seats(self, seats, Use::Confirmed, Use::Free);
         self.put_back(cx, at, order.buyer, order.lines, Taken::Confirmed);
-        self.set_phase(cx, at, Phase::Cancelled, order.lines, order.created);
+        self.set_phase(cx, at, Phase::Cancelled, order.lines, order.created, None);
         planted!(CancelWithoutEvent if self.ledger.orders.get(at).is_none() => return);
         // Record the event even if the state has forgotten the order: only this event tells readers of the order log about the cancel.
         cx.record(EventKind::Changed { order: at.order(), status: Status::Cancelled, content: None });

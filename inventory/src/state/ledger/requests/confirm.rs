@@ -46,13 +46,15 @@ impl Inventory {
         match found.record.phase {
             // The node has not seen that the hold replaces a paid order.
             Phase::Held if self.ledger.pending.get(found.at).is_some() => return Err(Refusal::OrderChanged),
-            Phase::Held => self.confirm_hold(cx, &found)?,
+            Phase::Held => self.confirm_hold(cx, &found, payment)?,
             Phase::Expired if self.kept_payment(found.at, &found.record).is_some() => return Err(EXPIRED),
-            Phase::Expired => self.confirm_late(cx, proposer, step, &found, options).inspect_err(|refusal| {
-                if let Some(refunded) = payment.filter(|_| *refusal == EXPIRED) {
-                    self.keep_payment(found.at, refunded);
+            Phase::Expired => {
+                let result = self.confirm_late(cx, proposer, step, &found, options);
+                if let Some(payment) = payment.filter(|_| result.is_ok() || result == Err(EXPIRED)) {
+                    self.keep_payment(found.at, payment);
                 }
-            })?,
+                result?;
+            }
             // The node has found that the refund of the order's first payment is arranged. The order records it, to tell it from a second.
             Phase::Cancelled if options.has(&OrderOption::InCallOff) => {
                 if let Some(first) = payment.filter(|_| self.kept_payment(found.at, &found.record).is_none()) {
@@ -74,21 +76,18 @@ impl Inventory {
                 return Ok(false);
             }
         }
-        if let Some(payment) = payment {
-            self.keep_payment(found.at, payment);
-        }
         cx.annotate(step.order, options);
         Ok(true)
     }
 
     /// Confirms a live hold. One with goods that are called off is released instead, so that the shop refunds its payment at once.
     #[inline]
-    fn confirm_hold(&mut self, cx: &mut EntryContext, found: &Found) -> Result<(), Refusal> {
+    fn confirm_hold(&mut self, cx: &mut EntryContext, found: &Found, payment: Option<Fingerprint>) -> Result<(), Refusal> {
         if found.held.as_ref().is_some_and(|held| self.level >= Level::HALTS && !self.may_confirm(cx, held)) {
             self.end_hold(cx, found.at, Phase::Released);
             return Err(Refusal::OrderState { status: Status::Released });
         }
-        self.sell_held(cx, found);
+        self.sell_held(cx, found, payment);
         Ok(())
     }
 
@@ -98,20 +97,18 @@ impl Inventory {
     }
 
     #[inline]
-    fn sell_held(&mut self, cx: &mut EntryContext, found: &Found) {
+    fn sell_held(&mut self, cx: &mut EntryContext, found: &Found, payment: Option<Fingerprint>) {
         // A feature has moved the deadline without an event. Record the new one, or history would show a late confirm without an expiry.
         if let Some(held) = found.held.as_ref().filter(|held| held.until <= cx.clock && self.level >= Level::HALTS) {
             self.record_change(cx, found.at, Some(held.order.clone()), found.seats.clone());
         }
-        self.end_hold(cx, found.at, Phase::Confirmed);
+        self.end_hold_with(cx, found.at, Phase::Confirmed, payment);
     }
 
     /// Confirms a validated pending exchange, whose paid order `old` has just ended.
     pub(in crate::state) fn confirm_pending(&mut self, cx: &mut EntryContext, found: &Found, old: OrderRef, options: &OrderOptions) {
-        self.sell_held(cx, found);
-        if let Some(id) = options.payment() {
-            self.keep_payment(found.at, Hashes::new(*self.secret()).payment(id));
-        }
+        let payment = options.payment().map(|id| Hashes::new(*self.secret()).payment(id));
+        self.sell_held(cx, found, payment);
         cx.annotate(found.at.order(), options);
         cx.annotate(found.at.order(), &OrderOption::Replaces(old).into());
     }

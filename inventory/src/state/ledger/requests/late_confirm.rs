@@ -106,7 +106,7 @@ impl Inventory {
             let fingerprint = hashing::content_fingerprint(self.secret(), content, seats.as_deref().unwrap_or_default());
             self.ledger.orders.update(found.at, |record| record.content = fingerprint);
         }
-        self.set_phase(cx, found.at, Phase::Confirmed, order.lines, order.created);
+        self.set_phase(cx, found.at, Phase::Confirmed, order.lines, order.created, None);
         self.record_change(cx, found.at, found.held.as_ref().map(|held| held.order.clone()), seats);
         if reseated.is_some() {
             cx.annotate(found.at.order(), &OrderOption::Reseated.into());

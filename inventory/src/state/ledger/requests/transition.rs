@@ -10,8 +10,8 @@ use crate::state::tables::pages::Packed;
 use crate::state::tables::records::{Buyer, Hold, Marks, OrderRecord, Phase, key_kept_until};
 use crate::state::{Inventory, hooks};
 use crate::{
-    BuyerHash, Content, EventKind, Level, Order, OrderLine, OrderRef, Outcome, Refusal, Seated, Seats, Stamp, Status, Transition,
-    Transitioned,
+    BuyerHash, Content, EventKind, Fingerprint, Level, Order, OrderLine, OrderRef, Outcome, Refusal, Seated, Seats, Stamp, Status,
+    Transition, Transitioned,
 };
 
 /// The order that a request refers to, as found in the state.
@@ -97,6 +97,11 @@ impl Inventory {
 
     /// Ends a hold. Its units and seats either become confirmed, or return to the pool and no longer count towards the buyer's limits.
     pub(in crate::state) fn end_hold(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase) {
+        self.end_hold_with(cx, at, phase, None);
+    }
+
+    /// Like [`end_hold`](Self::end_hold), and records the order's first payment.
+    pub(super) fn end_hold_with(&mut self, cx: &mut EntryContext, at: Packed, phase: Phase, payment: Option<Fingerprint>) {
         let Some(held) = self.ledger.held.remove(at) else { return };
         let (order, seats) = (&held.order, self.ledger.held_seats.remove(at));
         let taken = seats.as_deref().unwrap_or_default();
@@ -111,7 +116,7 @@ impl Inventory {
             hooks::move_seats(self, taken, Use::Held, Use::Free);
             self.put_back(cx, at, &order.buyer, &order.lines, Taken::Held);
         }
-        let Some(record) = self.set_phase(cx, at, phase, &order.lines, order.created) else { return };
+        let Some(record) = self.set_phase(cx, at, phase, &order.lines, order.created, payment) else { return };
         self.ledger.key_deadlines.push(record.key_until(), order.key);
         if let Some(status) = record.status() {
             cx.record(EventKind::Changed { order: at.order(), status, content: Some(order.clone()) });
@@ -121,6 +126,7 @@ impl Inventory {
     }
 
     /// Changes an order's phase, and how long its idempotency key is kept. Returns the updated record, or None for a forgotten order.
+    /// A first `payment` goes into the same update, because each update hashes the record twice.
     ///
     /// # Panics
     /// If the change of phase is illegal, because it could return units twice.
@@ -131,7 +137,9 @@ impl Inventory {
         phase: Phase,
         lines: &[OrderLine],
         created: Stamp,
+        payment: Option<Fingerprint>,
     ) -> Option<OrderRecord> {
+        let for_record = payment.and_then(|payment| self.route_payment(at, payment));
         let (key_until, mut changed) = (key_kept_until(self.params(), phase, created, cx.clock), None);
         self.ledger.orders.update(at, |record| {
             let arrow = (record.phase, phase);
@@ -145,6 +153,7 @@ impl Inventory {
             assert!(legal, "no order changes its status like {arrow:?}");
             record.phase = phase;
             record.since = cx.clock;
+            record.payment = for_record.or(record.payment);
             record.keep_key_until(key_until);
             changed = Some(*record);
         });
