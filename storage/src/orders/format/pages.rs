@@ -118,7 +118,8 @@ impl Puts {
 
 /// The items that the events of an entry add to the log.
 pub(crate) fn puts_of(index: LogIndex, stamp: Stamp, events: &[Event]) -> Puts {
-    let mut puts = Puts::default();
+    // Few events add more than one key, even with those of statuses.
+    let mut puts = Puts { keys: Vec::with_capacity(events.len()), statuses: Vec::with_capacity(events.len()), ..Puts::default() };
     if events.is_empty() {
         return puts;
     }
