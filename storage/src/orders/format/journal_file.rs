@@ -120,6 +120,7 @@ impl JournalFile {
     /// Adds a record to `records`, which will be written at the offset `at`. `pages` must be all pages of `span`, in order.
     pub(crate) fn encode(&self, records: &mut Vec<u8>, at: u64, span: &Span, pages: &[(LogPosition, &[u8])]) {
         let start = records.len();
+        records.reserve(RECORD_HEAD_BYTES + pages.iter().map(|(_, value)| POSITION_BYTES + size_of::<u32>() + value.len()).sum::<usize>());
         records.extend_from_slice(&MAGIC);
         records.resize(start + HEAD_BYTES + FRAME_BYTES, 0);
         records.extend([span.start, span.end].map(bytes_of).as_flattened());
