@@ -140,7 +140,7 @@ def what_the_file_leaves_open_is_asked_in_the_form(stage: Stage) -> None:
     says(page, "name other headings under “Column of the rows” and “Column of the seats”")
     stage.look(page, "night-columns")
     enter(page, {"Column of the rows": "Rang", "Column of the seats": "Fauteuils"})
-    says(page, "“Presse” is not known: set “Statuses for sale” to Presse")
+    says(page, "“Presse” is not known: set “Statuses for sale” to Presse, “Statuses to block” to Presse or “Statuses not for sale”")
     stage.look(page, "night-notes")
     enter(page, {"Statuses not for sale": "Presse"})
     expect(page.locator("#venue")).to_contain_text("8 seats. Compare")

@@ -129,8 +129,9 @@ fn table<'a>(page: &mut String, args: impl Iterator<Item = &'a Arg>) {
     }
     page.push_str("\n| option | meaning |\n|---|---|\n");
     for arg in args {
+        let [option, text] = [code(&arg.to_string()), meaning(arg)].map(|cell| cell.replace('|', "\\|"));
         // Writing to a string cannot fail.
-        let _infallible = writeln!(page, "| {} | {} |", code(&arg.to_string()), meaning(arg).replace('|', "\\|"));
+        let _infallible = writeln!(page, "| {option} | {text} |");
     }
 }
 

@@ -110,12 +110,13 @@ export function optionFields(options, follow) {
 
   /** A message of the node as a sentence for this form. @param {string} message */
   function worded(message) {
-    const text = message.replace(MENTION, (whole, cell, verb, name, value) => {
+    const text = message.replace(MENTION, (whole, cell, verb, name, value, at) => {
       if (cell !== undefined) return `“${cell.replace(/\\(["\\])/g, "$1")}”`;
       if (!Object.hasOwn(options, name)) return whole;
       const label = `“${options[name].label}”`;
-      if (!verb) return value ? `${label} ${value}` : label;
       const plain = value?.replace(/^'(.*)'$/, "$1").replaceAll("'\\''", "'");
+      const isInList = /add --[^.]*(,| or) $/.test(message.slice(0, at));
+      if (!verb) return plain ? `${label} ${isInList ? `to ${plain}` : value}` : label;
       if (verb === "with ") return plain ? `with ${label} set to ${plain}` : `under ${label}`;
       return plain ? `set ${label} to ${plain}` : `set ${label}`;
     });
