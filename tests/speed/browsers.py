@@ -27,8 +27,6 @@ HAPROXY_LOAD_RATE = 120
 QUIET_SECONDS = 60
 # The longest wait is at most this factor × the control's plus this time, and this share of that with the files of 0.8.0.
 CONTROL_FACTOR, CONTROL_MS, RELEASED_SHARE = 2, 200, 0.2
-# The generator reads cluster time once, and that may then fall this far behind. The pages, which press within a second, begin so early.
-CLOCK_LAG_SECONDS = 0.006
 UNITS, EARLY_BUYERS, EARLY_WINNERS = 1000, 1200, 900
 # The least successes ÷ capacity, by the percentage of the capacity that arrives.
 LEAST_SHARES = {200: 0.8, 500: 0.7}
@@ -78,12 +76,8 @@ def press(shop: Shop, pages: int, *more: str, at_opening: Callable[[], None] | N
 
 
 def all_hold(trial: Trial, what: str, pages: int, phases: list[Phase]) -> None:
-    early = [phase["problems"].get("not-open", 0) for phase in phases]
-    problems = sum(sum(phase["problems"].values()) for phase in phases) - sum(early)
-    fewest = min(phase["succeeded"] for phase in phases)
+    problems, fewest = sum(sum(phase["problems"].values()) for phase in phases), min(phase["succeeded"] for phase in phases)
     trial.that(not problems and fewest == pages, f"{what}: {fewest} hold, after {problems} refusals and errors")
-    most = round(pages * CLOCK_LAG_SECONDS)
-    trial.that(max(early) <= most, f"{what}: {max(early)} pressed before the opening, at most {most}")
     trial.confirms(what, phases)
 
 

@@ -19,6 +19,9 @@ use crate::bench::session::Session;
 use crate::bench::{BenchError, Histogram};
 use crate::cluster_clock::millis;
 
+/// The cluster's clock may fall behind by some milliseconds before the leader corrects it.
+const CLOCK_LAG: Duration = Duration::from_millis(10);
+
 pub(super) struct Site {
     pub(super) fronts: Vec<Front>,
     pub(super) sku: Arc<str>,
@@ -66,7 +69,7 @@ impl Site {
         }
         let hall = wanted.plan.as_ref().map(|id| paths::fill(paths::PLAN, id));
         let opens_ms = session.client.time().await?.now_ms + millis(lead);
-        let opens = Instant::now() + lead;
+        let opens = Instant::now() + lead + CLOCK_LAG;
         wanted.opens_at = Some(Time(opens_ms + if plan.goods == Goods::Line { millis(LINE_STANDS_FOR) } else { 0 }));
         let sku = session.add(wanted).await?;
         if plan.goods == Goods::Line {
