@@ -21,9 +21,9 @@ use std::path::Path;
 use anyhow::{Context, Result, ensure};
 use holdfast_inventory::Level;
 use holdfast_tests::cluster::Cluster;
-use holdfast_tests::http::{self, Call, Connection};
+use holdfast_tests::http::{self, Answer, Call, Connection};
 use holdfast_tests::ledger::Entry;
-use holdfast_tests::limits::{AGREED_WITHIN, CALL_WITHIN, LEDGER_PAGE, READY_WITHIN};
+use holdfast_tests::limits::{AGREED_WITHIN, LEDGER_PAGE, READY_WITHIN};
 use holdfast_tests::operator::Audit;
 use holdfast_tests::turn::Turn;
 use holdfast_tests::{command_line, program, wait};
@@ -188,9 +188,19 @@ fn read_flat<T: DeserializeOwned>(json: &[u8]) -> Result<T> {
     Ok(serde_json::from_str(&unindented.replace(&nested(), NESTED))?)
 }
 
+/// Repeats a call while the node asks for that, as it does during an election, and while an earlier attempt still runs.
+async fn decided(to: SocketAddr, call: &Call) -> Result<Answer> {
+    let answered = async || http::call(to, call).await.ok().filter(is_final);
+    wait::until(&format!("a final response of {to}"), AGREED_WITHIN, answered).await
+}
+
+fn is_final(answer: &Answer) -> bool {
+    answer.status != 503 && (answer.status != 409 || answer.problem().as_deref() != Some("key-in-progress"))
+}
+
 async fn get(from: SocketAddr, path: &str) -> Result<Value> {
     let call = Call::get(path);
-    let answered = async || http::call(from, &call).await.ok().filter(|answer| answer.status != 503);
+    let answered = async || http::call(from, &call).await.ok().filter(is_final);
     let answer = wait::until(path, AGREED_WITHIN, answered).await?;
     ensure!(answer.status == 200, "{path}: {answer:?}");
     read_flat(&answer.body)
@@ -285,13 +295,13 @@ async fn ensure_access(cluster: &Cluster, written: &Written) -> Result<()> {
     let root = command_line::ask(cluster, 1, &["key", "root", "--secret-file", &secret.to_string_lossy()]).await?.stdout;
     let set_mode = async |mode: &str| {
         let call = Call::new(hyper::Method::PATCH, "/v1/access").json(&json!({ "mode": mode }));
-        http::call(cluster.admin(1), &call.header("authorization", format!("Bearer {}", root.trim()))).await?.expect(200)
+        decided(cluster.admin(1), &call.header("authorization", format!("Bearer {}", root.trim()))).await?.expect(200)
     };
     set_mode("keys").await?;
     let order = written.orders.keys().next().context("no order")?;
     for (key, status) in [(valid, 200), (revoked, 401)] {
         let read = Call::get(format!("/v1/orders/{order}")).header("authorization", format!("Bearer {key}"));
-        http::call(cluster.api(1), &read).await?.expect(status)?;
+        decided(cluster.api(1), &read).await?.expect(status)?;
     }
     set_mode("observe").await.map(drop)
 }
@@ -318,22 +328,25 @@ async fn ensure_verified(cluster: &mut Cluster) -> Result<()> {
 }
 
 async fn units_of(cluster: &Cluster, id: u64, sku: &str) -> Result<Units> {
-    let audit = Audit::of(cluster.admin(id), sku).await?;
+    let answered = async || match Audit::of(cluster.admin(id), sku).await {
+        Err(error) if error.to_string().starts_with("status 503") => None,
+        audit => Some(audit),
+    };
+    let audit = wait::until(&format!("the audit of {sku}"), AGREED_WITHIN, answered).await??;
     audit.ensure_conserved()?;
     Ok(Units { stock: audit.stock, held: audit.held, confirmed: audit.confirmed })
 }
 
 /// A request that is sent again gets the order that it got then. Metadata that 0.2.0 accepted and could not list is refused now.
 async fn ensure_keys_known(cluster: &Cluster, written: &Written) -> Result<()> {
-    let mut connections: Vec<Connection> = cluster.apis().into_iter().map(Connection::to).collect();
-    let nodes = connections.len();
+    let apis = cluster.apis();
     for (number, (key, (order, buyer, lines, more))) in written.keys.iter().enumerate() {
         let mut body = more.clone();
         body.insert("buyer".into(), buyer.as_str().into());
         body.insert("lines".into(), lines.iter().map(|(sku, quantity)| json!({ "sku": sku, "quantity": quantity })).collect());
         let body = Value::Object(body);
         let call = Call::post("/v1/orders", &body).body(body.to_string().replace(NESTED, &nested())).header("idempotency-key", key);
-        let answer = connections[number % nodes].send(&call, CALL_WITHIN).await?;
+        let answer = decided(apis[number % apis.len()], &call).await?;
         if written.order_with_deep_metadata.as_ref() == Some(order) {
             ensure!(answer.expect(400)?["pointer"] == "/metadata", "{answer:?}");
             continue;

@@ -2,12 +2,11 @@
 
 use anyhow::{Context, Result, ensure};
 use holdfast_tests::cluster::Cluster;
-use holdfast_tests::http::{self, Call};
-use holdfast_tests::limits::AGREED_WITHIN;
+use holdfast_tests::http::Call;
 use holdfast_tests::sale::{Sale, SalePlan};
 use serde_json::{Value, json};
 
-use super::{Units, Written, get, read_flat, units_of};
+use super::{Units, Written, decided, get, read_flat, units_of};
 
 /// Orders after the start.
 const MORE: usize = 300;
@@ -28,11 +27,11 @@ pub(super) async fn sell_on(cluster: &Cluster, written: &Written) -> Result<()> 
 /// The same plan gets the same id. The train's seat that was sold from A to B is for sale only from B on.
 pub(super) async fn sell_seats_on(cluster: &Cluster, written: &Written) -> Result<()> {
     let Some((_, plan)) = written.reads.iter().find(|(path, _)| path.starts_with("/v1/plans/")) else { return Ok(()) };
-    let added = http::call(cluster.admin(1), &Call::post("/v1/plans", &json!({ "rows": plan["rows"] }))).await?;
+    let added = decided(cluster.admin(1), &Call::post("/v1/plans", &json!({ "rows": plan["rows"] }))).await?;
     ensure!(read_flat::<Value>(&added.body)?["id"] == plan["id"], "the plan had the id {}: {added:?}", plan["id"]);
     let ride = async |from: &str| {
         let order = json!({ "buyer": "rider", "lines": [{ "sku": "g1", "quantity": 1, "seats": ["R0-3"], "from": from }] });
-        http::call(cluster.api(1), &Call::post("/v1/orders", &order).header("idempotency-key", from)).await
+        decided(cluster.api(1), &Call::post("/v1/orders", &order).header("idempotency-key", from)).await
     };
     let refused = ride("A").await?.expect(409)?;
     ensure!(refused["type"] == "urn:holdfast:problem:seat-taken", "{refused}");
@@ -58,7 +57,7 @@ pub(super) async fn replace_on(cluster: &Cluster, written: &Written) -> Result<(
             let order =
                 json!({ "buyer": successor["buyer"], "lines": successor["lines"], "confirm": true, "replaces": old, "if_units": units });
             let call = Call::post("/v1/orders", &order).header("idempotency-key", old.as_str().context("an order without an id")?);
-            http::definite(cluster.api(1), &call, AGREED_WITHIN).await
+            decided(cluster.api(1), &call).await
         };
         let refused = replace(&successor["replaces"]).await?.expect(409)?;
         ensure!(refused["type"] == "urn:holdfast:problem:order-replaced", "{refused}");
