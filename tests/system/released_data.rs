@@ -308,10 +308,10 @@ async fn ensure_access(cluster: &Cluster, written: &Written) -> Result<()> {
 
 /// The export has every order, and the deep metadata as it was sent.
 async fn ensure_exported(cluster: &Cluster, written: &Written) -> Result<()> {
-    let said = command_line::ask(cluster, 1, &["order", "export"]).await?;
+    let said = command_line::enter(cluster, 1, "", "order export").await?;
     ensure!(said.code == Some(0) && written.orders.keys().all(|order| said.stdout.contains(order)), "{}", said.stderr);
     let Some(deep) = &written.order_with_deep_metadata else { return Ok(()) };
-    let said = command_line::ask(cluster, 1, &["order", "export", "--json"]).await?;
+    let said = command_line::enter(cluster, 1, "", "order export --json").await?;
     ensure!(said.stdout.lines().any(|row| row.contains(deep) && row.contains(&nested())), "the export lacks the metadata of {deep}");
     let said = command_line::ask(cluster, 1, &["order", "list", "--buyer", "deep", "--json"]).await?;
     ensure!(said.code == Some(0) && said.stdout.contains(deep), "{said:?}");

@@ -10,6 +10,9 @@ pub const STATUS_RETRY_FOR: Duration = Duration::from_millis(1_500);
 pub const MEMBER_ATTEMPT: Duration = Duration::from_secs(20);
 /// After this time a change of members is sent to no further node.
 pub const MEMBER_RETRY_FOR: Duration = Duration::from_secs(30);
+/// Longest wait for a page of an export. A busy node reads it slowly, and each repeat would add to its work. The client still asks a
+/// second node after this time.
+pub const PAGE_ATTEMPT: Duration = Duration::from_secs(8);
 /// Polling interval while a command waits for a membership change.
 pub const MEMBER_PAUSE: Duration = Duration::from_millis(250);
 /// While a change of members gets no response, the command checks this often whether a majority is up.

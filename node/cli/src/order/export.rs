@@ -3,14 +3,15 @@
 use std::io;
 
 use clap::Args;
-use holdfast_client::Client;
 use holdfast_client::api::limits::MAX_PAGE;
 use holdfast_client::api::{OrderSearch, OrderStatus, Time};
+use holdfast_client::{Client, ClientConfig};
 use holdfast_node_export::orders::{Export, Zone};
 
 use super::list::read_status;
 use crate::endpoints::Endpoints;
 use crate::failure::Failure;
+use crate::limits::PAGE_ATTEMPT;
 use crate::spreadsheet::Target;
 use crate::values::read_time;
 use crate::{history, output};
@@ -43,10 +44,11 @@ pub(super) struct ExportArgs {
 
 impl ExportArgs {
     /// Writes the export. Warnings about gaps in history go to standard error, because the export itself may go to standard output.
-    pub(super) async fn run(self, client: &Client) -> Result<(), Failure> {
+    pub(super) async fn run(self) -> Result<(), Failure> {
         if self.since.zip(self.until).is_some_and(|(since, until)| since >= until) {
             return Err(Failure::Usage("--since must be before --until".into()));
         }
+        let client = Client::new(ClientConfig { attempt_timeout: PAGE_ATTEMPT, ..self.endpoints.config() })?;
         let orders = Export { since: self.since, until: self.until, zone: self.time_zone, status: self.status };
         let mut export = self.target.begin(&orders.headings(), self.endpoints.json)?;
         let mut query = OrderSearch::default();

@@ -147,7 +147,7 @@ pub(crate) async fn run(args: OrderArgs) -> Result<(), Failure> {
         OrderCommand::Cancel(args) => return args.all.run(&client, json).await,
         OrderCommand::Extend { order, until: Some(until) } => holdfast.orders().extend_until(&order.id, until).await?,
         OrderCommand::Extend { order, until: None } => client.extend_info(&order.id).await?,
-        OrderCommand::Export(args) => return args.run(&client).await,
+        OrderCommand::Export(args) => return args.run().await,
         OrderCommand::Import(args) => return Box::pin(args.run()).await,
         OrderCommand::TakeBack(args) => return Box::pin(args.run()).await,
         OrderCommand::List(args) => return list::show(&list::collect(&client, args).await?, json),
